@@ -9,11 +9,14 @@ import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from datetime import UTC, datetime
+from http import HTTPStatus
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import project_of
 from kube32.client.api import ApiError
+from kube32.contract import text
 from kube32.formats.objects import Obj, spec_of, uid_of
 from kube32.rules import pod_name
 
@@ -21,6 +24,7 @@ LEASE = "kube32-deploy"
 _EXPIRY_S = 10
 _RENEW_S = 1.0
 _POLL_S = 0.25
+_BUSY_ATTEMPTS = 20
 
 
 @asynccontextmanager
@@ -58,14 +62,27 @@ async def subject_of_rules(cluster: Cluster, name: str) -> str:
 async def _acquire(cluster: Cluster, subject: str) -> Obj | None:
     """None if there can be no Lease, as when the user may not create one or the namespace is new."""
     spec = {"holderIdentity": subject, "leaseDurationSeconds": _EXPIRY_S}
+    refusals = 0
     while True:
         try:
             return await cluster.client.create(
                 "Lease", {"metadata": {"name": LEASE}, "spec": spec}, cluster.namespace
             )
         except ApiError as error:
-            if error.reason != "AlreadyExists":
+            if error.code == HTTPStatus.INSUFFICIENT_STORAGE or error.has_cause(
+                text.causes.capacity_exceeded()
+            ):
+                # Removing or pruning a project is the way out of this.
+                warn(f"other commands are not locked out, because the cluster is full: {error.message}")
                 return None
+            if error.code in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
+                return None
+            if error.reason != "AlreadyExists":
+                refusals += 1
+                if not error.is_temporary or refusals == _BUSY_ATTEMPTS:
+                    raise
+                await asyncio.sleep(_POLL_S)
+                continue
         if lease := await cluster.found("Lease", LEASE):
             await _wait_for(cluster, lease, subject)
 
