@@ -152,7 +152,7 @@ def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
     assert "would" not in cli("deploy", folder, "--plan")
     (tmp_path / "vault/secrets.yaml").unlink()
     said = cli("deploy", folder, code=None)
-    assert "configured" not in said and "no longer lists secret/vault-secrets" in said
+    assert "configured" not in said and "secret/vault-secrets is kept" in said and "--prune" not in said
     assert "secret/vault-secrets deleted" in cli("remove", "vault", "--yes")
 
 

@@ -212,11 +212,13 @@ class ApiClient:
         space = namespace or obj.get("metadata", {}).get("namespace", "")
         return await self._call("POST", _path(_resource(kind), space, name, subresource), obj)
 
-    async def update(self, kind: str | Resource, obj: Obj, subresource: str = "") -> Obj:
+    async def update(
+        self, kind: str | Resource, obj: Obj, subresource: str = "", *, dry_run: bool = False
+    ) -> Obj:
         """Replaces an object or one of its subresources. The server checks a resourceVersion in it."""
         meta = obj["metadata"]
         path = _object_path(kind, meta.get("namespace", ""), meta["name"], subresource)
-        return await self._call("PUT", path, obj)
+        return await self._call("PUT", path, obj, query={"dryRun": "All"} if dry_run else None)
 
     async def patch(
         self,

@@ -116,9 +116,10 @@ def test_secrets_that_git_would_commit_get_a_warning(compiled):
         "A: x\nA: hunter2",
     ],
 )
-def test_a_mistake_in_the_secrets_is_refused_without_its_value(compiled, text):
+def test_a_mistake_in_the_secrets_is_named_without_its_value(compiled, text):
     done = dry_run(compiled, {"secrets.yaml": text})
-    assert done.exit_code == 2 and "secrets.yaml" in done.stderr
+    assert done.exit_code == 0 and f"is left out: {compiled}/secrets.yaml" in done.stderr
+    assert "secretRef" not in done.stdout
     assert "hunter2" not in done.output.replace(str(compiled), "")
 
 

@@ -87,6 +87,7 @@ def test_a_deletion_names_the_driver_of_another_project_that_reads_the_device():
     devices = {"air": made("Device", "air", "a"), "dew": made("Device", "dew", "b", inputs=["air"])}
     plan = Plan("a", Inventory("default", devices, {}, {}, {}))
     _deletions.add(plan, "", prune=True)
+    _deletions.warn(plan)
     assert plan.warnings == ["device/dew reads the Device air, and will fail without it"]
 
 

@@ -4,7 +4,8 @@ from dataclasses import dataclass
 
 from kube32.cli import manifests
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, is_finished, node_of, spec_of
+from kube32.formats.objects import Obj, annotation, is_finished, is_true, labels_of, node_of, spec_of
+from kube32.formats.template_hash import template_hash
 
 STOPPED = NAMES.ann_stopped_for_deploy
 """REPLICAS,NODE of a Deployment that a command has scaled to zero, so that the next can resume it."""
@@ -64,4 +65,14 @@ class Change:
         is_edited = spec_of(self.before).get("template") != spec_of(self.after).get("template")
         return (
             is_edited or bool(self.stopped) or sum(not is_finished(pod) for pod in self.pods) > self.replicas
+        )
+
+    @property
+    def replaces_pods(self) -> bool:
+        """Whether a Deployment loses a Ready pod. Reverting a failed edit keeps the pod that still runs."""
+        if self.kind != "Deployment" or not self.restarts:
+            return False
+        wanted = template_hash(spec_of(self.after)["template"])
+        return any(
+            is_true(pod, "Ready") and labels_of(pod).get("pod-template-hash") != wanted for pod in self.pods
         )

@@ -1,13 +1,18 @@
 """Decides what becomes of the objects that a project no longer lists."""
 
+from collections.abc import Sequence
+from pathlib import Path
+
 from kube32.cli import manifests
+from kube32.cli.projects import _secrets
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._ownership import other_owners
-from kube32.cli.projects.inventory import rules_of
+from kube32.cli.projects.inventory import names_in, rules_of
 from kube32.cli.projects.plan import Plan
 from kube32.contract import NAMES
 from kube32.formats._projects import owners_of
-from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.needs import config_names
+from kube32.formats.objects import Obj, annotation, is_finished, name_of, namespace_of, spec_of, uid_of
 
 
 def _is_summary(obj: Obj) -> bool:
@@ -24,11 +29,12 @@ def kept_for(obj: Obj, project: str) -> str:
     return f"kept for project {', '.join(other_owners(obj, project))}"
 
 
-def add(plan: Plan, rules: str, *, prune: bool) -> None:
+def add(plan: Plan, rules: str, *, prune: bool, unreadable: Sequence[Path] = ()) -> None:
     """`rules` is the name of the wanted rules, or "". Their unused numbers and earlier names need no `prune`."""
     wanted = [*(step.manifest for step in plan.steps), *(change.manifest for change in plan.changes)]
     listed = {
         f"rules/{rules}",
+        *plan.kept,
         *map(title, wanted),
         *map(title, plan.program.objects if plan.program else ()),
     }
@@ -37,7 +43,9 @@ def add(plan: Plan, rules: str, *, prune: bool) -> None:
         is_unused_number = is_of_rules and rules_of(obj) == rules
         if title(obj) in listed or not (is_unused_number or plan.project in owners_of(obj)):
             continue
-        if not (prune or is_of_rules):
+        if not is_of_rules and (file := _source_among(unreadable, obj)):
+            plan.warnings.append(f"{title(obj)} is kept, because {file} is empty or cannot be read")
+        elif not (prune or is_of_rules):
             plan.unlisted.append(title(obj))
         elif other_owners(obj, plan.project) and not is_unused_number:
             plan.released.append(obj)
@@ -45,15 +53,66 @@ def add(plan: Plan, rules: str, *, prune: bool) -> None:
             plan.deleted_rules.append(rules_of(obj))
         else:
             (plan.deleted if obj["kind"] == "Device" else plan.deleted_others).append(obj)
-    _warn_of_readers(plan)
 
 
-def _warn_of_readers(plan: Plan) -> None:
-    """The drivers and programs of other projects that read a deleted Device."""
-    for obj in plan.inventory.objects:
-        if owners_of(obj) == [plan.project]:
-            continue
-        topics = manifests.topics_of(obj).split(",")
-        for name in map(name_of, plan.deleted):
-            if name in spec_of(obj).get("inputs", ()) or NAMES.device_topic_prefix + name in topics:
-                plan.warnings.append(f"{title(obj)} reads the Device {name}, and will fail without it")
+def _source_among(files: Sequence[Path], obj: Obj) -> Path | None:
+    """A file that may define the object."""
+    may_be_of_program = obj["kind"] != "Device" and not rules_of(obj)
+    return next((file for file in files if may_be_of_program or file.suffix != ".py"), None)
+
+
+def warn(plan: Plan) -> None:
+    """Names the users of what is deleted, and suggests --prune only if that would break nothing."""
+    for obj in (*plan.deleted, *plan.deleted_others):
+        for user in _users_of(plan, obj):
+            plan.warnings.append(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
+    if plan.unlisted:
+        advice = "unlisted objects stay in the cluster until you add --prune"
+        if uses := uses_of_unlisted(plan):
+            advice = f"unlisted objects stay in the cluster, and {uses}"
+        plan.warnings.append(f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; {advice}")
+
+
+def uses_of_unlisted(plan: Plan) -> str:
+    """Says what --prune would break, or returns ""."""
+    unlisted = [obj for obj in plan.inventory.objects if title(obj) in plan.unlisted]
+    doomed = [obj for obj in unlisted if not other_owners(obj, plan.project)]
+    return " and ".join(f"{user} still uses {title(obj)}" for obj in doomed for user in _users_of(plan, obj))
+
+
+def _users_of(plan: Plan, used: Obj) -> list[str]:
+    """Among the objects as they would be after the plan, without those that the project no longer lists."""
+    found = plan.inventory
+    gone = {*plan.unlisted, *map(title, plan.deleted), *map(title, plan.deleted_others)}
+    gone.update(f"rules/{name}" for name in plan.deleted_rules)
+    planned = [*(step.after for step in plan.steps), *(change.after for change in plan.changes)]
+    if plan.rules:
+        planned.append(plan.rules.summary)
+    of_projects = {
+        uid_of(pod) for obj in (*found.objects, *plan.deleted_others) for pod in found.pods_of(obj)
+    }
+    of_projects.update(uid_of(pod) for change in plan.changes for pod in change.pods)
+    pods = [
+        pod for pod in found.pods.values() if namespace_of(pod) == found.namespace and not is_finished(pod)
+    ]
+    foreign = [pod for pod in pods if uid_of(pod) not in of_projects and not rules_of(pod)]
+    objects = {title(obj): obj for obj in (*found.objects, *foreign, *planned)}
+    return [name for name, obj in objects.items() if name not in gone and _uses(obj, used)]
+
+
+def _uses(obj: Obj, used: Obj) -> bool:
+    name = name_of(used)
+    match used["kind"]:
+        case "Secret":
+            return _secrets.refers_to(obj, name)
+        case "ConfigMap":
+            return name in config_names(manifests.pod_of(obj) or {}, "ConfigMap")
+        case "Device" if _is_summary(obj):
+            return name in names_in(obj, "devices")
+        case "Device":
+            named = [
+                *spec_of(obj).get("inputs", ()),
+                *(annotation(obj, NAMES.ann_uses_devices) or "").split(","),
+            ]
+            return name in named or NAMES.device_topic_prefix + name in manifests.topics_of(obj).split(",")
+    return False

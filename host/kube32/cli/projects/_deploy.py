@@ -8,12 +8,26 @@ from dataclasses import dataclass, replace
 
 from kube32.cli import _entity_checks, manifests, rollout
 from kube32.cli.cluster import Cluster
-from kube32.cli.projects import _lock, _objects, _program, deploying, inventory, planning
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _homing, _lock, _objects, _program, deploying, inventory, planning
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, is_true, labels_of, name_of, namespace_of, node_of, spec_of, status_of
+from kube32.formats.objects import (
+    Obj,
+    controller_of,
+    is_deleting,
+    is_true,
+    labels_of,
+    name_of,
+    namespace_of,
+    node_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
+from kube32.formats.template_hash import template_hash
 from kube32.system import shell
 
 _MOMENT_S = 3.0
@@ -72,8 +86,10 @@ async def run(
     async with applied(cluster, wanted, options, reporter(quiet=quiet)) as (planned, sent):
         if planned.program is None:
             return [step.manifest for step in planned.steps[: len(wanted.entries)]]
-        if (main := planned.main) and not main.restarts and planned.inventory.is_down(main.node):
-            _objects.warn(f"{_objects.short_title(sent.obj)} is on node {main.node}, which is not Ready")
+        main = planned.main
+        node = _homing.node_after(planned, main) if main and main.node and not main.restarts else ""
+        if planned.inventory.is_down(node):
+            _objects.warn(f"{_objects.short_title(sent.obj)} is on node {node}, which is not Ready")
         else:
             await settle(cluster, planned.program, sent.obj, quiet, translate)
         return [sent.obj]
@@ -109,13 +125,28 @@ async def settle(
         _objects.warn(f"it is scaled to zero, so nothing runs. To start it: {start}")
     if done["kind"] == "Deployment":
         advice = _program.memory_advice(plan, done)
-        await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
+        try:
+            await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
+        except CliError as error:
+            raise CliError(f"{error}{await _earlier_version(cluster, done)}", error.code) from None
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
         for warning in await _entity_checks.warnings(cluster.client, done):
             _objects.warn(f"{_objects.title(done)}: {warning}")
     if not quiet:
         print(f"next: {await _next(cluster, plan, done)}", flush=True)
+
+
+async def _earlier_version(cluster: Cluster, deployment: Obj) -> str:
+    """The end of the error of a failed rollout, which says what runs now."""
+    pods = (await cluster.client.list("Pod", cluster.namespace)).items
+    own = [pod for pod in pods if (controller_of(pod) or {}).get("uid") == uid_of(deployment)]
+    ready = [pod for pod in own if is_true(pod, "Ready") and not is_deleting(pod)]
+    newest = template_hash(spec_of(deployment)["template"])
+    if any(labels_of(pod).get("pod-template-hash") != newest for pod in ready):
+        return "; the previous version keeps running"
+    is_edit = deployment["metadata"]["generation"] > 1
+    return "; no version is running" if is_edit and not ready else ""
 
 
 async def _next(cluster: Cluster, plan: Program, done: Obj) -> str:

@@ -1,7 +1,9 @@
 """Reads a project's folder, or a module, into what it asks for. Nothing here contacts a cluster."""
 
+import ast
 import json
 import re
+import warnings
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -9,7 +11,7 @@ from pathlib import Path
 from kube32.cli import _delivery, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _placement, _program, _secrets
+from kube32.cli.projects import _git, _placement, _program, _secrets
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats.names import is_dns_label
@@ -39,6 +41,7 @@ def read(source: Path, name: str, flags: PodFlags) -> Wanted:
         raise CliError("only --node applies to a project with only Devices and rules")
     wanted.notes += [note for entry in wanted.entries for note in entry.notes]
     _add_secrets(wanted, source / _secrets.FILE)
+    wanted.unreadable = _unreadable(project)
     roots = [*project.python_drivers, *([PYTHON_MAIN] if project.is_python else [])]
     sources = _imports.reachable(source, roots)
     if wanted.program and wanted.program.script:
@@ -80,18 +83,45 @@ def _is_for_kubectl(project: Project) -> bool:
 
 
 def _add_secrets(wanted: Wanted, file: Path) -> None:
+    """A faulty file may be another tool's, so the planner refuses it only if the project already has its Secret."""
     if not (file.exists() or file.is_symlink()):
+        wanted.has_unusable_secrets = file.with_suffix(".yml").exists()
         return
-    if not (wanted.program or any(map(drivers.has_own_driver, wanted.objects))):
-        wanted.notes.append(f"{file} is left out: the project has no program or driver that could read it")
-        return
-    wanted.secrets = _secrets.read(file) or None
+    cause = "it is empty or has nested values; write NAME: 'VALUE' on each line"
+    values, fault = None, ""
+    try:
+        values = _secrets.read(file) or None
+    except CliError as error:
+        cause = fault = str(error)
+    if wanted.program or any(map(drivers.has_own_driver, wanted.objects)):
+        wanted.secrets, wanted.secrets_error = values, fault
+    else:
+        cause = "the project has no program or driver that could read it"
+    wanted.has_unusable_secrets = values is None
     if wanted.secrets is None:
-        wanted.notes.append(
-            f"{file} is left out: it is empty or has nested values; write NAME: 'VALUE' on each line"
-        )
-    elif _secrets.is_exposed(file):
-        wanted.notes.append(f"{file} could be committed; add it to .gitignore")
+        wanted.notes.append(f"{file} is left out: {cause}")
+    elif warning := _git.exposure_of(file):
+        wanted.notes.append(warning)
+
+
+def _unreadable(project: Project) -> list[Path]:
+    """Broken links and, if main.py does not seem to be the program, the code that could not be examined."""
+    named = [project.folder / name for name in (DEVICES, RULES, MANIFEST, PYTHON_MAIN)]
+    found = [file for file in named if file.is_symlink() and not file.exists()]
+    main = project.folder / PYTHON_MAIN
+    is_guessed = project.has_only_devices and not _imports.setting(project.folder / DEVICES, "program")
+    if is_guessed and main.exists():
+        found += [file for file in sorted(project.folder.glob("*.py")) if not _is_code(file)]
+    return found
+
+
+def _is_code(file: Path) -> bool:
+    with (
+        suppress(SyntaxError, ValueError, RecursionError, MemoryError),
+        warnings.catch_warnings(action="ignore"),
+    ):
+        return bool(ast.parse(_imports.text_of(file)).body)
+    return False
 
 
 def _left_out(project: Project, used: set[Path]) -> list[str]:
@@ -141,7 +171,7 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
         _placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])
     if wanted.secrets is not None:
         name = _secrets.name_for(wanted.project)
-        _secrets.attach(wanted, name, "0")
+        _secrets.attach(wanted, _secrets.manifest(name, _secrets.encoded(wanted.secrets), {}))
         wanted.notes.append(f"{_secrets.FILE} is not printed; create the Secret {name} with its values")
     for obj in wanted.objects:
         _delivery.wrap(obj, ())

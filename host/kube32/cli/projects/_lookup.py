@@ -20,7 +20,7 @@ def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | No
     """The cluster with the project's namespace, its name, and its folder if that has its files. Raises CliError."""
     folder, project = Path(written), Project(Path(written))
     if not folder.is_dir():
-        return cluster, written, None
+        return cluster, written.removeprefix("project/"), None
     marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
     if not (project.has_devices or project.is_python or any(any(folder.glob(mark)) for mark in marks)):
         return cluster, written if is_dns_label(written) else device_file.name_for(folder), None

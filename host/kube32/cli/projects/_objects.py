@@ -58,6 +58,11 @@ def short_title(obj: Obj) -> str:
     return f"{obj['kind'].lower()}/{name_of(obj)}"
 
 
+def annotate(obj: Obj, key: str, value: str) -> None:
+    """Sets an annotation of a manifest."""
+    obj["metadata"]["annotations"] = {**(obj["metadata"].get("annotations") or {}), key: value}
+
+
 async def stored(cluster: Cluster, obj: Obj) -> Obj:
     """The cluster's version of a manifest, or {}."""
     try:

@@ -1,10 +1,12 @@
 """Chooses the name and the node of a project's program."""
 
+import hashlib
+import os
 from collections import Counter
 
 from kube32.cli import device_file, manifests
 from kube32.cli.cluster import Cluster
-from kube32.cli.projects import _program
+from kube32.cli.projects import _objects, _program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, rules_of
 from kube32.contract import NAMES
@@ -35,18 +37,52 @@ def _code(obj: Obj) -> str | None:
     return code and as_reference(code)
 
 
-async def name_program(cluster: Cluster, wanted: Wanted, found: Inventory) -> None:
+def has_devices(found: Inventory, project: str) -> bool:
+    """Whether a deployed project has Devices or rules."""
+    return any(obj["kind"] == "Device" or rules_of(obj) for obj in found.objects_of(project))
+
+
+def _folder_digest(program: _program.Program) -> str:
+    assert program.script
+    return hashlib.sha256(os.fsencode(program.script.program.file.parent.resolve())).hexdigest()[:8]
+
+
+def record_folder(program: _program.Program, before: Obj) -> None:
+    """Marks an unnamed program with the folder from which it was first deployed."""
+    if program.folder_name:
+        recorded = annotation(before, _program.DEFAULT_NAME) or _program.ANY_FOLDER
+        digest = _folder_digest(program) if recorded == _program.ANY_FOLDER else recorded
+        _objects.annotate(program.main, _program.DEFAULT_NAME, digest)
+
+
+def _is_from_same_folder(program: _program.Program, deployment: Obj) -> bool:
+    """Folders of one name can hold different programs. 0.5.0 recorded no folder, so there the code must match."""
+    recorded = annotation(deployment, _program.DEFAULT_NAME)
+    if recorded == _program.ANY_FOLDER:
+        return _code(deployment) == _code(program.main)
+    return recorded == _folder_digest(program)
+
+
+async def name_program(cluster: Cluster, wanted: Wanted, found: Inventory, *, force: bool = False) -> None:
     """A program that the user has not named keeps its Deployment, which owns its saved state."""
     program = wanted.program
     if program and program.folder_name:
-        _program.use_default_objects(program, await _name(cluster, wanted, program, found))
+        _program.use_default_objects(program, await _name(cluster, wanted, program, found, force))
 
 
-async def _name(cluster: Cluster, wanted: Wanted, program: _program.Program, found: Inventory) -> str:
+async def _name(
+    cluster: Cluster, wanted: Wanted, program: _program.Program, found: Inventory, force: bool
+) -> str:
     project, copies = wanted.project, twins(wanted, found)
     unnamed = [obj for obj in found.others if annotation(obj, _program.DEFAULT_NAME)]
     own = [obj for obj in unnamed if project in owners_of(obj)]
     own += [obj for obj in unnamed if copies & {*owners_of(obj)} and _code(obj) == _code(program.main)]
+    # Before it had Devices, the project had its program's name.
+    alone = [
+        obj for obj in unnamed if owners_of(obj) == [name_of(obj)] and not has_devices(found, name_of(obj))
+    ]
+    namesakes = [obj for obj in alone if name_of(obj) == program.folder_name]
+    own += [obj for obj in namesakes if force or _is_from_same_folder(program, obj)]
     if own:
         return name_of(own[0])
     if program.folder_name == project or not is_dns_label(program.folder_name):
@@ -72,7 +108,7 @@ def pin(main: Obj, homes: list[str], before: Obj, running_on: list[str]) -> str:
     spec, earlier = spec_of(pod), (manifests.pod_of(before) if before else None) or {}
     if spec.keys() & {"nodeName", "nodeSelector", "affinity"}:
         return ""
-    node = max(counts, key=lambda name: (counts[name], name in running_on))
+    node = max(counts, key=lambda name: (counts[name], name == node_of(earlier), name in running_on))
     volumes = spec_of(earlier).get("volumes") or []
     if any("persistentVolumeClaim" in volume or NAMES.volume_sd in volume for volume in volumes):
         node = next(iter(running_on), node_of(earlier))

@@ -21,7 +21,9 @@ if TYPE_CHECKING:
     from kube32.python import program as python  # slow to import
 
 DEFAULT_NAME = NAMES.ann_default_name
-"""The annotation of a Deployment whose name the user has not chosen."""
+"""The annotation of a Deployment whose name the user has not chosen. It has a digest of the folder's path."""
+ANY_FOLDER = "true"
+"""Its value in printed manifests, and as 0.5.0 stored it."""
 
 
 class Script(Protocol):
@@ -130,7 +132,7 @@ def use_default_objects(program: Program, name: str) -> None:
     program.main = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
     program.objects = [program.main]
     if program.folder_name:
-        program.main["metadata"]["annotations"] = {DEFAULT_NAME: "true"}
+        program.main["metadata"]["annotations"] = {DEFAULT_NAME: ANY_FOLDER}
     if "kube32.route" in program.script.program.needs.names:
         ports = [{"name": "http", "port": 80, "targetPort": "http"}]
         service = {"type": "NodePort", "selector": {"app": name}, "ports": ports}

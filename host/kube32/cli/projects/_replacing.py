@@ -3,22 +3,26 @@
 import asyncio
 import sys
 from dataclasses import dataclass, replace
+from functools import partial
 from http import HTTPStatus
 
 from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _workloads
+from kube32.cli.projects import _files, _homing, _objects, _workloads
+from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import STOPPED, Change
 from kube32.cli.projects._ownership import claim
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan
 from kube32.client import saved_states
 from kube32.client.api import ApiError
+from kube32.formats._homes import returns_home
 from kube32.formats.objects import (
     Obj,
     annotation,
     is_finished,
+    is_true,
     name_of,
     namespace_of,
     node_of,
@@ -58,25 +62,98 @@ async def _record(cluster: Cluster, obj: Obj, node: str) -> StateRecord | None:
     return next((record for record in records if record.workload == _workload(obj)), None)
 
 
-async def move_of(cluster: Cluster, plan: Plan) -> Move | None:
-    """None unless the program gets another node. Changes nothing."""
-    found, main = plan.inventory, plan.main
-    if main is None or not (main.before and main.restarts and main.node):
+async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Change) -> None:
+    """Adds what applies one object. A workload that moves is stopped first, and gets its files and saved state."""
+    found, move = plan.inventory, await _move_of(cluster, plan, change)
+    files = await _files.actions_for(cluster, found, change, move.source if move else "")
+    subject = _objects.title(change.manifest)
+    if move:
+        warn_if_down(actions, found, move.source)
+    if move and move.obstacle:
+        actions.warnings.append(f"the program will lose any saved state, because {move.obstacle}")
+    # Without an edit, nothing else would replace the pod.
+    needs_stop = move and (move.has_state or files.items or found.is_down(move.source) or not change.restarts)
+    if not change.stops_first and (needs_stop or _is_replaced(change)):
+        add_stop(actions, cluster, found, change, "until it has moved")
+    actions.items += files.items
+    actions.warnings += files.warnings
+    apply = partial(_apply, cluster, plan, change, move)
+    if not move and (pod := _homing.returning_pod(plan, change)):
+        actions.add(apply)
+        detail = f"moved from {node_of(pod)} back to {change.node} by live migration"
+        actions.add(partial(_return, cluster, pod, change.node), subject, detail)
+        return
+    actions.add(apply, subject, _detail(plan, change, move))
+    pod = _homing.away_pod(plan, change)
+    if pod and not move and _homing.is_wanted_home(plan, pod) and not returns_home(pod):
+        mark = partial(_homing.mark_displaced, cluster, pod)
+        actions.add(mark, f"pod/{name_of(pod)}", f"configured to return to node {change.node}")
+
+
+def add_stop(actions: Actions, cluster: Cluster, found: Inventory, change: Change, until: str) -> None:
+    """`until` ends the line of a Deployment."""
+    stop, subject = partial(_stop, cluster, found, change), _objects.title(change.manifest)
+    if change.kind == "Pod":  # it is reported on stderr, also with -o json
+        actions.add(stop, subject, "deleted, with its state", is_quiet=True)
+    else:
+        actions.add(stop, subject, f"stopped {until}")
+
+
+def warn_if_down(actions: Actions, found: Inventory, node: str) -> None:
+    """For a node that the project leaves."""
+    if node in (found.nodes or ()) and found.is_down(node):
+        actions.warnings.append(
+            f"the project may also run on node {node}, with its outputs on, until that reconnects"
+        )
+
+
+def _is_replaced(change: Change) -> bool:
+    return change.kind == "Pod" and change.is_main and bool(change.before)
+
+
+def _detail(plan: Plan, change: Change, move: Move | None) -> str:
+    is_away = bool(_homing.away_pod(plan, change))
+    if move and (plan.steps or move.has_state or is_away):
+        return f"moved from {move.source} to {change.node}{' with its saved state' if move.has_state else ''}"
+    if _is_replaced(change):
+        text = "created"
+    else:
+        text = "configured" if change.stopped else _objects.outcome(change.before, change.after)
+    if change.is_main and (plan.steps or is_away):
+        text += f": {_homing.place(plan, change)}"
+    if change.stops_first or not change.replaces_pods:
+        return text
+    if spec_of(change.manifest).get("strategy") == _objects.RECREATE:
+        return f"{text}; it stops until the new version runs"
+    return f"{text}; it restarts" if plan.project else text
+
+
+async def _return(cluster: Cluster, pod: Obj, home: str) -> str | None:
+    return None if await _homing.migrate(cluster, pod, home) else f"left on node {node_of(pod)}"
+
+
+async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
+    """None unless a workload starts again on another node. Changes nothing."""
+    found, pod = plan.inventory, _homing.returning_pod(plan, change)
+    cannot_migrate = bool(pod) and (found.is_down(node_of(pod)) or not is_true(pod, "Ready"))
+    if not (change.before and change.node and (change.restarts or cannot_migrate)):
+        return None
+    if not change.is_main and change.replicas != 1:
         return None
     source = next(
-        iter(main.homes), state_node(found, main.before) or node_of(manifests.pod_of(main.before) or {})
+        iter(change.homes), state_node(found, change.before) or node_of(manifests.pod_of(change.before) or {})
     )
-    if source in ("", main.node) or main.node in main.homes[: main.replicas]:
+    if source in ("", change.node) or change.node in change.homes[: change.replicas]:
         return None
-    if down := next(filter(found.is_down, (source, main.node)), ""):
+    if down := next(filter(found.is_down, (source, change.node)), ""):
         return Move(source, obstacle=f"node {down} is not Ready")
     try:
-        record = await _record(cluster, main.before, source)
-        await saved_states.read(cluster.client, main.node)
+        record = await _record(cluster, change.before, source)
+        await saved_states.read(cluster.client, change.node)
     except (ApiError, OSError) as error:
         if not isinstance(error, ApiError) or error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
             raise CliError(
-                f"the program cannot move with its saved state, because {source} or {main.node} is not "
+                f"the program cannot move with its saved state, because {source} or {change.node} is not "
                 "responding; try again, or wait until the node is NotReady to move without the state",
                 1,
             ) from None
@@ -85,7 +162,7 @@ async def move_of(cluster: Cluster, plan: Plan) -> Move | None:
     return Move(source, has_state=record is not None)
 
 
-async def stop(cluster: Cluster, found: Inventory, change: Change) -> None:
+async def _stop(cluster: Cluster, found: Inventory, change: Change) -> None:
     """Returns when the pods have ended. A Deployment stays, because it owns the saved state."""
     name, namespace = name_of(change.before), namespace_of(change.before)
     if change.kind == "Pod" and await _objects.stored(cluster, change.before):
@@ -103,18 +180,15 @@ async def stop(cluster: Cluster, found: Inventory, change: Change) -> None:
         await _objects.wait_until_gone(cluster, alive)
 
 
-async def apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None) -> None:
+async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None) -> None:
     """Sets `change.after` to the stored object."""
-    is_replaced = change.kind == "Pod" and change.is_main and bool(change.before)
-    if is_replaced or (move and (move.has_state or plan.inventory.is_down(move.source))):
-        await stop(cluster, plan.inventory, change)
     if move and not move.obstacle and (record := await _record(cluster, change.before, move.source)):
         newer = replace(record, generation=min(record.generation + 1, MAX_GENERATION))
         await saved_states.write(cluster.client, change.node, newer)
     if change.is_main and change.kind == "Deployment" and plan.program and plan.program.from_file:
         stored = await _update(cluster, plan, change)
     else:
-        stored = await _objects.apply(cluster, change.manifest, {} if is_replaced else change.before)
+        stored = await _objects.apply(cluster, change.manifest, {} if _is_replaced(change) else change.before)
     if annotation(stored, STOPPED):
         patch = {"metadata": {"annotations": {STOPPED: None}}, "spec": {"replicas": change.replicas}}
         stored = await cluster.client.patch("Deployment", name_of(stored), patch, namespace_of(stored))

@@ -1,9 +1,11 @@
 """Turns secrets.yaml into a Secret for the program and the drivers. No message here may quote the file."""
 
 import base64
+import hashlib
+import json
 import re
 import secrets
-from contextlib import suppress
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 import yaml
@@ -12,14 +14,19 @@ from kube32.cli import drivers, manifests
 from kube32.cli.errors import CliError
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation
+from kube32.formats.needs import config_names
+from kube32.formats.objects import Obj, annotation, name_of, spec_of
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io.nodes import compose_all
 from kube32.formats.yaml_io.scalars import PREFIX
 
 FILE = "secrets.yaml"
 REVISION = NAMES.ann_secret_revision
-"""Changes with the values, so that their users restart. It is random, because a hash would reveal weak passwords."""
+"""Changes with the values, so that their readers restart. It is random, because a hash would reveal weak passwords.
+
+A Secret has its first revision, and then ",KEY=REVISION" for each key that has changed since.
+"""
+_DRIVER_PREFIXES = ("CONFIG_", "PIN_")  # of the variables that the driver library reads
 _FILE_BYTES = 16 << 10
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
 
@@ -59,17 +66,6 @@ def read(file: Path) -> dict[str, str] | None:
     return values
 
 
-def is_exposed(file: Path) -> bool:
-    """Whether the file is in a git repository, and no .gitignore on the way mentions it."""
-    for folder in file.resolve().parents:
-        with suppress(OSError, TextError):
-            if "secret" in read_text(folder / ".gitignore", 1 << 20):
-                return False
-        if (folder / ".git").exists():
-            return True
-    return False
-
-
 def name_for(project: str) -> str:
     """The name of a new project's Secret."""
     return f"{project}-secrets"
@@ -80,21 +76,74 @@ def encoded(values: dict[str, str]) -> dict[str, str]:
     return {key: base64.b64encode(value.encode()).decode() for key, value in values.items()}
 
 
-def manifest(name: str, values: dict[str, str], before: Obj) -> Obj:
-    """The Secret. It keeps the revision of the stored one, `before`, unless the values differ."""
-    data = encoded(values)
-    revision = annotation(before, REVISION) if before.get("data", {}) == data else None
-    metadata = {"name": name, "annotations": {REVISION: revision or secrets.token_hex(4)}}
+def manifest(name: str, data: dict[str, str], before: Obj) -> Obj:
+    """The Secret, with the revision of the stored one."""
+    metadata = {"name": name, "annotations": {REVISION: annotation(before, REVISION) or "0"}}
     return {"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data}
 
 
-def attach(wanted: Wanted, name: str, revision: str) -> None:
-    """Gives the program and the project's own drivers the Secret as environment variables."""
-    for device in filter(drivers.has_own_driver, wanted.objects):
-        device["spec"].setdefault("secret", {"name": name, "revision": revision})
-    if wanted.program and (pod := manifests.pod_of(wanted.program.main)):
-        container, source = manifests.container_of(pod, wanted.program.name), {"secretRef": {"name": name}}
-        sources = container.get("envFrom") or []
-        if isinstance(sources, list) and source not in sources:
-            container["envFrom"] = [*sources, source]
-        pod["metadata"]["annotations"][REVISION] = revision
+def _revisions(secret: Obj) -> tuple[str, dict[str, str]]:
+    first, *entries = (annotation(secret, REVISION) or "0").split(",")
+    return first, {entry.partition("=")[0]: entry for entry in entries}
+
+
+def next_revision(before: Obj, data: dict[str, str]) -> str:
+    """That of the stored Secret `before`, or {}, once it has this data."""
+    token = secrets.token_hex(4)
+    if not before:
+        return token
+    first, entries = _revisions(before)
+    for key, _ in before.get("data", {}).items() ^ data.items():
+        entries[key] = f"{key}={token}"
+    return ",".join([first, *sorted(entries.values())])
+
+
+def _revision_for(secret: Obj, keys: set[str]) -> str:
+    first, entries = _revisions(secret)
+    changes = sorted(entries[key] for key in keys & entries.keys())
+    return hashlib.sha256(",".join([first, *changes]).encode()).hexdigest()[:8] if changes else first
+
+
+def refers_to(obj: Obj, name: str) -> bool:
+    """Whether a valid Device, pod or workload uses the Secret."""
+    if obj["kind"] == "Device":
+        return bool(spec_of(obj).get("secret", {}).get("name") == name)
+    return name in config_names(manifests.pod_of(obj) or {}, "Secret")
+
+
+def readers(wanted: Wanted, name: str, keys: Collection[str]) -> Iterator[tuple[Obj, set[str]]]:
+    """The program and the own drivers that may read one of the keys, each with those keys."""
+    for obj in wanted.objects:
+        is_program = wanted.program is not None and obj is wanted.program.main
+        if not (is_program or drivers.has_own_driver(obj)):
+            continue
+        variables, spec = wanted.variables_of(obj), json.dumps(spec_of(obj))
+        if variables is None or json.dumps(name) in spec:
+            used = set(keys)
+        else:
+            prefixes = _DRIVER_PREFIXES if obj["kind"] == "Device" else ()
+            used = {
+                key for key in keys if key in variables or key.startswith(prefixes) or f"$({key})" in spec
+            }
+        if used:
+            yield obj, used
+
+
+def attach(wanted: Wanted, secret: Obj) -> None:
+    """Gives its readers the Secret as environment variables."""
+    name, present = name_of(secret), secret.get("data", {}).keys()
+    for obj, keys in readers(wanted, name, present | _revisions(secret)[1].keys()):
+        if keys.isdisjoint(present):
+            continue
+        revision = _revision_for(secret, keys)
+        if obj["kind"] == "Device":
+            obj["spec"].setdefault("secret", {"name": name, "revision": revision})
+        elif wanted.program and (pod := manifests.pod_of(obj)):
+            container, source = (
+                manifests.container_of(pod, wanted.program.name),
+                {"secretRef": {"name": name}},
+            )
+            sources = container.get("envFrom") or []
+            if isinstance(sources, list) and source not in sources:
+                container["envFrom"] = [*sources, source]
+            pod["metadata"]["annotations"][REVISION] = revision

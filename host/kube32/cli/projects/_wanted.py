@@ -16,7 +16,7 @@ from kube32.rules import RulesError, compile_text
 class Wanted:
     """`project` is "" for a module or a rules file that is deployed by itself.
 
-    `node` is "" or the user's choice for everything. `secrets` is None without a secrets.yaml.
+    `node` is "" or the user's choice for everything. `secrets` is None without a usable secrets.yaml.
     `notes` are warnings about the files, such as those that are left out.
     """
 
@@ -28,6 +28,10 @@ class Wanted:
     secrets: dict[str, str] | None = field(default=None, repr=False)
     notes: list[str] = field(default_factory=list)
     uses_https: bool = False
+    has_unusable_secrets: bool = False
+    secrets_error: str = ""
+    unreadable: list[Path] = field(default_factory=list)
+    """Files that seem absent or unrelated only because they cannot be read."""
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
@@ -47,6 +51,12 @@ class Wanted:
     def devices(self) -> list[Obj]:
         """Those of devices.yaml and of pod.yaml."""
         return [obj for obj in self.objects if obj["kind"] == "Device"]
+
+    def variables_of(self, obj: Obj) -> frozenset[str] | None:
+        """The environment variables that the code of one of the `objects` reads. None if they are unknown."""
+        if self.program and self.program.script and obj is self.program.main:
+            return self.program.script.program.needs.variables
+        return next((entry.variables for entry in self.entries if entry.device is obj), None)
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""

@@ -1,4 +1,4 @@
-"""The planner's part for the program, the other objects of pod.yaml, and the Secret. The functions raise CliError."""
+"""The planner's part for the program and the other objects of pod.yaml. The functions raise CliError."""
 
 import copy
 import sys
@@ -8,12 +8,11 @@ from http import HTTPStatus
 from kube32.cli import _delivery, earlier, manifests, memory
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _placement, _program, _secrets
+from kube32.cli.projects import _deletions, _objects, _placement, _program
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._ownership import claim, other_owners
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
-from kube32.cli.projects.inventory import rules_of
 from kube32.cli.projects.plan import Options, Plan
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
@@ -21,19 +20,21 @@ from kube32.formats._projects import WORKLOADS, owners_of
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
 
 
-async def complete(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
-    """Adds to the wanted objects what depends on the cluster: the program's name, earlier options and the Secret."""
-    await _placement.name_program(cluster, wanted, plan.inventory)
+async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
+    """Adds to the wanted objects what depends on the cluster: the program's name and earlier options."""
+    await _placement.name_program(cluster, wanted, plan.inventory, force=plan.force)
     if program := wanted.program:
         if program.flags.node:
             await cluster.check_node(program.flags.node)
         if program.from_file and (current := await cluster.found("Deployment", program.name)):
             program.main = program.objects[0] = with_module(current, program)
         else:
-            _reuse_options(program, await _objects.stored(cluster, program.main))
+            before = await _objects.stored(cluster, program.main)
+            _reuse_options(program, before)
+            _placement.record_folder(program, before)
+            _record_devices(program)
         _program.settle_memory(program, program.main)
         plan.warnings += program.script.warnings(program) if program.script else []
-    await _add_secret(cluster, plan, wanted, options)
     if wanted.uses_https:
         await _check_roots(cluster, plan)
 
@@ -56,20 +57,14 @@ def _reuse_options(program: Program, before: Obj) -> None:
         _program.fill(program)
 
 
-async def _add_secret(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
-    """Without the file, as in a new clone, the project keeps using its Secret."""
-    found, copies = plan.inventory, _placement.twins(wanted, plan.inventory)
-    secrets = [obj for obj in found.others if obj["kind"] == "Secret" and annotation(obj, _secrets.REVISION)]
-    own = [obj for obj in secrets if plan.project in owners_of(obj)]
-    if wanted.secrets is not None:
-        data = _secrets.encoded(wanted.secrets)
-        own += [obj for obj in secrets if copies & {*owners_of(obj)} and obj.get("data") == data]
-        name = name_of(own[0]) if own else _secrets.name_for(plan.project)
-        before = await cluster.found("Secret", name) or {}
-        own = [_secrets.manifest(name, wanted.secrets, before)]
-        plan.changes.append(await change_for(cluster, plan, own[0], before))
-    if own and (wanted.secrets is not None or not options.prune):
-        _secrets.attach(wanted, name_of(own[0]), annotation(own[0], _secrets.REVISION) or "")
+def _record_devices(program: Program) -> None:
+    """So that a command for another project can tell which Devices are in use."""
+    if (
+        program.script
+        and program.main["kind"] != "Device"
+        and (names := program.script.program.needs.devices)
+    ):
+        _objects.annotate(program.main, NAMES.ann_uses_devices, ",".join(sorted(names)))
 
 
 async def _check_roots(cluster: Cluster, plan: Plan) -> None:
@@ -129,15 +124,19 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
 
 async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -> Change:
     """Has the API server validate an object."""
-    claim(manifest, before, plan.project, force=plan.force or _is_earlier_name(plan, before))
+    claim(manifest, before, plan.project, force=plan.force or has_earlier_name(plan, before))
     _delivery.wrap(manifest, (plan.inventory.nodes or {}).values())
     is_main = plan.program is not None and manifest is plan.program.main
     change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)
+    if is_main and plan.project and change.kind == "Pod":
+        _record_home(manifest)
     is_applied = not (
         is_main and plan.program and (plan.program.from_file or (before and change.kind == "Pod"))
     )
     if is_applied:
         change.after = await _preview(cluster, plan, manifest)
+    elif change.kind == "Deployment":
+        change.after = await _preview_update(cluster, manifest)
     # The strategy of the last rollout stays until the next one.
     if (
         spec_of(before).get("strategy") == _objects.RECREATE
@@ -150,14 +149,23 @@ async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -
     return change
 
 
-def _is_earlier_name(plan: Plan, before: Obj) -> bool:
-    """Whether an object is of this pod.yaml from before it had Devices, when the project had the program's name."""
+def has_earlier_name(plan: Plan, before: Obj) -> bool:
+    """Whether an object is of this program from before it had Devices, when the project had the program's name."""
     name = name_of(plan.program.main) if plan.program and plan.project else ""
-    return owners_of(before) == [name] and not _has_devices(plan, name)
+    return owners_of(before) == [name] and not _placement.has_devices(plan.inventory, name)
 
 
-def _has_devices(plan: Plan, project: str) -> bool:
-    return any(obj["kind"] == "Device" or rules_of(obj) for obj in plan.inventory.objects_of(project))
+async def _preview_update(cluster: Cluster, deployment: Obj) -> Obj:
+    metadata = {key: value for key, value in deployment["metadata"].items() if key != "resourceVersion"}
+    return await cluster.client.update("Deployment", deployment | {"metadata": metadata}, dry_run=True)
+
+
+def _record_home(pod: Obj) -> None:
+    """A Deployment's controller does this for its pods."""
+    if node_of(pod):
+        _objects.annotate(pod, NAMES.ann_pinned_to, node_of(pod))
+    else:
+        pod["metadata"].get("annotations", {}).pop(NAMES.ann_pinned_to, None)
 
 
 async def _preview(cluster: Cluster, plan: Plan, manifest: Obj) -> Obj:
@@ -192,15 +200,33 @@ def check_owners(plan: Plan, wanted: Wanted) -> None:
             raise CliError(
                 f"{subject} belongs to project {others[0]}; rename it, or add --force to take it over", 1
             )
+    if plan.force:
+        _warn_of_takeovers(plan)
     if not (plan.program and plan.main) or plan.main.before:
         return
     earlier_names = _placement.twins(wanted, plan.inventory)
-    if not _has_devices(plan, plan.program.folder_name):
+    if not _placement.has_devices(plan.inventory, plan.program.folder_name):
         earlier_names.add(plan.program.folder_name)
     for twin in sorted(earlier_names - {plan.project}):
         for obj in plan.inventory.objects_of(twin):
             if obj["kind"] in WORKLOADS:
                 plan.warnings.append(
                     f"{_objects.short_title(obj)} of project {twin} keeps running; "
-                    f"if that is this project's old name, run kube32-cli remove {twin}"
+                    f"if that is this project's old name, delete it and its saved state with "
+                    f"kube32-cli remove project/{twin}"
                 )
+
+
+def _warn_of_takeovers(plan: Plan) -> None:
+    stored = [*(step.before for step in plan.steps), *(change.before for change in plan.changes)]
+    if plan.rules:
+        stored.append(plan.inventory.summaries.get(plan.rules.rule_set.name, {}))
+    taken: dict[str, list[str]] = {}
+    for obj in stored:
+        for owner in filter(plan.inventory.objects_of, other_owners(obj, plan.project)):
+            taken.setdefault(owner, []).append(_deletions.title(obj))
+    for owner, titles in taken.items():
+        plan.warnings.append(
+            f"--force takes {', '.join(titles)} from project {owner}; "
+            f"if {owner} still needs its share, deploy it again with the same entries"
+        )

@@ -95,6 +95,8 @@ class Plan:
     deleted_others: list[Obj] = field(default_factory=list)
     released: list[Obj] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
+    kept: set[str] = field(default_factory=set)
+    """Objects that stay even with --prune, as in "secret/NAME"."""
 
     @property
     def main(self) -> Change | None:

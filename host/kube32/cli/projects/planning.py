@@ -12,7 +12,7 @@ from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _deletions, _workloads, capacity, inventory, owners
+from kube32.cli.projects import _deletions, _secret_plan, _workloads, capacity, inventory, owners
 from kube32.cli.projects._objects import MANAGER as MANAGER
 from kube32.cli.projects._objects import resource_for, update_advice
 from kube32.cli.projects._ownership import claim
@@ -48,7 +48,8 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         force=options.force,
         program=wanted.program,
     )
-    await _workloads.complete(cluster, plan, wanted, options)
+    await _workloads.complete(cluster, plan, wanted)
+    await _secret_plan.add(cluster, plan, wanted, options)
     await _add_devices(cluster, plan, wanted)
     owners.check_devices(plan, rules, options)
     if wanted.rules:
@@ -60,7 +61,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
             owners.check_rules(plan, rules, wanted.rules, options)
             raise
         owners.check_rules(plan, rules, wanted.rules, options)
-    _deletions.add(plan, rules, prune=options.prune)
+    _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
     try:
@@ -69,6 +70,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
+    _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
     return plan
 

@@ -3,6 +3,7 @@
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 
 from kube32.cli import _rule_pods as rule_sets
@@ -11,6 +12,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import (
     _deletions,
+    _files,
     _lookup,
     _objects,
     _outputs,
@@ -20,6 +22,7 @@ from kube32.cli.projects import (
     owners,
     values,
 )
+from kube32.cli.projects._actions import Actions
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
 from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
@@ -50,6 +53,10 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     """`written` is a project's folder or name. Raises CliError if there is nothing to remove."""
     cluster, name, folder = _lookup.project_for(cluster, written)
     found = await inventory.read(cluster)
+    if written != name and found.objects_of(written):
+        _objects.warn(
+            f"{written} is the folder of project {name}; for project {written}, write project/{written}"
+        )
     plan = Plan(name, found)
     _deletions.add(plan, "", prune=True)
     removal = Removal(name, found, plan.deleted_rules, plan.deleted, plan.deleted_others, plan.released)
@@ -64,6 +71,8 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
         await _add_manifests(cluster, removal, folder)
     if not (removal.rules or removal.devices or removal.others or removal.shared):
         raise _lookup.unknown_project(name, found)
+    plan.deleted = removal.devices
+    _deletions.warn(plan)
     for warning in plan.warnings:
         _objects.warn(warning)
     if not force:
@@ -125,56 +134,64 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
 
 async def describe(cluster: Cluster, removal: Removal) -> list[str]:
     """One line for each object."""
-    lines = [f"rules/{name} deleted" for name in removal.rules]
-    lines += [f"{_deletions.title(obj)} {_fate_of_other(removal.inventory, obj)}" for obj in removal.others]
-    lines += [
-        f"{_deletions.title(obj)} {_deletions.kept_for(obj, removal.project)}" for obj in removal.shared
-    ]
-    for device in removal.devices:
-        lines.append(f"device/{name_of(device)} {await fate_of(cluster, removal.inventory, device)}")
-    return lines
+    return [action.describe(is_done=True) for action in (await _actions_for(cluster, removal)).changes]
 
 
 async def carry_out(cluster: Cluster, removal: Removal) -> None:
-    """What operates the outputs goes first. Raises CliError, ApiError."""
-    found = removal.inventory
+    """Raises CliError, ApiError."""
+    actions = await _actions_for(cluster, removal)
+    await actions.run(print)
+
+
+async def _actions_for(cluster: Cluster, removal: Removal) -> Actions:
+    """What operates the outputs goes first."""
+    found, actions = removal.inventory, Actions()
     cluster = replace(cluster, namespace=found.namespace)
-    for name in removal.rules:
-        await delete_rules(cluster, name, print)
-    await _delete_others(cluster, found, removal.others, print)
-    await delete_devices(cluster, found, removal.devices, print)
-    await _release(cluster, found, removal.project, removal.shared, print)
+    _add_rules(actions, cluster, removal.rules)
+    _add_others(actions, cluster, found, removal.others)
+    await _add_devices(actions, cluster, found, removal.devices)
+    _add_shared(actions, cluster, found, removal.project, removal.shared)
+    return actions
+
+
+def _add_rules(actions: Actions, cluster: Cluster, names: list[str]) -> None:
+    for name in names:
+        actions.add(partial(rule_sets.stop, cluster, name), f"rules/{name}", "deleted")
 
 
 def _fate_of_other(found: Inventory, obj: Obj) -> str:
-    return "deleted with its saved state" if _replacing.state_node(found, obj) else "deleted"
+    if obj["kind"] == "Secret" and obj.get("data"):
+        return f"deleted with {', '.join(sorted(obj['data']))}"
+    fate = "deleted with its saved state" if _replacing.state_node(found, obj) else "deleted"
+    if claims := _files.claims_in(obj):
+        return f"{fate}; its files stay in the volume {', '.join(claims)}"
+    return fate
 
 
-async def _delete_others(
-    cluster: Cluster, found: Inventory, objects: list[Obj], report: Callable[[str], None]
-) -> None:
-    """Returns when their pods have ended, so that none can turn an output on again."""
+def _add_others(actions: Actions, cluster: Cluster, found: Inventory, objects: list[Obj]) -> None:
+    """The actions wait until the pods have ended, so that none can turn an output on again."""
     for obj in objects:
-        await _delete(cluster, obj)
-        report(f"{_deletions.title(obj)} {_fate_of_other(found, obj)}")
+        actions.add(partial(_delete, cluster, obj), _deletions.title(obj), _fate_of_other(found, obj))
     for pod in (pod for obj in objects for pod in found.pods_of(obj)):
         if found.is_down(node_of(pod)):
-            _objects.warn(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
+            actions.warnings.append(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
         else:
-            await _objects.wait_until_gone(cluster, [pod])
+            actions.add(partial(_objects.wait_until_gone, cluster, [pod]))
 
 
-async def _release(
-    cluster: Cluster, found: Inventory, project: str, shared: list[Obj], report: Callable[[str], None]
+def _add_shared(
+    actions: Actions, cluster: Cluster, found: Inventory, project: str, shared: list[Obj]
 ) -> None:
     for obj in shared:
-        if obj["kind"] == "ConfigMap" and rules_of(obj) and found.rules_pod(rules_of(obj)):
-            labels = {NAMES.label_project: _ownership.other_owners(obj, project)[0]}
-            await cluster.client.patch(
-                "Pod", name_of(obj), {"metadata": {"labels": labels}}, cluster.namespace
-            )
-        await _ownership.leave(cluster, obj, project)
-        report(f"{_deletions.title(obj)} {_deletions.kept_for(obj, project)}")
+        release = partial(_release, cluster, found, project, obj)
+        actions.add(release, _deletions.title(obj), _deletions.kept_for(obj, project))
+
+
+async def _release(cluster: Cluster, found: Inventory, project: str, obj: Obj) -> None:
+    if obj["kind"] == "ConfigMap" and rules_of(obj) and found.rules_pod(rules_of(obj)):
+        labels = {NAMES.label_project: _ownership.other_owners(obj, project)[0]}
+        await cluster.client.patch("Pod", name_of(obj), {"metadata": {"labels": labels}}, cluster.namespace)
+    await _ownership.leave(cluster, obj, project)
 
 
 async def fate_of(cluster: Cluster, found: Inventory, device: Obj) -> str:
@@ -194,17 +211,26 @@ async def delete_devices(
     cluster: Cluster, found: Inventory, devices: list[Obj], report: Callable[[str], None]
 ) -> None:
     """Turns outputs off first. Returns when the drivers have stopped, so that their pins and slots are free."""
+    actions = Actions()
+    await _add_devices(actions, cluster, found, devices)
+    await actions.run(report)
+
+
+async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, devices: list[Obj]) -> None:
     for device in devices:
-        name, node, fate = name_of(device), home_of(device), await fate_of(cluster, found, device)
+        subject, node = f"device/{name_of(device)}", home_of(device)
         if found.is_down(node) and node in (found.nodes or ()):
-            print(f"kube32-cli: warning: device/{name} may run until node {node} reconnects", file=sys.stderr)
+            actions.warnings.append(f"{subject} may run until node {node} reconnects")
         else:
-            for warning in await _outputs.turn_off(cluster.client, device):
-                _objects.warn(warning)
-        await _delete(cluster, device)
-        report(f"device/{name} {fate}")
+            actions.add(partial(_turn_off, cluster, device))
+        actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))
     drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
-    await _objects.wait_until_gone(cluster, list(filter(None, drivers)))
+    actions.add(partial(_objects.wait_until_gone, cluster, list(filter(None, drivers))))
+
+
+async def _turn_off(cluster: Cluster, device: Obj) -> None:
+    for warning in await _outputs.turn_off(cluster.client, device):
+        _objects.warn(warning)
 
 
 async def _delete(cluster: Cluster, obj: Obj) -> None:

@@ -26,8 +26,10 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
         cluster, name, _ = _lookup.project_for(cluster, project)
         if plan or not yes:
             found = await removal.find(cluster, project, force=force)
-            for line in await removal.describe(cluster, found):
-                print(line.replace(" ", " would be ", 1), flush=True)
+            actions = await removal._actions_for(cluster, found)
+            actions.print_warnings()
+            for action in actions.changes:
+                print(action.describe(is_done=False), flush=True)
             if plan:
                 return 0
             if not sys.stdin.isatty():

@@ -1,0 +1,196 @@
+"""Copies the files of a program's PVCs to its new node, or names those that stay behind.
+
+A volume has the same path on every node. The originals stay, and no content on the new node is lost.
+"""
+
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from functools import partial
+from http import HTTPStatus
+
+import orjson
+
+from kube32.cli import manifests
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects import inventory
+from kube32.cli.projects._actions import Actions
+from kube32.cli.projects._change import Change
+from kube32.cli.projects.inventory import Inventory
+from kube32.client.api import ApiError
+from kube32.contract import ABI, NAMES, limits_for, resource_of
+from kube32.controllers.claims.facts import holder_of, uses
+from kube32.formats.needs import volume_claims
+from kube32.formats.objects import Obj, annotation, name_of, namespace_of, spec_of
+
+_KIND = "PersistentVolumeClaim"
+_REPLACED = "replaced"
+_NAMED_FILES = 5
+
+
+@dataclass(frozen=True, slots=True)
+class _Folder:
+    """A folder in a node's storage. The methods raise ApiError or OSError."""
+
+    cluster: Cluster
+    node: str
+    path: str
+
+    @property
+    def url(self) -> str:
+        return f"{resource_of('Node').object_path('', self.node, 'proxy')}/storage/{self.path}"
+
+    def can_address(self, name: str) -> bool:
+        return len(f"{self.path}/{name}") <= ABI.limits["file_path_bytes"]
+
+    async def request(self, method: str, name: str, body: bytes | None = None) -> bytes:
+        headers = {} if body is None else {"Content-Length": str(len(body))}
+        url = f"{self.url}/{name}".rstrip("/")
+        async with await self.cluster.client.raw(method, url, headers=headers, body=body) as response:
+            await self.cluster.client.check(response)
+            return await response.read()
+
+    async def sizes(self, prefix: str = "") -> dict[str, int]:
+        """Of all files, by their relative path."""
+        try:
+            entries = orjson.loads(await self.request("GET", prefix))["entries"]
+        except ApiError as error:
+            if not error.is_not_found:
+                raise
+            return {}
+        found: dict[str, int] = {}
+        for entry in entries:
+            name = prefix + entry["name"]
+            if entry.get("dir") and self.can_address(name):
+                found |= await self.sizes(f"{name}/")
+            else:
+                found[name] = entry.get("size", 0)
+        return found
+
+    def copyable(self, sizes: dict[str, int]) -> list[str]:
+        limit = limits_for("board").storage_file_bytes
+        return [name for name, size in sizes.items() if self.can_address(name) and size <= limit]
+
+
+def claims_in(obj: Obj) -> list[str]:
+    """The names of the volumes that a workload has in its node's storage."""
+    return list(volume_claims(manifests.pod_of(obj) or {})) if obj else []
+
+
+async def actions_for(cluster: Cluster, found: Inventory, change: Change, source: str) -> Actions:
+    """`source` is the node that the workload leaves, or "". Run the actions while it is stopped. Raises CliError."""
+    actions, names = Actions(), claims_in(change.after)
+    if not (names and change.node):
+        return actions
+    namespace = namespace_of(change.after) or cluster.namespace
+    claims = {name_of(claim): claim for claim in await inventory._if_allowed(cluster, _KIND, namespace) or ()}
+    for name in names:
+        if spec_of(claims.get(name, {})).get("volumeName"):
+            await _add_claim(actions, cluster, found, change, claims[name], source)
+        elif source and name in claims_in(change.before):
+            actions.warnings.append(f"any files of the volume {name} stay on node {source}")
+    return actions
+
+
+async def _add_claim(
+    actions: Actions, cluster: Cluster, found: Inventory, change: Change, claim: Obj, source: str
+) -> None:
+    node = source if source and _has_storage(found, source) else holder_of(claim)
+    is_removed = found.nodes is not None and node not in found.nodes
+    stays = change.before and not source
+    if node in ("", change.node) or (stays and is_removed):
+        return
+    path, subject = f"volumes/{spec_of(claim)['volumeName']}", f"pvc/{name_of(claim)}"
+    old, new = _Folder(cluster, node, path), _Folder(cluster, change.node, path)
+
+    def leave(files: list[str], cause: str) -> None:
+        named = f" ({_listed(files)})" if files else ""
+        actions.warnings.append(
+            f"files of {subject}{named} stay on node {node}, because {cause}; "
+            f"to list or read them: kubectl get --raw {old.url}/"
+        )
+
+    sizes, obstacle = await _inspect(found, old)
+    if stays:
+        if sizes:
+            leave(list(sizes), f"the program has moved to {new.node} without them")
+        return
+    present, new_obstacle = await _inspect(found, new)
+    if obstacle or new_obstacle:
+        if sizes or obstacle:
+            leave(list(sizes), obstacle or new_obstacle)
+        return
+    others = [
+        pod
+        for pod in found.pods.values()
+        if namespace_of(pod) == namespace_of(claim) and pod not in change.pods
+    ]
+    if user := next((pod for pod in others if uses(pod, name_of(claim))), None):
+        leave(list(sizes), f"pod/{name_of(user)} also uses them")
+        return
+    if not sizes and holder_of(claim) == new.node:  # it returns to the files that it has left behind
+        return
+    names = old.copyable(sizes)
+    if rest := sorted(sizes.keys() - names):
+        leave(rest, "their size or path exceeds the limit of an upload")
+    if present:
+        actions.warnings.append(
+            f"node {new.node} has earlier files of {subject} ({_listed(list(present))}); those with other content "
+            f"are kept: kubectl get --raw {_Folder(cluster, new.node, _REPLACED).url}/"
+        )
+    detail = (
+        f"copied from {node} to {new.node} with {_listed(names) or 'no files'}; the originals stay on {node}"
+    )
+    actions.add(partial(_copy, claim, old, new), subject, detail)
+
+
+def _has_storage(found: Inventory, node: str) -> bool:
+    return annotation((found.nodes or {}).get(node, {}), NAMES.ann_storage) != "false"
+
+
+def _listed(names: list[str]) -> str:
+    more = len(names) - _NAMED_FILES
+    return ", ".join(sorted(names)[:_NAMED_FILES]) + (f" and {more} more" if more > 0 else "")
+
+
+async def _inspect(found: Inventory, folder: _Folder) -> tuple[dict[str, int], str]:
+    """The sizes of the files, and why they cannot be read, or ""."""
+    if found.is_down(folder.node):
+        return {}, f"node {folder.node} is not Ready"
+    if not _has_storage(found, folder.node):
+        return {}, f"node {folder.node} has no microSD card"
+    try:
+        return await folder.sizes(), ""
+    except (ApiError, OSError) as error:
+        if isinstance(error, ApiError) and error.code == HTTPStatus.FORBIDDEN:
+            return {}, "you may not use nodes/proxy"
+        return {}, f"the storage of node {folder.node} is not responding"
+
+
+async def _copy(claim: Obj, old: _Folder, new: _Folder) -> None:
+    """Lists the files again, because the program has run since the plan."""
+    try:
+        await _mirror(old, new)
+    except (ApiError, OSError) as error:
+        raise CliError(
+            f"the program is stopped, because the files of pvc/{name_of(claim)} could not be copied to node "
+            f"{new.node}: {error}. They are intact on {old.node}; try again, or deploy with --node {old.node}",
+            1,
+        ) from None
+    patch = {"metadata": {"annotations": {NAMES.ann_selected_node: new.node}}}
+    await old.cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))
+
+
+async def _mirror(old: _Folder, new: _Folder) -> None:
+    """Sets a file of the new node aside, unless the copy starts with its content."""
+    aside = _Folder(new.cluster, new.node, f"{_REPLACED}/{datetime.now(UTC):%Y%m%d-%H%M%S-%f}")
+    names, present = old.copyable(await old.sizes()), await new.sizes()
+    for name in new.copyable(present):
+        if name not in names:
+            await aside.request("PUT", name, await new.request("GET", name))
+            await new.request("DELETE", name)
+    for name in names:
+        content = await old.request("GET", name)
+        if name in present and not content.startswith(earlier := await new.request("GET", name)):
+            await aside.request("PUT", name, earlier)
+        await new.request("PUT", name, content)

@@ -1,0 +1,93 @@
+"""The planner's part for the Secret of secrets.yaml. The functions raise CliError."""
+
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _objects, _placement, _secrets, _workloads
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.plan import Options, Plan
+from kube32.formats._projects import owners_of
+from kube32.formats.objects import Obj, annotation, name_of
+
+
+async def add(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
+    """Plans the Secret, and gives it to its readers."""
+    deployed = _deployed(plan, wanted)
+    if wanted.secrets is not None:
+        await _add_from_file(cluster, plan, wanted, wanted.secrets, deployed)
+    elif deployed and wanted.secrets_error:
+        raise CliError(wanted.secrets_error)
+    elif deployed and (wanted.has_unusable_secrets or not options.prune):
+        await _keep(cluster, plan, wanted, deployed)
+    elif deployed and (readers := _readers(wanted, deployed)):
+        plan.warnings.append(
+            f"--prune deletes secret/{name_of(deployed)}, because there is no {_secrets.FILE}; "
+            f"{readers} will restart without its values"
+        )
+
+
+def _deployed(plan: Plan, wanted: Wanted) -> Obj:
+    """The project's Secret, also from under its earlier name or from a copy of its folder. {} if it has none."""
+    found, copies = plan.inventory, _placement.twins(wanted, plan.inventory)
+    secrets = [obj for obj in found.others if obj["kind"] == "Secret" and annotation(obj, _secrets.REVISION)]
+    own = [obj for obj in secrets if plan.project in owners_of(obj)]
+    own += [obj for obj in secrets if _workloads.has_earlier_name(plan, obj)]
+    of_copies = [obj for obj in secrets if copies.intersection(owners_of(obj))]
+    if wanted.secrets is not None:
+        own += [obj for obj in of_copies if obj.get("data") == _secrets.encoded(wanted.secrets)]
+    else:
+        listed = set(map(_objects.short_title, wanted.objects))
+        stored = [obj for obj in found.objects if _objects.short_title(obj) in listed]
+        own += [obj for obj in of_copies if any(_secrets.refers_to(each, name_of(obj)) for each in stored)]
+    return own[0] if own else {}
+
+
+def _readers(wanted: Wanted, secret: Obj) -> str:
+    readers = _secrets.readers(wanted, name_of(secret), secret.get("data", {}))
+    return ", ".join(_objects.short_title(obj) for obj, _ in readers)
+
+
+async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> None:
+    """Without a usable file, as in a new clone, the project keeps using its Secret."""
+    subject, readers = _objects.short_title(secret), _readers(wanted, secret)
+    if wanted.has_unusable_secrets:
+        plan.warnings.append(f"{subject} is kept as it is, because {_secrets.FILE} is left out")
+    elif readers:
+        plan.warnings.append(
+            f"there is no {_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
+        )
+    else:
+        return
+    plan.kept.add(subject)
+    if plan.project not in owners_of(secret):
+        manifest = _secrets.manifest(name_of(secret), secret.get("data", {}), secret)
+        plan.changes.append(await _workloads.change_for(cluster, plan, manifest, secret))
+    _secrets.attach(wanted, secret)
+
+
+async def _add_from_file(
+    cluster: Cluster, plan: Plan, wanted: Wanted, values: dict[str, str], deployed: Obj
+) -> None:
+    name = name_of(deployed) if deployed else _secrets.name_for(plan.project)
+    data = _secrets.encoded(values)
+    before = await cluster.found("Secret", name) or {}
+    is_foreign = bool(before) and not (owners_of(before) or annotation(before, _secrets.REVISION))
+    if is_foreign and not plan.force:
+        if not data.items() <= before.get("data", {}).items():
+            plan.warnings.append(
+                f"{_secrets.FILE} is left out, and secret/{name} is used as it is, because deploy did not create "
+                "it; to take it over and overwrite its values, add --force"
+            )
+        _secrets.attach(wanted, before)
+        return
+    if is_foreign:
+        plan.warnings.append(
+            f"--force takes over secret/{name}: {_secrets.FILE} overwrites its values, "
+            "and removing the project deletes all its keys"
+        )
+    change = await _workloads.change_for(cluster, plan, _secrets.manifest(name, data, before), before)
+    # Only the preview shows which keys of other clients stay.
+    revision = _secrets.next_revision(before, change.after.get("data", {}))
+    for secret in (change.manifest, change.after):
+        secret["metadata"]["annotations"][_secrets.REVISION] = revision
+    plan.changes.append(change)
+    _secrets.attach(wanted, change.after)
