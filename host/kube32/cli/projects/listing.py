@@ -5,19 +5,22 @@ import sys
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import inventory
+from kube32.cli.projects import _homing, inventory
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.rules_log import local_line
 from kube32.client._exceptions import last_exceptions
+from kube32.contract import NAMES
 from kube32.formats._projects import WORKLOADS, owners_of
 from kube32.formats.objects import (
     Key,
     Obj,
+    annotation,
     is_deleting,
     is_finished,
     is_true,
     key_of,
+    labels_of,
     name_of,
     node_of,
     spec_of,
@@ -40,6 +43,38 @@ def _state(found: Inventory, workload: Obj) -> str:
     return "" if pods or is_true(workload, "Complete") else "not running"
 
 
+def _placement_problems(found: Inventory, workload: Obj) -> list[str]:
+    problems = []
+    for pod in found.pods_of(workload):
+        if is_deleting(pod) or is_finished(pod):
+            continue
+        if place := _homing.displacement(found, pod):
+            problems.append(f"{short_title(workload)} is {place}")
+        if node := annotation(pod, NAMES.ann_newer_state_on):
+            problems.append(f"{short_title(workload)} started without its newer saved state on node {node}")
+    return problems
+
+
+def _has_pods(found: Inventory, service: Obj) -> bool:
+    selector = spec_of(service).get("selector", {}).items()
+    return any(selector <= labels_of(pod).items() for pod in found.pods.values())
+
+
+def _restarts(pods: list[Obj]) -> int:
+    return sum(
+        each.get("restartCount", 0) for pod in pods for each in status_of(pod).get("containerStatuses") or ()
+    )
+
+
+def _status(item: Obj) -> str:
+    states = item["problems"] or ["Running, with exceptions" if item["exceptions"] else "Running"]
+    restarts = [
+        f"{name} has restarted {'once' if count == 1 else f'{count} times'}"
+        for name, count in item["restarts"].items()
+    ]
+    return "; ".join([*states, *restarts])
+
+
 def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
     def is_own(obj: Obj) -> bool:
         return project in (owners_of(obj) or [""])
@@ -58,6 +93,14 @@ def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
         if not is_true(pod := found.rules_pod(name), "Ready") or is_deleting(pod)
     ]
     problems += [f"{short_title(obj)} is {state}" for obj in programs if (state := _state(found, obj))]
+    problems += [problem for obj in programs for problem in _placement_problems(found, obj)]
+    if not (devices or rules or programs):
+        problems.append(f"nothing runs: it has only {', '.join(map(short_title, found.objects_of(project)))}")
+    elif not programs:
+        services = [obj for obj in found.objects_of(project) if obj["kind"] == "Service"]
+        problems += [f"{short_title(obj)} has no program" for obj in services if not _has_pods(found, obj)]
+    restarts = {short_title(obj): _restarts(found.pods_of(obj)) for obj in (*programs, *devices.values())}
+    restarts |= {f"rules/{name}": _restarts([found.rules_pod(name)]) for name in rules}
     nodes = {home_of(device) for device in devices.values()}
     nodes |= {node_of(pod) for obj in programs for pod in found.pods_of(obj) if not is_finished(pod)}
     raised = [
@@ -76,6 +119,7 @@ def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
         "programs": list(map(name_of, programs)),
         "problems": problems,
         "exceptions": raised,
+        "restarts": {name: count for name, count in restarts.items() if count},
     }
 
 
@@ -94,9 +138,7 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     table = [["NAME", "NODES", "DEVICES", "RULES", "PROGRAM", "STATUS"]]
     for item in items:
         nodes, rules, programs = (",".join(item[key]) or "<none>" for key in ("nodes", "rules", "programs"))
-        status = "; ".join(item["problems"]) or (
-            "Running, with exceptions" if item["exceptions"] else "Running"
-        )
+        status = _status(item)
         table.append([item["name"] or "<none>", nodes, str(len(item["devices"])), rules, programs, status])
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     for row in table:
