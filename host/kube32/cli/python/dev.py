@@ -3,6 +3,7 @@
 import asyncio
 import copy
 import os
+import re
 import sys
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass
@@ -25,6 +26,7 @@ from kube32.sdk.sources import Sources
 
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
 _RELOAD_S = 10.0
+_CRASH = re.compile(r"\[python\] the program has exited with code (?!0)")  # as in port/pod.c
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,9 @@ class Loop:
     ) -> None:
         self._cluster, self._folder, self._stop, self._name, self._flags = cluster, folder, stop, name, flags
         self._running: _Version | None = None
+        self._working: _Version | None = None  # the last one that ran until the next save
+        self._crashed: set[str] = set()  # the pods whose reloaded program has failed
+        self._has_failed = False  # the last deployment
         self._names: dict[str, str] = {}  # of the program's Deployment, by the project
         self._is_reloaded = False  # the pods have newer programs than their objects
         self._followed: set[str] = set()
@@ -62,19 +67,39 @@ class Loop:
                 await self._attempt()
 
     async def finish(self) -> None:
-        """Stores the last version in the objects, so that a replaced pod runs it too."""
-        if self._running is None:
+        """Stores the last working version in the objects, so that a replaced pod runs it too."""
+        is_broken = self._has_failed or bool(self._crashed)
+        if self._running is None and not is_broken:
             return
         print(end="\n" * sys.stdout.isatty())  # after the ^C that the terminal shows
         try:
-            if self._is_reloaded:
-                await self._deploy(self._running, quiet=True)
+            if self._running and not is_broken and await self._store(self._running):
+                _say(
+                    f"{', '.join(self._running.programs) or 'The project'} stays deployed with the last version."
+                )
+            elif self._working:
+                await self._deploy(self._working, quiet=True)
+                # A pod that has outlived a failed rollout may still have reloaded code.
+                await installing.prepare(self._cluster, self._working.wanted.objects)
+                _say(
+                    "The last version failed, so the last working one is deployed. Your files are unchanged."
+                )
         except _FAILURES as error:
             print(f"kube32-cli: {error}. Run kube32-cli deploy to store the last version.", file=sys.stderr)
-            return
-        _say(f"{', '.join(self._running.programs) or 'The project'} stays deployed with the last version.")
+
+    async def _store(self, version: _Version) -> bool:
+        """Returns False if it does not start."""
+        try:
+            if self._is_reloaded:
+                await self._deploy(version, quiet=True)
+        except CliError as error:
+            print(f"kube32-cli: {error}", file=sys.stderr)
+            return False
+        return True
 
     async def _attempt(self) -> None:
+        if self._running and not self._crashed:
+            self._working = self._running
         try:
             version = await self._read()
             await self._follow(version)
@@ -111,13 +136,19 @@ class Loop:
             else:
                 del obj["spec"]["python"]
         files = {"rules": wanted.rules_text, "secrets": wanted.secrets, "notes": wanted.notes}
-        return _Version(wanted, programs, [*objects, files])
+        variables = {
+            name_of(obj): wanted.variables_of(obj) for obj in wanted.objects if installing.program_of(obj)
+        }
+        return _Version(wanted, programs, [*objects, files, variables])
 
     async def _follow(self, version: _Version) -> None:
         def note(line: str, pod: Obj) -> str:
             if line.startswith(archive.START_LINE):
                 self._started.add(f"{name_of(pod)} {line}")
                 self._has_started.set()
+                self._crashed.discard(name_of(pod))
+            elif _CRASH.match(line):
+                self._crashed.add(name_of(pod))
             return f"{name_of(pod)}: {line}" if len(version.programs) > 1 else line
 
         for name in version.programs.keys() - self._followed:
@@ -126,7 +157,13 @@ class Loop:
             self._followed.add(name)
 
     async def _deploy(self, version: _Version, *, quiet: bool) -> None:
-        await _deploy.run(self._cluster, version.wanted, Options(replace=True), quiet=quiet)
+        try:
+            await _deploy.run(self._cluster, version.wanted, Options(replace=True), quiet=quiet)
+        except CliError:
+            self._has_failed = True
+            raise
+        self._has_failed = False
+        self._crashed.clear()
 
     async def _reload(self, before: _Version, version: _Version) -> bool:
         """Returns False if a pod cannot take its program: it does not run, or is blocked."""
