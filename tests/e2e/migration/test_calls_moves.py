@@ -17,7 +17,7 @@ def pods(cluster: SimCluster) -> Iterator[Callers]:
     found = Callers(cluster, SPACE)
     cluster.kubectl("create", "namespace", SPACE)
     found.push("patient", asker(timeout_ms=60000))
-    found.push("mutual", asker(more=TICKS))
+    found.push("mutual", asker(more=TICKS.replace("60000", "2000")))  # their deadlock ends within a freeze
     found.apply(
         *pod_with_service("patient", "wasm://patient", "node-a"),
         *pod_with_service("stuck", "wasm://patient", "node-b"),
@@ -39,10 +39,12 @@ def test_they_move_while_they_wait(pods: Callers) -> None:
 
     with ThreadPoolExecutor() as pool:
         waits = pool.submit(pods.ask, "patient", "http://stuck/hello")
-        cluster.until("the call runs", lambda: not waits.done())
+        snapshot = f"/api/v1/nodes/node-a/proxy/checkpoint/{SPACE}/patient/main?leave=running&timeoutMs=200"
+        cluster.until("a freeze times out", lambda: waits.done() or cluster.http("POST", snapshot)[0] != 200)
+        assert not waits.done(), "a freeze does not cut a call short"
         moves = [pool.submit(move, name) for name in ("patient", "left", "right")]
+        cluster.until("a move is requested", lambda: cluster.get("checkpoints", "-n", SPACE)["items"])
+        assert cluster.http("POST", f"/api/v1/nodes/node-b/proxy/thaw/{SPACE}/stuck/main")[0] == 200
         assert all("Completed" in moved.result() for moved in moves)
-        assert waits.result().result in (-110, 503)  # no answer in time, or nobody has seen the request
-    thaw = f"/api/v1/nodes/node-b/proxy/thaw/{SPACE}/stuck/main"
-    assert cluster.http("POST", thaw)[0] == 200
+        assert waits.result().result == 200
     assert pods.ask("patient", "http://stuck/hello").body == b"hello"

@@ -234,11 +234,7 @@ def _freezable(
 
 
 async def _end_of_call(thread: PodThread, frozen: "asyncio.Future[bool]", timeout_ms: int) -> bool:
-    """Waits for the freeze until the call that runs ends; False if it was the container's last.
-
-    After half of the time the call waits no longer for other pods: they may be moving too, or wait for this one.
-    """
-    hurry = asyncio.get_running_loop().call_later(timeout_ms / 2000, thread.hurry, True)
+    """Waits for the freeze until the call that runs ends; False if it was the container's last."""
     try:
         return await asyncio.wait_for(frozen, timeout_ms / 1000)
     except TimeoutError:
@@ -246,6 +242,3 @@ async def _end_of_call(thread: PodThread, frozen: "asyncio.Future[bool]", timeou
         if export is not None and not thread.frozen:
             raise FreezeTimeout([text.blockers.call_running(export=export, ms=timeout_ms)]) from None
         return thread.frozen
-    finally:
-        hurry.cancel()
-        thread.hurry(False)
