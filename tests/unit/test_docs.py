@@ -16,6 +16,8 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_wasm_stack,
     NAMES.ann_former_uids,
     NAMES.ann_pinned_to,
+    NAMES.ann_away,
+    NAMES.ann_newer_state_on,
     NAMES.ann_rules_program,
     NAMES.ann_rules_spec,
     NAMES.ann_interp_mops,

@@ -33,6 +33,8 @@ _OWNERS_LABELS = (
     NAMES.job_uid,
     NAMES.job_index,
 )
+# The restored pod is placed by the user or the scheduler, and has no home to return to.
+_PLACEMENT = (NAMES.ann_pinned_to, NAMES.ann_away, NAMES.ann_newer_state_on)
 
 
 async def restore(cluster: Cluster, source: str, name: str, node: str) -> Obj:
@@ -81,7 +83,8 @@ def _pod(state: SavedState, name: str, node: str) -> Obj:
     saved = state.pod
     if saved is not None:
         labels = {key: value for key, value in saved.labels.items() if key not in _OWNERS_LABELS}
-        pod["metadata"] = {"name": name, "labels": labels, "annotations": dict(saved.annotations)}
+        annotations = {key: value for key, value in saved.annotations.items() if key not in _PLACEMENT}
+        pod["metadata"] = {"name": name, "labels": labels, "annotations": annotations}
         pod["spec"] = {key: value for key, value in saved.spec.items() if key != "nodeName"}
     else:
         pod["metadata"]["annotations"] = {}

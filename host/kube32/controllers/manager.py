@@ -8,6 +8,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits, resource_of
+from kube32.controllers._state_handover import StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.controller import CheckpointController
 from kube32.controllers.checkpoint.replacement import Replacements
@@ -26,6 +27,7 @@ from kube32.controllers.namespaces import Namespaces
 from kube32.controllers.node_lifecycle import NodeLifecycle
 from kube32.controllers.placer import Placer
 from kube32.controllers.pod_gc import PodGc
+from kube32.controllers.policies._returns import Returns
 from kube32.controllers.policies.full_nodes import FullNodes
 from kube32.controllers.policies.own_moves import OwnMoves
 from kube32.controllers.policies.periodic import PeriodicSaves
@@ -102,8 +104,10 @@ class Controllers:
         )
         kinds_served = self._served(watches)
         namespaces = Namespaces(client, watches["Namespace"], kinds_served)
+        handover = StateHandover(client, watches, limits, self._recorder(NAMES.event_component_controller))
         work: list[_Controller] = [
-            *self._scheduling(watches, placer),
+            handover,
+            *self._scheduling(watches, placer, handover),
             NodeLifecycle(
                 client, nodes, watches["Lease"], limits, self._recorder(NAMES.event_component_node_lifecycle)
             ),
@@ -158,7 +162,7 @@ class Controllers:
             ),
             namespaces,
             *self._namespace_objects(watches),
-            *self._workloads(watches),
+            *self._workloads(watches, handover),
             self._budgets(watches),
             self._routes(watches),
         ]
@@ -172,7 +176,9 @@ class Controllers:
         for controller in work:
             self._tasks.spawn(controller.run, name=type(controller).__name__)
 
-    def _scheduling(self, watches: dict[str, Informer], placer: Placer) -> list[_Controller]:
+    def _scheduling(
+        self, watches: dict[str, Informer], placer: Placer, handover: StateHandover
+    ) -> list[_Controller]:
         """Returns the scheduler, and what binds claims to nodes."""
         client, pods, claims = self._client, watches["Pod"], watches["PersistentVolumeClaim"]
         about_claims = self._recorder(NAMES.event_component_claims)
@@ -183,7 +189,16 @@ class Controllers:
         made_s = self._limits.claim_wait_ms / 1000
         about_pods = self._recorder(NAMES.event_component_scheduler)
         scheduler = Scheduler(
-            client, pods, watches["Node"], claims, placer.bookings, binding, about_pods, 2 * made_s, placer
+            client,
+            pods,
+            watches["Node"],
+            claims,
+            placer.bookings,
+            binding,
+            about_pods,
+            2 * made_s,
+            placer,
+            handover,
         )
         keeper = ClaimKeeper(client, pods, claims, binding, about_claims, made_s)
         if classes is not None:
@@ -198,6 +213,9 @@ class Controllers:
         return [
             MemoryPressure(pods, nodes, placer, moves, self._limits),
             FastestNode(pods, nodes, placer, moves, self._limits),
+            Returns(
+                self._client, watches, placer, self._limits, self._recorder(NAMES.event_component_controller)
+            ),
             FullNodes(
                 Replacements(self._client),
                 pods,
@@ -212,7 +230,7 @@ class Controllers:
             ),
         ]
 
-    def _workloads(self, watches: dict[str, Informer]) -> list[_Controller]:
+    def _workloads(self, watches: dict[str, Informer], handover: StateHandover) -> list[_Controller]:
         """Returns the controllers that own pods."""
         client, pods, limits = self._client, watches["Pod"], self._limits
         held = Held(watches["Checkpoint"])
@@ -221,7 +239,7 @@ class Controllers:
         jobs = self._recorder(NAMES.event_component_jobs)
         return [
             DeploymentController(
-                client, watches["Deployment"], pods, watches["Node"], held, limits, deployments
+                client, watches["Deployment"], pods, watches["Node"], held, limits, deployments, handover
             ),
             DaemonSetController(client, watches["DaemonSet"], pods, watches["Node"], held, limits, daemons),
             JobController(client, watches["Job"], pods, held, limits, jobs),

@@ -10,6 +10,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import CONSTANTS, NAMES, text
+from kube32.controllers._state_handover import Clearance, StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.neighbours import wants_company
@@ -72,6 +73,7 @@ class Scheduler:
         events: EventRecorder,
         claims_s: float = 0.0,
         placer: Placer | None = None,
+        handover: StateHandover | None = None,
     ) -> None:
         """`claims_s`: how long it may take until claims are made for a pod. It waits for them without a word."""
         self._claims_s = claims_s
@@ -79,6 +81,7 @@ class Scheduler:
         self._quiet: dict[Key, asyncio.TimerHandle | None] = {}
         self._client = client
         self._placer = placer
+        self._handover = handover
         self._polls: dict[Key, asyncio.TimerHandle] = {}
         self._binding = binding
         self._pods = pods
@@ -200,11 +203,15 @@ class Scheduler:
         if self._would_displace(key, pod, placement.node):
             self._queue.add_after(key, _VACANCY_POLL_S)
             return
+        clearance = self._handover.prepare(pod, placement.node) if self._handover else Clearance()
+        if clearance.wait_s:
+            self._queue.add_after(key, clearance.wait_s)
+            return
         ticket = self._bookings.book(pod, placement.node)
         self._tickets[key] = ticket
         try:
             await self._binding.bind(pod, placement.node)
-            await self._bind(pod, placement.node)
+            await self._bind(pod, placement.node, clearance.annotations)
         except BaseException:
             self._bookings.release(ticket)
             self._tickets.pop(key, None)
@@ -260,14 +267,16 @@ class Scheduler:
         offered = status_of(node).get("allocatable", {}) | {"pods": str(len(self._pods.items) + 1)}
         return node | {"status": status_of(node) | {"allocatable": offered}}
 
-    async def _bind(self, pod: Obj, node: str) -> None:
+    async def _bind(self, pod: Obj, node: str, annotations: dict[str, str] | None) -> None:
         meta = pod["metadata"]
-        binding = {
+        binding: Obj = {
             "apiVersion": "v1",
             "kind": "Binding",
             "metadata": {"name": meta["name"], "namespace": meta["namespace"], "uid": uid_of(pod)},
             "target": {"apiVersion": "v1", "kind": "Node", "name": node},
         }
+        if annotations:
+            binding["metadata"]["annotations"] = annotations
         await self._client.create("Pod", binding, meta["namespace"], subresource="binding", name=meta["name"])
 
     async def _explain(self, pod: Obj, message: str) -> None:

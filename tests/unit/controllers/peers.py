@@ -21,6 +21,7 @@ from kube32.client.informer import Informer
 from kube32.client.transport import ClientResponse
 from kube32.contract import LIMITS, NAMES, Limits
 from kube32.controllers.manager import Controllers
+from kube32.formats import state_records
 from kube32.formats.k32s import Snapshot, encode
 from kube32.sim.inprocess import InProcessTransport
 from kube32.store import Store
@@ -75,6 +76,8 @@ class ScriptedNode:
         self.preload_status = 200
         # Responses by endpoint: capacity, footprint, stats. The others of these are 404.
         self.reports: dict[str, Obj] = {}
+        self.saved_states: dict[str, state_records.StateRecord] = {}
+        self.states_status = 200
         self.node_ports: Obj = {}
         self.on_routes: Callable[[Obj], Any] | None = None
         self.before_answer: Callable[[], Any] | None = None
@@ -149,6 +152,11 @@ class ScriptedKubelets:
             raise ApiFailure(503, f"node {node} cannot be reached", reason="ServiceUnavailable")
         if peer.before_answer is not None:
             await peer.before_answer()
+        if path == "/savedStates":
+            if method == "PUT" and peer.states_status == 200:
+                record = state_records.parse(b"".join([piece async for piece in others["body"]]))
+                peer.saved_states[record.workload.path] = record
+            return Stream(peer.states_status, state_records.join(list(peer.saved_states.values())))
         if path == "/preload":
             return json_answer(peer.preload_status)
         action, namespace, pod, _container = path.removeprefix("/").split("/")

@@ -14,6 +14,7 @@ from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, Cause, bad_request, conflict, dump, invalid, success
 from kube32.api.verbs import writes
 from kube32.contract import NAMES, resource_of, text
+from kube32.formats._homes import DISPLACED
 from kube32.formats.checkpoints import is_over, phase_of, was_drained
 from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
 from kube32.formats.rule_sets import awaits_restart
@@ -233,6 +234,8 @@ def _replacement(pod: Obj, node: str, annotations: dict[str, str | None]) -> Obj
     if meta.pop("deletionTimestamp", None):  # a restart: the new pod inherits nothing
         meta.pop("deletionGracePeriodSeconds", None)
         annotations[NAMES.ann_former_uids] = None
+    if annotation(pod, NAMES.ann_pinned_to) == node_of(pod) != node:
+        annotations[NAMES.ann_away] = DISPLACED  # a move that a user requested changes this when it succeeds
     meta["uid"] = metadata.new_uid()
     meta["creationTimestamp"] = metadata.now()
     meta["generation"] = 1

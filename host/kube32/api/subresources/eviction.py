@@ -24,6 +24,7 @@ from kube32.api.verbs import delete, delete_options, writes
 from kube32.api.verbs.delete_options import Options
 from kube32.contract import NAMES, Resource, resource_of, text
 from kube32.formats import budgets
+from kube32.formats._homes import home_of
 from kube32.formats.blockers import NEVER, blockers_of, facts_of, pinned_digest
 from kube32.formats.checkpoints import EVICTION, awaits, has_data, is_open, is_stored, may_wait
 from kube32.formats.images import module_of
@@ -64,6 +65,7 @@ async def handle(call: Call) -> Response:
     options = delete_options.of(call, body.get("deleteOptions") or {})
     moves = annotation(body, NAMES.ann_migration) != NEVER
     pod = call.existing().obj
+    _check_home(call, pod)
     # Nodes are queried first: nothing may be awaited between the check of the budgets and the write.
     can_move = moves and not _reasons_to_stay(call, pod)
     obstacle = await _no_room(call, pod) if can_move else ""
@@ -120,6 +122,17 @@ def _evict(call: Call, options: Options, obstacle: str, missing: list[str], *, m
         options.resource_version = ""  # it was checked
     options.uid = uid_of(pod)
     delete.remove(call, call.info.name, options)
+
+
+def _check_home(call: Call, pod: Obj) -> None:
+    """Raises ApiFailure 409 if a stopping worker evicts a program whose home it is: the worker saves that pod."""
+    name = str((controller_of(pod) or {}).get("name"))
+    owner = call.store.get(resource_of("Deployment").object_key(namespace_of(pod), name))
+    home = home_of(pod, None if owner is None else owner.obj)
+    is_own_eviction = home == node_of(pod) == authorizer.node_of(call.user)
+    if is_own_eviction and not any(_open_moves(call, pod)):
+        why = text.answers.stays_at_home(pod=name_of(pod))
+        raise ApiFailure(409, why, details=object_details(call.resource, name_of(pod)))
 
 
 # --- pods that move ---

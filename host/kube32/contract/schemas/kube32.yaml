@@ -6,7 +6,7 @@ types:
     fields:
       apiVersion: {type: string, doc: kube32.io/v1}
       kind: {type: string, doc: Checkpoint}
-      metadata: {type: ObjectMeta, doc: "Standard object metadata. The label kube32.io/trigger records the cause: periodic, eviction, memory-pressure or placement; it is absent for user requests. With the value import, the Checkpoint waits for a snapshot to be uploaded to data."}
+      metadata: {type: ObjectMeta, doc: "Standard object metadata. The label kube32.io/trigger records the cause: periodic, eviction, return, memory-pressure or placement; it is absent for user requests. With the value import, the Checkpoint waits for a snapshot to be uploaded to data."}
       spec: {type: "CheckpointSpec!", doc: "The pod to save or migrate. Immutable except for cancel."}
       status: {type: CheckpointStatus, doc: "Progress and result. Written only through the status subresource."}
   CheckpointSpec:

@@ -8,7 +8,7 @@ import asyncio
 from contextlib import suppress
 
 from kube32.client.api import ApiError
-from kube32.contract import EVENTS, text
+from kube32.contract import EVENTS, NAMES, text
 from kube32.controllers.checkpoint.failure import Busy, NoAnswer, NoRoom, NoSpace, OtherPod, StepFailed
 from kube32.controllers.checkpoint.journey import Journey
 from kube32.controllers.checkpoint.preparation import Plan
@@ -18,9 +18,10 @@ from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import Whereabouts, memory_missing, whereabouts
 from kube32.controllers.placer import saved_footprint
+from kube32.formats._homes import is_away
 from kube32.formats.checkpoints import has_data, is_eviction, is_open, is_stored, phase_of
 from kube32.formats.duration import human
-from kube32.formats.objects import Obj, condition, containers, name_of, node_of, uid_of
+from kube32.formats.objects import Obj, condition, containers, labels_of, name_of, node_of, uid_of
 from kube32.formats.times import now_rfc3339, seconds_since
 
 _TRIES = 3
@@ -234,6 +235,8 @@ class Move:
             message = str(record.status.get("message") or text.failures.resumed_rollback())
             await self._end(pod, phase="Failed", message=message)
             return 0
+        if is_away(pod) and NAMES.label_trigger not in labels_of(record.obj):
+            await self._tools.replacements.mark_moved(pod)
         fields = {"source": self._source, "target": self._target, "ms": self._elapsed_ms()}
         message = EVENTS["Moved"].message.format(**fields)
         await self._end(pod, phase="Completed", newPodName=name_of(pod), message=message, blockers=None)

@@ -4,6 +4,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, resource_of, text
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.record import persevere
+from kube32.formats._homes import MOVED
 from kube32.formats.objects import Obj, container_id, node_of, uid_of
 
 
@@ -50,8 +51,15 @@ class Replacements:
 
     async def drop_restore_from(self, pod: Obj) -> None:
         """Removes restore-from. When the container restarts later, it begins without the saved state."""
+        await self._annotate(pod, {NAMES.ann_restore_from: None})
+
+    async def mark_moved(self, pod: Obj) -> None:
+        """Records that a user has chosen the pod's node, so that it is not brought back to its home."""
+        await self._annotate(pod, {NAMES.ann_away: MOVED})
+
+    async def _annotate(self, pod: Obj, annotations: dict[str, str | None]) -> None:
         meta = pod["metadata"]
-        patch = {"metadata": {"uid": uid_of(pod), "annotations": {NAMES.ann_restore_from: None}}}
+        patch = {"metadata": {"uid": uid_of(pod), "annotations": annotations}}
         try:
             await persevere(lambda: self._client.patch("Pod", meta["name"], patch, meta["namespace"]))
         except ApiError as error:

@@ -14,6 +14,7 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.client.status import Written
 from kube32.contract import NAMES, Limits, text
+from kube32.controllers._state_handover import Clearance, StateHandover
 from kube32.controllers.resources import allocatable
 from kube32.controllers.workloads.delays import Delays
 from kube32.controllers.workloads.deployments import history, rollout
@@ -60,7 +61,9 @@ class DeploymentController:
         held: Held,
         limits: Limits,
         events: EventRecorder,
+        handover: StateHandover | None = None,
     ) -> None:
+        self._handover = handover
         self._client = client
         self._deployments = deployments
         self._pods = pods
@@ -203,7 +206,7 @@ class DeploymentController:
         serving = pods.serving
         if spec_of(deployment).get("paused") or rollout.was_scaled(deployment, past.revisions):
             rollout.scale(deployment, past.current, past.old, serving)
-        elif rollout.is_rolling(deployment):
+        elif rollout.is_rolling(deployment) and not self._must_stop_first(deployment, past, pods):
             current = past.begin()
             rollout.roll(deployment, current, past.old, serving)
         else:
@@ -218,6 +221,10 @@ class DeploymentController:
                 rollout.recreate(deployment, past.current, past.old, old_pods=False)
         in_use = {labels_of(p).get(HASH_LABEL, "") for p in pods.going} | set(pods.by_hash)
         past.trim(in_use, self._limits)
+
+    def _must_stop_first(self, deployment: Obj, past: History, pods: Pods) -> bool:
+        old = [pod for hash_, found in pods.by_hash.items() if hash_ != past.hash for pod in found]
+        return self._handover is not None and self._handover.must_stop_first(deployment, old)
 
     # --- status and events ---
 
@@ -328,7 +335,12 @@ class DeploymentController:
         prefix = f"{name_of(deployment)}-{revision.hash}-"
         pod = self._control.pod_of(deployment, template, prefix, {HASH_LABEL: revision.hash})
         if node := pod["spec"].get("nodeName"):
-            pod["metadata"].setdefault("annotations", {})[NAMES.ann_pinned_to] = node
+            clearance = self._handover.prepare(pod, node) if self._handover else Clearance()
+            if clearance.wait_s:
+                self._queue.add_after(key_of(deployment), clearance.wait_s)
+                return
+            annotations = pod["metadata"].setdefault("annotations", {})
+            annotations.update({NAMES.ann_pinned_to: node, **(clearance.annotations or {})})
         await self._control.create(deployment, pod)
 
 

@@ -1,0 +1,296 @@
+"""Copies a workload's newest saved state to a node before its next pod gets there (docs/internals/moves.md).
+
+The newest copy is on the node where the workload last ran. Generations decide only if that node is unknown, because
+a pod that started with an old generation may have saved since. state_handover.cpp has the same rules.
+"""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, replace
+from functools import partial
+from http import HTTPStatus
+from typing import TypeVar
+
+from kube32.client import saved_states
+from kube32.client.api import ApiClient, ApiError
+from kube32.client.events import EventRecorder
+from kube32.client.informer import Informer
+from kube32.client.tasks import Tasks
+from kube32.contract import NAMES, Limits
+from kube32.formats._homes import home_of
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    controller_of,
+    has_started,
+    is_deleting,
+    is_finished,
+    is_true,
+    name_of,
+    namespace_of,
+    node_of,
+    spec_of,
+    status_of,
+    uid_of,
+)
+from kube32.formats.state_records import MAX_GENERATION, StateRecord
+from kube32.formats.workloads import Workload, state_generation, workload_of
+
+T = TypeVar("T")
+_POLL_S = 0.25
+_NODE_POLL_S = 2.0
+# A copy that no pod has used by then is made again.
+_VALID_S = 5.0
+_FINAL_REFUSALS = (HTTPStatus.NOT_FOUND, HTTPStatus.INSUFFICIENT_STORAGE)
+
+
+class _OutOfReach(Exception):
+    """A node cannot send or store saved state."""
+
+
+@dataclass(frozen=True, slots=True)
+class Clearance:
+    """The pod may go to its node now, with these annotations, unless `wait_s` says when to check again."""
+
+    wait_s: float = 0.0
+    annotations: dict[str, str] | None = None
+
+
+@dataclass(slots=True)
+class _History:
+    """What is known of one workload that has saved state."""
+
+    workload: Workload
+    last_node: str = ""
+    # The node whose copy was out of reach, and the value that the workload got instead.
+    missed_node: str = ""
+    substitute: bytes | None = None
+    is_copying: bool = False
+    is_wait_reported: bool = False
+    prepared_node: str = ""
+    prepared_until: float = 0.0
+
+
+class StateHandover:
+    """Shared by the scheduler and the Deployment controller, which places pinned pods itself."""
+
+    def __init__(
+        self, client: ApiClient, watches: dict[str, Informer], limits: Limits, events: EventRecorder
+    ) -> None:
+        self._client = client
+        self._pods, self._nodes, self._deployments = watches["Pod"], watches["Node"], watches["Deployment"]
+        # A node that has failed is declared lost before this timeout.
+        self._timeout_s = 2 * limits.node_lost_ms / 1000
+        self._events = events
+        self._tasks = Tasks()
+        self._histories: dict[str, _History] = {}
+        self._listed_paths: set[str] = set()
+        self._nodes.subscribe(self._on_node)
+        self._pods.subscribe(self._on_pod)
+
+    async def run(self) -> None:
+        """Keeps the copies in progress until cancelled."""
+        try:
+            await asyncio.Event().wait()
+        finally:
+            await self._tasks.close()
+
+    def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
+        if kind == "DELETED" or _paths_on(node) != _paths_on(old or {}):
+            self._listed_paths = {path for each in self._nodes.items.values() for path in _paths_on(each)}
+            for path in self._histories.keys() - self._listed_paths:
+                if not self._histories[path].is_copying:
+                    del self._histories[path]
+
+    def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
+        if not self._listed_paths or workload_of(pod).path not in self._listed_paths:
+            return
+        if old is not None and _is_live(old) and (kind == "DELETED" or not _is_live(pod)):
+            self._history_of(old).last_node = node_of(old)
+        is_newly_bound = bool(node_of(pod)) and not node_of(old or {}) and not has_started(pod)
+        if is_newly_bound and annotation(pod, NAMES.ann_restore_from) is None:
+            self._warn_if_stale(pod, was_scheduled=old is not None)
+
+    def _warn_if_stale(self, pod: Obj, *, was_scheduled: bool) -> None:
+        newer = annotation(pod, NAMES.ann_newer_state_on)
+        # A pod that a user or a Job creates with a nodeName starts before anything can be copied.
+        if not was_scheduled and not self._deployment_of(pod) and self._is_single(pod):
+            generations = self._generations(workload_of(pod))
+            own = generations.get(node_of(pod), -1)
+            newer = next((node for node, generation in generations.items() if generation > own), None)
+        if newer:
+            self._events.event(pod, "StaleState", node=newer)
+
+    def must_stop_first(self, deployment: Obj, pods: list[Obj]) -> bool:
+        """Whether a program's old pod could still save state on one node while the new one starts on another."""
+        target = node_of(spec_of(deployment)["template"])
+        if spec_of(deployment).get("replicas", 1) != 1 or not self._is_reachable(target):
+            return False
+        return any(
+            node_of(pod) != target
+            and home_of(pod, deployment)
+            and self._is_reachable(node_of(pod))
+            and workload_of(pod).path in self._listed_paths
+            for pod in pods
+        )
+
+    def prepare(self, pod: Obj, target: str) -> Clearance:
+        """Starts the copy that the pod needs on `target`, if any. The pod need not exist yet."""
+        has_snapshot = annotation(pod, NAMES.ann_restore_from) is not None
+        if has_snapshot or workload_of(pod).path not in self._listed_paths or not self._is_single(pod):
+            return Clearance()
+        history = self._history_of(pod)
+        if history.is_copying:
+            return Clearance(_POLL_S)
+        prepared, history.prepared_node = history.prepared_node, ""
+        if prepared == target and _now() < history.prepared_until:
+            missed = history.missed_node
+            return Clearance(annotations={NAMES.ann_newer_state_on: missed} if missed else None)
+        sources = self._sources(pod, target)
+        is_in_place = sources[:1] in ([], [target]) and not history.missed_node
+        if is_in_place and not self._needs_promotion(pod, target):
+            return Clearance()
+        if not is_true(self._nodes.get("", target) or {}, "Ready"):
+            if not history.is_wait_reported:
+                self._events.event(self._deployment_of(pod) or pod, "WaitsForState", node=target)
+            history.is_wait_reported = True
+            return Clearance(_NODE_POLL_S)
+        history.is_copying, history.is_wait_reported = True, False
+        self._tasks.spawn(self._hand_over, pod, target, history)
+        return Clearance(_POLL_S)
+
+    # --- what the objects tell ---
+
+    def _history_of(self, pod: Obj) -> _History:
+        workload = workload_of(pod)
+        history = self._histories.get(workload.path)
+        if history is None or history.workload != workload:
+            history = self._histories[workload.path] = _History(workload)
+        return history
+
+    def _deployment_of(self, pod: Obj) -> Obj | None:
+        owner = controller_of(pod) or {}
+        is_owned = owner.get("kind") == "Deployment"
+        return self._deployments.get(namespace_of(pod), str(owner.get("name"))) if is_owned else None
+
+    def _siblings(self, pod: Obj) -> list[Obj]:
+        """The workload's other pods that have not finished."""
+        workload = workload_of(pod)
+        others = (other for other in self._pods.items.values() if uid_of(other) != uid_of(pod))
+        return [other for other in others if workload_of(other) == workload and not is_finished(other)]
+
+    def _is_single(self, pod: Obj) -> bool:
+        """Replicas on several nodes have a value on each, and none of those replaces another."""
+        if deployment := self._deployment_of(pod):
+            return bool(spec_of(deployment).get("replicas", 1) == 1)
+        return all(map(is_deleting, self._siblings(pod)))
+
+    def _is_reachable(self, name: str) -> bool:
+        node = self._nodes.get("", name) or {}
+        return is_true(node, "Ready") and bool(status_of(node).get("addresses"))
+
+    def _generations(self, workload: Workload) -> dict[str, int]:
+        """By node, the highest first."""
+        found = [(name_of(node), state_generation(node, workload)) for node in self._nodes.items.values()]
+        return {name: number for name, number in sorted(found, key=lambda f: (-f[1], f[0])) if number >= 0}
+
+    def _sources(self, pod: Obj, target: str) -> list[str]:
+        """The nodes that may have a copy, the newest first."""
+        history = self._history_of(pod)
+        live = sorted(filter(_is_live, self._siblings(pod)), key=lambda other: is_true(other, "Ready"))
+        last_node = node_of(live[-1]) if live else history.last_node
+        generations = self._generations(history.workload)
+        holders = sorted(generations, key=lambda node: (-generations[node], node != target))
+        if last_node:
+            return list(dict.fromkeys([last_node, *holders]))
+        # A node that is down still lists the state of a deleted Deployment of the same name.
+        is_new = (self._deployment_of(pod) or {}).get("metadata", {}).get("generation") == 1
+        return [node for node in holders if not is_new or self._is_reachable(node)]
+
+    def _needs_promotion(self, pod: Obj, target: str) -> bool:
+        """Whether the target's own copy lacks the highest generation, and can be rewritten without losing a save."""
+        generations = self._generations(workload_of(pod))
+        own = generations.pop(target, -1)
+        is_outranked = any(generation >= own for generation in generations.values())
+        return is_outranked and self._is_reachable(target) and not any(map(_is_live, self._siblings(pod)))
+
+    def _is_unsettled(self, pod: Obj) -> bool:
+        """Whether the pod may yet write saved state, as it stops or is restored."""
+        is_changing = is_deleting(pod) or annotation(pod, NAMES.ann_restore_from) is not None
+        return is_changing and self._is_reachable(node_of(pod))
+
+    # --- copying ---
+
+    async def _hand_over(self, pod: Obj, target: str, history: _History) -> None:
+        try:
+            deadline = _now() + self._timeout_s
+            while any(map(self._is_unsettled, self._siblings(pod))) and _now() < deadline:  # noqa: ASYNC110
+                await asyncio.sleep(_POLL_S)
+            await self._copy_newest(pod, target, history)
+            history.last_node = history.prepared_node = target
+            history.prepared_until = _now() + _VALID_S
+        finally:
+            history.is_copying = False
+
+    async def _copy_newest(self, pod: Obj, target: str, history: _History) -> None:
+        sources, workload = self._sources(pod, target), history.workload
+        if sources and await self._is_missed_copy_newer(history, sources[0]):
+            sources.insert(0, history.missed_node)
+        history.missed_node, history.substitute = "", None
+        for source in dict.fromkeys(sources):
+            try:
+                record = await self._read(source, workload)
+                if record is None:
+                    continue
+                is_newest = not history.missed_node
+                if is_newest:
+                    highest = max([record.generation, *self._generations(workload).values()])
+                    record = replace(record, generation=min(highest + 1, MAX_GENERATION))
+                if source != target or (is_newest and self._needs_promotion(pod, target)):
+                    await self._request(target, partial(saved_states.write, self._client, target, record))
+            except _OutOfReach:
+                if source == target:
+                    return  # the pod reads that copy itself
+                history.missed_node = history.missed_node or source
+            else:
+                history.substitute = None if is_newest else record.value
+                return
+
+    async def _is_missed_copy_newer(self, history: _History, last_node: str) -> bool:
+        """Whether the workload has saved no other value since it started without its newest one."""
+        if self._nodes.get("", history.missed_node) is None:
+            return False
+        try:
+            record = await self._read(last_node, history.workload)
+        except _OutOfReach:
+            return False
+        return (record.value if record else None) == history.substitute
+
+    async def _read(self, node: str, workload: Workload) -> StateRecord | None:
+        records = await self._request(node, partial(saved_states.read, self._client, node))
+        return next((record for record in records if record.workload == workload), None)
+
+    async def _request(self, node: str, send: Callable[[], Awaitable[T]]) -> T:
+        """Retries while the node is Ready. Raises _OutOfReach."""
+        deadline = _now() + self._timeout_s
+        while self._is_reachable(node) and _now() < deadline:
+            try:
+                return await send()
+            except (ApiError, OSError) as error:
+                if isinstance(error, ApiError) and error.code in _FINAL_REFUSALS:
+                    break
+            await asyncio.sleep(_NODE_POLL_S)
+        raise _OutOfReach
+
+
+def _paths_on(node: Obj) -> set[str]:
+    entries = status_of(node).get("volumesInUse") or ()
+    return {entry.removeprefix(NAMES.saved_state_prefix).rpartition("/")[0] for entry in entries}
+
+
+def _is_live(pod: Obj) -> bool:
+    return has_started(pod) and not is_deleting(pod) and not is_finished(pod)
+
+
+def _now() -> float:
+    return asyncio.get_running_loop().time()
