@@ -69,9 +69,7 @@ async def _acquire(cluster: Cluster, subject: str) -> Obj | None:
                 "Lease", {"metadata": {"name": LEASE}, "spec": spec}, cluster.namespace
             )
         except ApiError as error:
-            if error.code == HTTPStatus.INSUFFICIENT_STORAGE or error.has_cause(
-                text.causes.capacity_exceeded()
-            ):
+            if error.reason == "StorageFull" or error.has_cause(text.causes.capacity_exceeded()):
                 # Removing or pruning a project is the way out of this.
                 warn(f"other commands are not locked out, because the cluster is full: {error.message}")
                 return None
