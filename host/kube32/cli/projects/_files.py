@@ -21,7 +21,7 @@ from kube32.client.api import ApiError
 from kube32.contract import ABI, NAMES, limits_for, resource_of
 from kube32.controllers.claims.facts import holder_of, uses
 from kube32.formats.needs import volume_claims
-from kube32.formats.objects import Obj, annotation, name_of, namespace_of, spec_of
+from kube32.formats.objects import Obj, annotation, name_of, namespace_of, node_of, spec_of
 
 _KIND = "PersistentVolumeClaim"
 _REPLACED = "replaced"
@@ -77,6 +77,16 @@ def claims_in(obj: Obj) -> list[str]:
     return list(volume_claims(manifests.pod_of(obj) or {})) if obj else []
 
 
+def separations(found: Inventory, pod: Obj, claims: list[Obj]) -> list[str]:
+    """Describes each PVC of the pod that is on another node, as after rollout undo."""
+    others = {name for name in found.nodes or () if name != node_of(pod) and _has_storage(found, name)}
+    return [
+        f"runs without the files of pvc/{name_of(claim)} on node {holder_of(claim)}"
+        for claim in claims
+        if uses(pod, name_of(claim)) and holder_of(claim) in others
+    ]
+
+
 async def actions_for(cluster: Cluster, found: Inventory, change: Change, source: str) -> Actions:
     """`source` is the node that the workload leaves, or "". Run the actions while it is stopped. Raises CliError."""
     actions, names = Actions(), claims_in(change.after)
@@ -95,52 +105,65 @@ async def actions_for(cluster: Cluster, found: Inventory, change: Change, source
 async def _add_claim(
     actions: Actions, cluster: Cluster, found: Inventory, change: Change, claim: Obj, source: str
 ) -> None:
-    node = source if source and _has_storage(found, source) else holder_of(claim)
-    is_removed = found.nodes is not None and node not in found.nodes
-    stays = change.before and not source
-    if node in ("", change.node) or (stays and is_removed):
-        return
-    path, subject = f"volumes/{spec_of(claim)['volumeName']}", f"pvc/{name_of(claim)}"
-    old, new = _Folder(cluster, node, path), _Folder(cluster, change.node, path)
+    """A program that has run away from its PVC's node has files on two nodes. One set is used, and the other named."""
+    holder = holder_of(claim)
+    latest = source if source and _has_storage(found, source) else holder
+    stays = bool(change.before) and not source
+    used = change.node if stays or holder == change.node else latest
 
-    def leave(files: list[str], cause: str) -> None:
-        named = f" ({_listed(files)})" if files else ""
-        actions.warnings.append(
-            f"files of {subject}{named} stay on node {node}, because {cause}; "
-            f"to list or read them: kubectl get --raw {old.url}/"
-        )
+    def folder(node: str) -> _Folder:
+        return _Folder(cluster, node, f"volumes/{spec_of(claim)['volumeName']}")
 
-    sizes, obstacle = await _inspect(found, old)
-    if stays:
-        if sizes:
-            leave(list(sizes), f"the program has moved to {new.node} without them")
+    for node in sorted({holder, latest}.intersection(found.nodes or ()) - {used}):
+        sizes, obstacle = await _inspect(found, folder(node))
+        if sizes or (obstacle and _has_storage(found, node)):
+            actions.warnings.append(
+                _staying(claim, folder(node), list(sizes), f"the program uses those of {used}")
+            )
+    if used not in ("", change.node):
+        await _add_copy(actions, found, change, claim, folder(used), folder(change.node))
+
+
+def _staying(claim: Obj, folder: _Folder, files: list[str], cause: str) -> str:
+    named = f" ({_listed(files)})" if files else ""
+    return (
+        f"files of pvc/{name_of(claim)}{named} stay on node {folder.node}, because {cause}; "
+        f"to list or read them: kubectl get --raw {folder.url}"
+    )
+
+
+def _other_user(found: Inventory, change: Change, claim: Obj) -> str:
+    """As an obstacle to the copy, or ""."""
+    for pod in found.pods.values():
+        if namespace_of(pod) == namespace_of(claim) and uses(pod, name_of(claim)) and pod not in change.pods:
+            return f"pod/{name_of(pod)} also uses them"
+    return ""
+
+
+async def _add_copy(
+    actions: Actions, found: Inventory, change: Change, claim: Obj, old: _Folder, new: _Folder
+) -> None:
+    subject = f"pvc/{name_of(claim)}"
+    sizes, unreadable = await _inspect(found, old) if _has_storage(found, old.node) else ({}, "")
+    present, unwritable = await _inspect(found, new)
+    if obstacle := unreadable or unwritable or _other_user(found, change, claim):
+        if sizes or unreadable:
+            actions.warnings.append(_staying(claim, old, list(sizes), obstacle))
         return
-    present, new_obstacle = await _inspect(found, new)
-    if obstacle or new_obstacle:
-        if sizes or obstacle:
-            leave(list(sizes), obstacle or new_obstacle)
-        return
-    others = [
-        pod
-        for pod in found.pods.values()
-        if namespace_of(pod) == namespace_of(claim) and pod not in change.pods
-    ]
-    if user := next((pod for pod in others if uses(pod, name_of(claim))), None):
-        leave(list(sizes), f"pod/{name_of(user)} also uses them")
-        return
-    if not sizes and holder_of(claim) == new.node:  # it returns to the files that it has left behind
+    if not _has_storage(found, old.node):
+        actions.warnings.append(f"node {old.node} has no microSD card, so no files of {subject} are copied")
         return
     names = old.copyable(sizes)
     if rest := sorted(sizes.keys() - names):
-        leave(rest, "their size or path exceeds the limit of an upload")
+        actions.warnings.append(
+            _staying(claim, old, rest, "their size or path exceeds the limit of an upload")
+        )
     if present:
         actions.warnings.append(
             f"node {new.node} has earlier files of {subject} ({_listed(list(present))}); those with other content "
-            f"are kept: kubectl get --raw {_Folder(cluster, new.node, _REPLACED).url}/"
+            f"are kept: kubectl get --raw {_Folder(new.cluster, new.node, _REPLACED).url}"
         )
-    detail = (
-        f"copied from {node} to {new.node} with {_listed(names) or 'no files'}; the originals stay on {node}"
-    )
+    detail = f"copied from {old.node} to {new.node} with {_listed(names) or 'no files'}; the originals stay"
     actions.add(partial(_copy, claim, old, new), subject, detail)
 
 

@@ -5,7 +5,7 @@ import sys
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import _homing, inventory
+from kube32.cli.projects import _files, _homing, inventory
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.rules_log import local_line
@@ -43,7 +43,7 @@ def _state(found: Inventory, workload: Obj) -> str:
     return "" if pods or is_true(workload, "Complete") else "not running"
 
 
-def _placement_problems(found: Inventory, workload: Obj) -> list[str]:
+def _placement_problems(found: Inventory, workload: Obj, claims: list[Obj]) -> list[str]:
     problems = []
     for pod in found.pods_of(workload):
         if is_deleting(pod) or is_finished(pod):
@@ -52,6 +52,7 @@ def _placement_problems(found: Inventory, workload: Obj) -> list[str]:
             problems.append(f"{short_title(workload)} is {place}")
         if node := annotation(pod, NAMES.ann_newer_state_on):
             problems.append(f"{short_title(workload)} started without its newer saved state on node {node}")
+        problems += [f"{short_title(workload)} {each}" for each in _files.separations(found, pod, claims)]
     return problems
 
 
@@ -75,7 +76,7 @@ def _status(item: Obj) -> str:
     return "; ".join([*states, *restarts])
 
 
-def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
+def _item(found: Inventory, project: str, exceptions: dict[Key, Obj], claims: list[Obj]) -> Obj:
     def is_own(obj: Obj) -> bool:
         return project in (owners_of(obj) or [""])
 
@@ -93,7 +94,7 @@ def _item(found: Inventory, project: str, exceptions: dict[Key, Obj]) -> Obj:
         if not is_true(pod := found.rules_pod(name), "Ready") or is_deleting(pod)
     ]
     problems += [f"{short_title(obj)} is {state}" for obj in programs if (state := _state(found, obj))]
-    problems += [problem for obj in programs for problem in _placement_problems(found, obj)]
+    problems += [problem for obj in programs for problem in _placement_problems(found, obj, claims)]
     if not (devices or rules or programs):
         problems.append(f"nothing runs: it has only {', '.join(map(short_title, found.objects_of(project)))}")
     elif not programs:
@@ -128,7 +129,8 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     found = await inventory.read(cluster)
     names = {owner for obj in found.objects for owner in owners_of(obj) or [""]}
     exceptions = await last_exceptions(cluster.client, cluster.namespace)
-    items = [_item(found, name, exceptions) for name in sorted(names)]
+    claims = await inventory._if_allowed(cluster, "PersistentVolumeClaim", cluster.namespace) or []
+    items = [_item(found, name, exceptions, claims) for name in sorted(names)]
     if as_json:
         print_json({"items": items})
         return
