@@ -11,6 +11,7 @@ import pytest
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support.desk import CORE, DEVICES
+from tests.e2e.support.newcomer import Newcomer
 from tests.e2e.support.projects import DEPLOYMENTS, House
 from tests.python.cluster import ask, pod_of, write
 
@@ -154,6 +155,84 @@ def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
     said = cli("deploy", folder, code=None)
     assert "configured" not in said and "secret/vault-secrets is kept" in said and "--prune" not in said
     assert "secret/vault-secrets deleted" in cli("remove", "vault", "--yes")
+
+
+def uids(house):
+    return {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
+
+
+def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "safe", "node: control")
+    house.cluster.kubectl(
+        "create", "secret", "generic", "safe-secrets", "--from-literal=TOKEN=real", "--from-literal=B=b"
+    )
+    said = cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"}), code=None)
+    assert "secret/safe-secrets is used as it is" in said and ask(house.cluster, "safe")[1] == "real"
+    assert "secret/" not in cli("remove", folder, "--plan")
+    assert "--force takes over secret/safe-secrets" in cli("deploy", folder, "--force", code=None)
+    assert ask(house.cluster, "safe")[1] == "mine"
+
+    pods = uids(house)
+    cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine\nUNREAD: x"}))
+    assert uids(house) == pods
+    write(tmp_path / "safe", {"secrets.yaml": "TOKEN:"})
+    assert "the value must be text" in house.refusal("deploy", folder, "--prune")
+    (tmp_path / "safe/secrets.yaml").unlink()
+    assert "deployment/safe will restart without its values" in cli(
+        "deploy", folder, "--prune", "--plan", code=None
+    )
+    (tmp_path / "safe/main.py").write_bytes(bytes(100))
+    said = cli("deploy", folder, "--prune", code=None)
+    assert "deployment/safe is kept, because" in said and " deleted" not in said and uids(house) == pods
+
+
+def test_a_program_that_gets_devices_and_a_name_keeps_its_state(house, tmp_path):
+    cli = house.cluster.cli
+    cli(
+        "deploy",
+        write(tmp_path / "tm", {"main.py": PROGRAM % 1, "secrets.yaml": "TOKEN: a"}),
+        "--node",
+        "control",
+    )
+    said = cli("deploy", project(tmp_path / "other/tm", "name: other\nnode: control"), "--plan", code=None)
+    assert "deployment.apps/other would be created" in said and "remove project/tm" in said
+    assert "deployment/tm would be deleted" in cli("remove", "project/tm", "--plan")
+    cli("deploy", project(tmp_path / "tm", "name: porch\nnode: control", version=2))
+    assert ask(house.cluster, "tm") == [2, "a", 2] and listed(house).keys() == {"porch"}
+
+    house.cluster.kubectl("delete", "deployment/tm", "device/fan", "secret/tm-secrets")
+    assert listed(house)["porch"]["problems"] == ["nothing runs: it has only service/tm"]
+    house.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+
+
+def test_the_loss_of_a_shared_device_is_named(house, tmp_path):
+    cli, vent = house.cluster.cli, project(tmp_path / "vent", "node: control", "air: {driver: flag}")
+    cli("deploy", write(tmp_path / "vent", {"main.py": "import kube32\nair = kube32.Device('air')"}))
+    heat = house.write("heat", {"air": {"driver": "flag"}, "out": {"driver": "flag"}})
+    assert "warning" not in cli("deploy", heat, code=None)
+    assert "--force takes device/air from project vent" in cli("deploy", heat, "--force", code=None)
+    assert "deployment/vent reads the Device air" in cli("remove", heat, "--plan", code=None)
+    said = cli("deploy", house.write("heat", {"out": {"driver": "flag"}}), "--plan", code=None)
+    assert "deployment/vent still uses device/air" in said and "--prune" not in said
+    cli("deploy", vent)
+    assert "device/air kept for project vent" in cli("remove", heat, "--yes")
+
+
+def test_a_failed_edit_leaves_a_working_version(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "slip", "node: control")
+    with Newcomer(house.cluster, tmp_path / "slip").develops() as dev:
+        dev.until("Watching for changes")
+        dev.save('print("start", starts)', 'print("again")', "main.py")
+        dev.until("again")
+        dev.save('print("again")', "misspelled()", "main.py")
+        dev.until("the program has exited")
+        dev.interrupt()
+        dev.until("the last working one is deployed")
+        assert dev.ended() == 0
+    assert ask(house.cluster, "slip") and "again" in cli("logs", "slip")
+    assert "the previous version keeps running" in cli("deploy", folder, code=1)
+    assert ask(house.cluster, "slip")
+    house.cluster.until("a restart", lambda: "deployment/slip has restarted" in cli("projects"))
 
 
 @pytest.mark.nightly

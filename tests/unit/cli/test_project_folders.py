@@ -2,6 +2,7 @@
 
 import json
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -94,6 +95,51 @@ def test_compiled_code_has_devices_and_secrets_too(compiled, line, node):
 def test_a_manifest_for_kubectl_is_still_left_alone(compiled, name):
     done = dry_run(compiled, {name: "apiVersion: v1\nkind: Secret\nmetadata: {name: a}"})
     assert done.exit_code == 0 and f"{name} is left out" in done.stderr
+
+
+@pytest.mark.parametrize("has_git", [False, pytest.param(True, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("patterns", "is_ignored"),
+    [
+        ("secrets.py", False),
+        ("# secrets.yaml", False),
+        ("/secrets.yaml", False),
+        ("secrets.yaml/", False),
+        ("*.yaml\n!secrets.yaml", False),
+        ("*.yaml", True),
+        ("attic/", True),
+        ("/attic/secrets.*", True),
+        ("**/secrets.yaml", True),
+    ],
+)
+def test_only_a_matching_pattern_keeps_the_secrets_out_of_git(compiled, has_git, patterns, is_ignored):
+    (compiled.parent / ".git").mkdir()
+    (compiled.parent / ".gitignore").write_text(patterns)
+    if has_git:
+        subprocess.run(["git", "init", "-q"], cwd=compiled.parent, check=True)
+    said = dry_run(compiled, {"secrets.yaml": "A: b", ".gitignore": ""}).stderr
+    assert ("could be committed" not in said) == is_ignored
+    if has_git:
+        subprocess.run(["git", "add", "-f", "secrets.yaml"], cwd=compiled, check=True)
+        assert "git rm --cached" in dry_run(compiled, {}).stderr
+
+
+@pytest.mark.parametrize(
+    ("code", "is_reader"),
+    [
+        ("import kube32\nenv = 1\nprint(env)", False),
+        ("from kube32 import env\nenv('HOSTNAME')", False),
+        ("from kube32 import env as get\nget('TOKEN')", True),
+        ("import os\nos.getenv('TOKEN')", True),
+        ("import kube32\nkube32.env('token'.upper())", True),
+        ("from kube32 import env\nlist(map(env, ['TOKEN']))", True),
+        ("import kube32\ngetattr(kube32, 'env')('TOKEN')", True),
+        ("import kube32\neval('1')", True),
+    ],
+)
+def test_code_gets_the_secret_if_it_may_read_it(tmp_path, code, is_reader):
+    done = dry_run(tmp_path, {"main.py": code, "secrets.yaml": "TOKEN: a"})
+    assert done.exit_code == 0 and ("secretRef" in done.stdout) == is_reader
 
 
 def test_secrets_that_git_would_commit_get_a_warning(compiled):
