@@ -3,6 +3,8 @@
 import ast
 from dataclasses import dataclass, field
 
+from kube32.sdk._loader import imports_in
+
 _RUNS_TEXT = {"eval", "exec", "compile", "__import__"}
 
 
@@ -51,24 +53,18 @@ def _note(found: References, node: ast.AST, function: str, package: list[str]) -
         case ast.If(ast.Constant(False), body, otherwise):
             for line in body:
                 if isinstance(line, ast.ImportFrom):
-                    base = _base(line, package)
-                    found.lazy |= {alias.name: ".".join([*base, alias.name]) for alias in line.names}
+                    found.lazy |= {each.variable: each.name for each in imports_in(line, package)}
             return [*otherwise]
         case ast.Assign([ast.Name("_attrs")], ast.Dict() as table) if package == ["asyncio"]:
             found.lazy |= {name: f"asyncio.{part}" for name, part in ast.literal_eval(table).items()}
-        case ast.Import(aliases):
-            for alias in aliases:
-                top = alias.name.partition(".")[0]
-                found.imports.append((alias.name, function))
-                found.bindings.add((alias.asname, alias.name) if alias.asname else (top, top))
-        case ast.ImportFrom(_, aliases):
-            for alias in aliases:
-                name = ".".join([*_base(node, package), alias.name])
-                found.imports.append((name, function))
-                found.bindings.add((alias.asname or alias.name, name))
-                found.words.add(alias.name)
-        case ast.Call(ast.Name("__import__"), [ast.Constant(str(name)), *_]):
-            found.imports.append((f"{name}.?", function))
+        case ast.Import() | ast.ImportFrom():
+            for imported in imports_in(node, package):
+                found.imports.append((imported.name, function))
+                found.bindings.add((imported.variable, imported.value))
+                if isinstance(node, ast.ImportFrom):
+                    found.words.add(imported.name.rpartition(".")[2])
+        case ast.Call() if literals := list(imports_in(node, package)):
+            found.imports += [(f"{imported.name}.?", function) for imported in literals]
             return []
         case ast.Call(ast.Name("getattr" | "hasattr"), [ast.Name(owner), ast.Constant(str(name)), *rest]):
             found.attributes.add((owner, name))
@@ -90,8 +86,3 @@ def _note(found: References, node: ast.AST, function: str, package: list[str]) -
         case ast.Constant(str(text)):
             found.strings.add(text)
     return [*ast.iter_child_nodes(node)]
-
-
-def _base(node: ast.ImportFrom, package: list[str]) -> list[str]:
-    start = package[: max(0, len(package) + 1 - node.level)] if node.level else []
-    return start + (node.module.split(".") if node.module else [])

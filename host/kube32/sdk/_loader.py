@@ -1,0 +1,177 @@
+"""Loads the files of a Python program, and resolves their imports as the runtime does.
+
+Nothing here fails on a faulty file, so that it still counts as the project's. Whoever compiles it raises its error.
+"""
+
+import ast
+import re
+import warnings
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from kube32.formats.text_files import TextError, read_text
+from kube32.sdk._imports import TEXT_BYTES, text_of
+from kube32.sdk.errors import SdkError
+
+MAIN_PATH = "main.py"
+"""The path from which the runtime imports a program's first file, whatever its name."""
+MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
+_IMPORT = re.compile(r"\b(?:from[ \t]+[\w.]+[ \t]+import\b|import[ \t][\w., \t]+)")
+# The runtime has no machine code emitter, and this decorator only asks for speed.
+_NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
+
+
+@dataclass(frozen=True, slots=True)
+class Import:
+    """`name` is absolute and dotted. A statement assigns what the dotted name `value` stands for to `variable`."""
+
+    name: str
+    variable: str = ""
+    value: str = ""
+
+
+@dataclass(slots=True)
+class Source:
+    """One module. `file` is None for a package without __init__.py.
+
+    After a `parse_error`, the tree has only the import statements that could be recognized.
+    """
+
+    file: Path | None
+    text: str = ""
+    tree: ast.Module = field(default_factory=lambda: ast.Module([], []))
+    read_error: SdkError | None = None
+    parse_error: SdkError | None = None
+    imports: set[str] = field(default_factory=set)
+    """All dotted names that it imports."""
+    required: dict[str, int] = field(default_factory=dict)
+    """The top-level modules outside the project that it always imports, each with its line."""
+
+
+def imports_in(node: ast.AST, package: Sequence[str]) -> Iterator[Import]:
+    """What a statement or a literal call of __import__ imports, in a file of this package."""
+    match node:
+        case ast.Import(aliases):
+            for alias in aliases:
+                value = alias.name if alias.asname else alias.name.partition(".")[0]
+                yield Import(alias.name, alias.asname or value, value)
+        case ast.ImportFrom(module, aliases, level):
+            base = package[: max(0, len(package) + 1 - level)] if level else []
+            for alias in aliases:
+                name = ".".join(filter(None, [*base, module, alias.name]))
+                yield Import(name, alias.asname or alias.name, name)
+        case ast.Call(ast.Name("__import__"), [ast.Constant(str(name)), *_]):
+            if re.fullmatch(r"[\w-]+(\.[\w-]+)*", name):
+                yield Import(name)
+
+
+def is_main_test(test: ast.expr) -> bool:
+    """Whether a condition holds only in the main file."""
+    if not isinstance(test, ast.Compare):
+        return False
+    has_name = any(getattr(side, "id", "") == "__name__" for side in (test.left, *test.comparators))
+    return has_name and ast.unparse(test) in MAIN_TESTS
+
+
+def nodes_of(tree: ast.AST, is_main: bool) -> Iterator[ast.AST]:
+    """As ast.walk, but without the demonstration that a module runs only as the main program."""
+    pending = [tree]
+    while pending:
+        node = pending.pop()
+        if not is_main and isinstance(node, ast.If) and is_main_test(node.test):
+            pending += reversed(node.orelse)
+        else:
+            yield node
+            pending += reversed(list(ast.iter_child_nodes(node)))
+
+
+def load(
+    main: Path,
+    others: Mapping[str, Path] | None = None,
+    *,
+    reserved: Collection[str] = (),
+    skipped: Collection[Path] = (),
+) -> dict[str, Source]:
+    """The file, the `others` and the project's modules that they import, by the path from which the runtime does.
+
+    A folder without __init__.py cannot replace the `reserved` modules. The `skipped` files are not read.
+    """
+    sources: dict[str, Source] = {}
+    pending: dict[str, Path | None] = {MAIN_PATH: main, **(others or {})}
+    while pending:
+        path, file = pending.popitem()
+        if path in sources or file in skipped:
+            continue
+        source = sources[path] = _read(file) if file else Source(None)
+        for node in nodes_of(source.tree, file == main):
+            for imported in imports_in(node, path.split("/")[:-1]):
+                parts = imported.name.split(".")
+                found = _located(main.parent, parts, reserved)
+                pending |= found
+                source.imports.add(imported.name)
+                if not found and isinstance(node, ast.stmt) and node in source.tree.body:
+                    source.required.setdefault(parts[0], node.lineno)
+    return sources
+
+
+def _read(file: Path) -> Source:
+    source = Source(file)
+    try:
+        source.text = _NATIVE.sub("", read_text(file, TEXT_BYTES).replace("\r\n", "\n"))
+    except OSError as error:
+        source.read_error = SdkError(f"{file}: {error.strerror}")
+    except TextError as error:
+        source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
+        source.text = text_of(file)
+    try:
+        source.tree = _parsed(source.text)
+    except SyntaxError as error:
+        source.parse_error = SdkError(f"{file}:{error.lineno or 1}: SyntaxError: {error.msg}", 1)
+    except (ValueError, RecursionError, MemoryError) as error:
+        source.parse_error = SdkError(f"{file}: cannot be parsed: {error}", 1)
+    if source.parse_error:
+        for start in _IMPORT.findall(source.text):
+            with suppress(SyntaxError):
+                source.tree.body += _parsed(f"{start} _" if start.startswith("from") else start).body
+    return source
+
+
+def _parsed(text: str) -> ast.Module:
+    with warnings.catch_warnings(action="ignore"):
+        try:
+            return ast.parse(text)
+        except TabError:  # MicroPython accepts a mix of tabs and spaces
+            return ast.parse(re.sub(r"(?m)^[ \t]+", lambda indent: indent[0].expandtabs(), text))
+
+
+def _located(folder: Path, name: list[str], reserved: Collection[str]) -> dict[str, Path | None]:
+    """The project's files that an import runs: each package on the way, and the module."""
+    for root in (folder, folder / "lib"):
+        with suppress(OSError):  # such as a name that is too long for a file
+            if found := dict(_files_below(root, name, reserved)):
+                return found
+    return {}
+
+
+def _files_below(root: Path, name: list[str], reserved: Collection[str]) -> Iterator[tuple[str, Path | None]]:
+    for length in range(1, len(name) + 1):
+        path = "/".join(name[:length])
+        if (root / path / "__init__.py").is_file():
+            yield f"{path}/__init__.py", root / path / "__init__.py"
+        elif (root / f"{path}.py").is_file():
+            yield f"{path}.py", root / f"{path}.py"
+            return
+        elif name[0] not in reserved and any((root / path).glob("**/*.py")):
+            yield f"{path}/__init__.py", None
+        else:
+            return
+
+
+def is_for_pods(name: str) -> bool:
+    """Whether a dotted name is of a pod's library, and not of the package kube32 on a computer."""
+    top, *rest = name.split(".")
+    host = {path.name for path in Path(__file__).parents[1].iterdir()} if top == "kube32" else set()
+    is_host = bool(rest) and rest[0] in host and (rest[0] != "mqtt" or len(rest) > 2)  # both have kube32.mqtt
+    return top in ("kube32", "machine", "umachine") and not is_host
