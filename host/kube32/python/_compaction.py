@@ -5,7 +5,7 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 
-from kube32.python import _library, _memory, _mpy, _pruning, runtime
+from kube32.python import _library, _memory, _mpy, _omitted, _pruning, runtime
 
 DRIVER = "kube32/driver.py"
 _COLLECTION_BYTES = 768
@@ -34,7 +34,8 @@ def library_for(
     ]
     private.sort(key=lambda name: (-len(name), name))
     new_names = dict(zip(private, sorted(spare), strict=False))
-    return {path: module.renamed(new_names) for path, module in modules.items()}
+    renamed = {path: module.renamed(new_names) for path, module in modules.items()}
+    return renamed | _omitted.table_for(new_names)
 
 
 @lru_cache(256)

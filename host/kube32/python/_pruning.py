@@ -68,8 +68,8 @@ def _defined_by(node: ast.stmt) -> set[str]:
     return set() if any(name.startswith("__") for name in names) else names
 
 
-def pruned(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[str, str]:
-    """`sources` has the library modules by path. The program must not use reflection."""
+def unused_in(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[ast.stmt, str]:
+    """The definitions that the program does not reach, in their order, each with the path of its module."""
     members = {_CALLED_BY_CLI}.union(*map(_members_in, program))
     variables: dict[str, set[str]] = {path: set() for path in sources}
     unused = {node: path for path, text in sources.items() for node in _statements(ast.parse(text).body)}
@@ -84,6 +84,12 @@ def pruned(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[st
         for node in used:
             members.update(_members_in(node))
             variables[unused.pop(node)].update(_variables_in(node))
+    return unused
+
+
+def pruned(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[str, str]:
+    """`sources` has the library modules by path. The program must not use reflection."""
+    unused = unused_in(sources, program)
     lines = {path: text.split("\n") for path, text in sources.items()}
     for node, path in reversed(unused.items()):
         lines[path][node.lineno - 1 : node.end_lineno] = [" " * node.col_offset + "pass"]

@@ -8,8 +8,9 @@ import signal
 import sys
 import time
 import warnings
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from functools import partial
 
 import click
 
@@ -17,7 +18,7 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj, is_deleting, name_of, spec_of, status_of
+from kube32.formats.objects import Obj, is_deleting, labels_of, name_of, spec_of, status_of
 from kube32.sdk.errors import SdkError
 from kube32.system.shell import END_OF_INPUT
 
@@ -112,19 +113,43 @@ async def _evaluate(cluster: Cluster, pod: Obj, source: str) -> list[str]:
 
 
 async def _evaluate_last(cluster: Cluster, pod: Obj, statements: list[str]) -> list[str]:
-    """A program has only the library modules that it imports, so the input brings those that the session needs."""
     from kube32.cli.python.installing import image
-    from kube32.python import _library, archive
 
-    source, paths = statements[-1], _library_paths(statements)
-    if paths and any(container["image"] == image() for container in spec_of(pod)["containers"]):
-        listing = "print(*__import__('sys').modules)"
-        loaded = "".join(await _evaluate(cluster, pod, listing)).split()
-        missing = {
-            path: _library.compiled(path) for path in paths if _library.module_name(path) not in loaded
-        }
-        source += f"\n#library\n{archive.program(missing)}" if missing else ""
-    return await _evaluate(cluster, pod, source)
+    source, evaluate = statements[-1], partial(_evaluate, cluster, pod)
+    if _library_paths(statements) or NAMES.label_device in labels_of(pod):
+        with suppress(SdkError):  # this installation has no runtime, but the program's own modules still work
+            if any(container["image"] == image() for container in spec_of(pod)["containers"]):
+                source = await _with_library(evaluate, statements)
+    return await evaluate(source)
+
+
+async def _with_library(evaluate: Callable[[str], Awaitable[list[str]]], statements: list[str]) -> str:
+    """A program has only the part of the library that it names. Returns the last input, with the modules that it lacks.
+
+    The functions that a compact library omits are added at once.
+    """
+    from kube32.python import _library, _omitted, archive
+
+    words = "".join(await evaluate(_omitted.LISTING)).split()
+    needed = _library_paths(statements)
+    missing = [path for path in needed if _library.module_name(path) not in words]
+    if new_names := _omitted.new_names_in(words):
+        users = [_parsed(statements[-1]), *(_parsed(_library.sources()[path]) for path in missing)]
+        loaded = [path for name, path in _library.paths().items() if name in words]
+        if additions := _omitted.modules_for(users, loaded, new_names):
+            imports = f"all(__import__('_%d' % n) for n in range({len(additions)}))"
+            await evaluate(f"{imports}\n#library\n{archive.program(additions)}")
+    if not missing:
+        return statements[-1]
+    modules = {path: _library.compiled(path) for path in missing}
+    return f"{statements[-1]}\n#library\n{archive.program(modules)}"
+
+
+def _parsed(source: str) -> ast.Module:
+    """Empty after a syntax error, which the pod reports."""
+    with suppress(SyntaxError, ValueError, RecursionError), warnings.catch_warnings(action="ignore"):
+        return ast.parse(source)
+    return ast.Module([], [])
 
 
 def _library_paths(statements: list[str]) -> list[str]:
@@ -134,8 +159,7 @@ def _library_paths(statements: list[str]) -> list[str]:
     # The program may have imported these.
     files = {"": References(bindings={(name, name) for name in ("asyncio", "kube32", "machine", "time")})}
     for number, source in enumerate(statements):
-        with suppress(SyntaxError, ValueError, RecursionError), warnings.catch_warnings(action="ignore"):
-            files[str(number)] = references_of(ast.parse(source), "")
+        files[str(number)] = references_of(_parsed(source), "")
     try:
         return [path for path in _library.reached(files) if path != "_repl.py"]
     except SdkError:  # this installation has no runtime, but the program's own modules still work
