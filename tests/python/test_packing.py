@@ -81,7 +81,7 @@ def test_boot_py_runs_first_with_the_same_variables(read):
     ]
     assert read("Pin(4, Pin.OUT)", boot="from machine import Pin").needs.outputs == {4}
     (warning,) = read("", boot="import webrepl").warnings
-    assert warning.startswith("boot.py does not run: ") and "boot.py:1: there is no module webrepl" in warning
+    assert warning.startswith("boot.py is left out: ") and "boot.py:1: there is no module webrepl" in warning
 
 
 def test_mistakes_with_kube32_are_found_before_the_pod_runs(read):

@@ -1,7 +1,6 @@
 """Names the entries of spec.config that a user's own driver does not read. It judges by the driver's code."""
 
 import ast
-import warnings
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from fnmatch import fnmatchcase
@@ -12,7 +11,7 @@ from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import setting_key
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.sdk import _imports
+from kube32.sdk import _loader
 
 _PREFIX = "CONFIG_"
 _OF_OUTPUTS = ("max-on-s", "initial", "restore")
@@ -20,7 +19,9 @@ _OF_OUTPUTS = ("max-on-s", "initial", "restore")
 
 def in_python(device: Obj, file: Path) -> list[str]:
     """A warning for each setting. `file` is the driver's main file."""
-    patterns = ["max-age-s", *_patterns(list(_nodes(file)))] if spec_of(device).get("config") else []
+    patterns = (
+        ["max-age-s", "uart-waits", *_patterns(list(_nodes(file)))] if spec_of(device).get("config") else []
+    )
     return _warnings(device, lambda key: any(fnmatchcase(setting_key(key), setting_key(p)) for p in patterns))
 
 
@@ -64,9 +65,8 @@ def _warnings(device: Obj, is_used: Callable[[str], bool]) -> list[str]:
 
 
 def _nodes(file: Path) -> Iterator[ast.AST]:
-    for source in _imports.reachable(file.parent, [file.name]):
-        with suppress(SyntaxError, ValueError, RecursionError), warnings.catch_warnings(action="ignore"):
-            yield from ast.walk(ast.parse(_imports.text_of(source)))
+    for source in _loader.load(file).values():
+        yield from ast.walk(source.tree)
 
 
 def _patterns(nodes: list[ast.AST]) -> Iterator[str]:

@@ -4,7 +4,7 @@ from dataclasses import replace as replaced
 from pathlib import Path
 from typing import TypeAlias
 
-from kube32.cli import manifests
+from kube32.cli import _release_defaults, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.projects import _deploy, _folder, _objects, _placement, _program
 from kube32.cli.projects._deploy import Deployed as Deployed
@@ -12,7 +12,7 @@ from kube32.cli.projects._deploy import settle as settle
 from kube32.cli.projects._objects import print_objects as print_objects
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import pods
+from kube32.cli.python import installing, pods
 from kube32.formats.objects import Obj
 from kube32.sdk.projects import Project
 
@@ -25,9 +25,24 @@ def planned(source: Path, name: str, flags: manifests.PodFlags) -> Plan:
 
 
 def _wanted(plan: Plan) -> Wanted:
-    if isinstance(plan.script, pods.Script) and (devices := plan.script.devices):
-        return Wanted(devices.name, devices.entries, devices.rules, devices.node, plan)
-    return Wanted("" if plan.from_file else _placement.project_for(plan.main), program=plan)
+    wanted = Wanted("" if plan.from_file else _placement.project_for(plan.main), program=plan)
+    if isinstance(script := plan.script, pods.Script):
+        if devices := script.devices:
+            wanted = Wanted(devices.name, devices.entries, devices.rules, devices.node, plan)
+        wanted.defaults = script.defaults
+        wanted.reread = lambda _: _with_earlier_defaults(plan, script)
+    return wanted
+
+
+def _with_earlier_defaults(plan: Plan, script: pods.Script) -> Wanted:
+    """Changes the plan in place, because its caller may have edited the objects."""
+    script.defaults = _release_defaults.EARLIER
+    script.program = installing.read(script.program.file, script.defaults)
+    script.fill(plan)
+    wanted = _wanted(plan)
+    for obj, program in wanted.python_programs:
+        _release_defaults.keep_earlier(obj, program.library)
+    return wanted
 
 
 def _options(plan: Plan, replace: bool) -> Options:

@@ -7,7 +7,7 @@ import unicodedata
 from dataclasses import dataclass, field, replace
 from hashlib import sha256
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import yaml
 
@@ -26,6 +26,9 @@ from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, PYTHON_MAIN, Project
 
+if TYPE_CHECKING:
+    from kube32.python.program import Program  # slow to import
+
 _FILE_BYTES = 1 << 18
 _MOST_DEVICES = 1000
 _NAME_CHARS = 63
@@ -40,11 +43,11 @@ class Entry:
     device: Obj
     place: str
     notes: list[str] = field(default_factory=list, compare=False)
-    variables: frozenset[str] | None = field(default=None, compare=False)
-    """The environment variables that its Python driver reads. None if they are unknown."""
+    program: "Program | None" = field(default=None, compare=False, repr=False)
+    """Its driver, if that is a Python file."""
 
 
-def read(file: Path, *, is_project: bool = True) -> list[Entry]:
+def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Entry]:
     """Raises CliError with the file and line of the first problem. The API server validates the rest of the specs.
 
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
@@ -56,10 +59,10 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
         if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
             found = _manifests(file) if is_project else _any_devices(file)
             _check_manifests(found, documents)
-            return _with_programs(found, file.parent)
+            return _with_programs(found, file.parent, defaults)
         if len(documents) > 1:
             raise error_at(documents[1], "expected one document, found a second")
-        return _with_programs(_short_form(documents[0], file), file.parent)
+        return _with_programs(_short_form(documents[0], file), file.parent, defaults)
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError as error:
@@ -68,15 +71,15 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
         raise CliError(str(error)) from None
 
 
-def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
+def _with_programs(entries: list[Entry], folder: Path, defaults: str) -> list[Entry]:
     """Compiles the drivers that are Python files."""
     for index, entry in enumerate(entries):
         if str(spec_of(entry.device).get("driver")).endswith(".py"):
             from kube32.cli.python import devices  # slow to import
 
             file = folder / entry.device["spec"]["driver"]
-            program = devices.resolve(entry.device, folder)
-            entries[index] = replace(entry, variables=program.needs.variables)
+            program = devices.resolve(entry.device, folder, defaults)
+            entries[index] = replace(entry, program=program)
             entry.notes.extend(_unused_settings.in_python(entry.device, file))
     return entries
 
@@ -85,7 +88,7 @@ def project_name(folder: Path) -> str:
     """The `name` in devices.yaml, or the project label of its first manifest, or else the folder's. Raises CliError."""
     file = folder / DEVICES
     try:
-        for root in compose_all(read_text(file, _FILE_BYTES))[:1] if file.exists() else ():
+        for root in compose_all(read_text(file, _FILE_BYTES))[:1] if Project(folder).uses(DEVICES) else ():
             if given := _child(root, "name") or _child(root, "metadata", "labels", NAMES.label_project):
                 if not is_dns_label(name := fields.text(given, "name")):
                     raise error_at(
@@ -114,8 +117,10 @@ def _as_label(written: str) -> str:
 
 
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
-    given = fields.mapping(root, file.name, ("devices", "node", "name", "program", "programNode"))
+    given = fields.mapping(root, file.name, ("devices", "node", "name", "program", "programNode", "defaults"))
     _check_program(given, Project(file.parent))
+    if given.keys() == {"defaults"}:
+        return []
     if "devices" not in given:
         raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}

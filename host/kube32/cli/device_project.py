@@ -1,12 +1,13 @@
 """Reads the Devices and rules of a project (docs/guide/projects.md)."""
 
-from dataclasses import dataclass
+import copy
+from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kube32.cli import device_file
+from kube32.cli import _release_defaults, device_file
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _deploy, planning
+from kube32.cli.projects import _adoption, _deploy, planning
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
@@ -14,7 +15,7 @@ from kube32.contract.devices import DRIVERS
 from kube32.formats.devices import built_in_of
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import unknown
-from kube32.sdk.projects import DEVICES, MISNAMED, RULES
+from kube32.sdk.projects import DEVICES, MISNAMED, RULES, Project
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +26,7 @@ class DeviceProject:
     rules: Path | None
     name: str = ""
     node: str = ""
+    defaults: str = ""
 
     @property
     def devices(self) -> list[Obj]:
@@ -36,17 +38,26 @@ class DeviceProject:
         return self._wanted().rule_objects(others)
 
     def _wanted(self) -> Wanted:
-        return Wanted(self.name, self.entries, self.rules, self.node)
+        return Wanted(
+            self.name, self.entries, self.rules, self.node, defaults=self.defaults, reread=self._with_defaults
+        )
+
+    def _with_defaults(self, release: str) -> Wanted:
+        wanted = copy.deepcopy(replace(self, defaults=release))._wanted()
+        for device, program in wanted.python_programs:
+            _release_defaults.keep_earlier(device, program.library)
+        return wanted
 
 
-def read(folder: Path, node: str = "") -> DeviceProject:
-    """With `node`, all Devices are on that node. Raises CliError."""
+def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
+    """With `node`, all Devices are on that node. `defaults` overrides the files' choice. Raises CliError."""
+    files, defaults = Project(folder), defaults or _release_defaults.chosen_in(folder)
     for wrong, right in MISNAMED.items():
-        if (folder / wrong).exists():
+        if files.uses(wrong):
             raise CliError(f"{folder / wrong}: rename it to {right}, which is the file that a project uses")
-    entries = device_file.read(folder / DEVICES) if (folder / DEVICES).exists() else []
-    rules = folder / RULES if (folder / RULES).exists() else None
-    project = DeviceProject(entries, rules, device_file.project_name(folder), node)
+    entries = device_file.read(folder / DEVICES, defaults=defaults) if files.uses(DEVICES) else []
+    rules = folder / RULES if files.uses(RULES) else None
+    project = DeviceProject(entries, rules, device_file.project_name(folder), node, defaults)
     for device in project.devices:
         planning.label(device, project.name)
         if node:
@@ -74,7 +85,7 @@ def check_drivers(project: DeviceProject) -> None:
 
 async def plan(cluster: Cluster, project: DeviceProject, options: Options) -> Plan:
     """Changes nothing. Raises CliError if the project cannot be deployed."""
-    return await planning.make(cluster, project.name, project.entries, project.rules, project.node, options)
+    return await planning._make(cluster, await _adoption.resolved(cluster, project._wanted()), options)
 
 
 async def deploy(

@@ -29,8 +29,8 @@ from kube32.python._values import (
     union,
     without_data,
 )
+from kube32.sdk._loader import imports_in, is_main_test
 
-MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
 _Function = ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda
 _Slot = tuple[object, object]
 _PASSES = 16
@@ -224,7 +224,7 @@ class Flow:
             case ast.For() | ast.AsyncFor():
                 with self._looping([node], scope):
                     self._visit_all(node.body + node.orelse, scope)
-            case ast.If(ast.Compare() as test) if scope.file != self._main and _is_main_test(test):
+            case ast.If(test) if scope.file != self._main and is_main_test(test):
                 self._visit_all(node.orelse, scope)
             case ast.If(test, body, otherwise):
                 self._evaluate(test, scope)
@@ -270,20 +270,16 @@ class Flow:
         self._is_skipped = before
 
     def _import(self, node: ast.Import | ast.ImportFrom, scope: Scope) -> None:
-        for alias in node.names:
+        for imported in imports_in(node, self._parts(scope.file)[:-1]):
+            site = (node, imported)
+            module, _, member = imported.value.rpartition(".")
             if isinstance(node, ast.Import):
-                top = alias.name.partition(".")[0]
-                self._store(
-                    scope, alias.asname or top, alias, one(Named(alias.name if alias.asname else top))
-                )
-                continue
-            package = self._parts(scope.file)[: -node.level]
-            module = ".".join([*package, *filter(None, [node.module])])
-            names = (
-                list(self._slots.get(self._modules.get(module), ())) if alias.name == "*" else [alias.name]
-            )
-            for name in map(str, names):
-                self._store(scope, alias.asname or name, alias, self._attribute(Named(module), name))
+                self._store(scope, imported.variable, site, one(Named(imported.value)))
+            elif member != "*":
+                self._store(scope, imported.variable, site, self._attribute(Named(module), member))
+            else:
+                for name in map(str, list(self._slots.get(self._modules.get(module), ()))):
+                    self._store(scope, name, site, self._attribute(Named(module), name))
 
     def _define(self, node: _Function | ast.ClassDef, scope: Scope) -> Scope:
         inner = self._scopes.setdefault(node, Scope(node, scope.file, scope))
@@ -531,11 +527,6 @@ class Flow:
             case "update" | "extend" | "insert" | "pop" | "setdefault", Container():
                 self._store(receiver, UNKNOWN, node, ANYTHING)
         return ANYTHING
-
-
-def _is_main_test(test: ast.Compare) -> bool:
-    has_name = any(getattr(side, "id", "") == "__name__" for side in (test.left, *test.comparators))
-    return has_name and ast.unparse(test) in MAIN_TESTS
 
 
 def _positional(function: Scope) -> list[str]:

@@ -63,7 +63,8 @@ def _numbers(keys: set[object]) -> set[int]:
 class Hardware:
     """Collects the calls with `note`, and completes the Needs with `finish`."""
 
-    def __init__(self, flow: Flow, needs: "Needs") -> None:
+    def __init__(self, flow: Flow, needs: "Needs", *, has_slow_i2c: bool = False) -> None:
+        self._i2c_hz = SETTINGS["i2c-bus"]["hz"][2] if has_slow_i2c else _I2C_HZ
         self._flow, self._needs = flow, needs
         self._named: set[int] = set()  # excludes a pin that only skipped code creates
         self._driven: set[int] = set()
@@ -175,12 +176,13 @@ class Hardware:
         pins = [keys for role, keys in found.items() if role in PIN_ROLES and keys]
         is_fixed = all(len(keys) == len(_numbers(keys) - self._with_mode) == 1 for keys in pins)
         self._needs.bus_pins[name] = _numbers(set().union(*pins)) & self._named
+        self._needs.unresolved_roles |= {(name, role) for role in PIN_ROLES if UNKNOWN in found.get(role, ())}
         settings = {} if is_fixed else {"wired": 0}
         for key, keys in found.items():
             if key in ("hz", "buffer") and (numbers := _numbers(keys) - {0}):
                 settings[key] = max(rules[key][0], min(*numbers, rules[key][1]))
             elif key == "hz":
-                settings[key] = _I2C_HZ
+                settings[key] = self._i2c_hz
             elif len(keys) == len(_numbers(keys)) == 1 and (is_fixed or key not in PIN_ROLES):
                 settings[key] = min(_numbers(keys))
         return settings

@@ -50,6 +50,20 @@ def program(modules: Mapping[str, bytes], flags: int = 0) -> str:
     return base64.b64encode(packed + bytes(-len(packed) % 3)).decode()
 
 
+def _names_in(annotation: str) -> list[str]:
+    """The names of a plain program's entries. Empty for any other text."""
+    names = []
+    try:
+        data, at = base64.b64decode(annotation[_HEADER_CHARS:], validate=True), 0
+        while length := data[at]:
+            names.append(data[at + 1 : at + 1 + length].decode())
+            at += 1 + length
+            at += 4 + struct.unpack_from("<H", data, at)[0]
+    except (ValueError, IndexError, struct.error):
+        return []
+    return names if "main.mpy" in names else []
+
+
 def for_reload(annotation: str, salt: bytes) -> str:
     """The same program with another identity, and with SURVIVES_ERRORS as its only flag."""
     header = hashlib.sha256(salt).digest()[:_HASH_BYTES] + bytes([SURVIVES_ERRORS, 0, 0])

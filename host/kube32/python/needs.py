@@ -4,16 +4,16 @@ Topics, pins and ports count if they are constants, which `_flow` follows throug
 """
 
 import ast
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.contract import NAMES
-from kube32.python import _hardware
-from kube32.python._flow import MAIN_TESTS as _MAIN_TESTS
+from kube32.python import _hardware, _silence
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
+from kube32.sdk._loader import nodes_of as nodes_of
 from kube32.sdk.errors import SdkError
 
 _GRANTS = {
@@ -56,19 +56,13 @@ class Needs:
     """Describes each call with unknown hardware, with the kind of resource that it needs."""
     variables: frozenset[str] | None = None
     """The environment variables that it reads. None if they are unknown."""
+    unresolved_roles: set[tuple[str, str]] = field(default_factory=set)
+    """Each pin of a bus that is unknown, such as ("uart-1", "tx")."""
+    silence: str = ""
+    """Where a driver with a measurement reports that it has nothing new."""
 
 
-def nodes_of(tree: ast.AST, is_main: bool) -> Iterator[ast.AST]:
-    """As ast.walk, but without the demonstration that a module runs only as the main program."""
-    pending = [tree]
-    while pending:
-        node = pending.pop()
-        if is_main or not (isinstance(node, ast.If) and ast.unparse(node.test) in _MAIN_TESTS):
-            yield node
-            pending += reversed(list(ast.iter_child_nodes(node)))
-
-
-def needs_of(trees: Mapping[Path, ast.Module], main: Path) -> Needs:
+def needs_of(trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = False) -> Needs:
     """Raises SdkError for code that cannot work in a pod."""
     for file, tree in trees.items():
         for node in nodes_of(tree, file == main):
@@ -80,10 +74,12 @@ def needs_of(trees: Mapping[Path, ast.Module], main: Path) -> Needs:
     flow = Flow(trees, main, _result_of)
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
-    hardware = _hardware.Hardware(flow, needs)
+    hardware = _hardware.Hardware(flow, needs, has_slow_i2c=is_of_0_4)
     for name, call in flow.calls:
         hardware.note(name, call)
         _note(needs, name, call)
+        if name == "kube32.driver.readings":
+            needs.silence = _silence.place_of(call, trees[call.file])
         if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
             _open(needs, call, main.parent)
     hardware.finish()

@@ -2,17 +2,15 @@
 
 import ast
 import re
-import warnings
-from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.formats.text_files import TextError, read_text
 from kube32.python import _compaction, _library, _memory, _mistakes, _mpy, archive, runtime
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
-from kube32.python.needs import Needs, needs_of, nodes_of
+from kube32.python.needs import Needs, needs_of
+from kube32.sdk import _loader
 from kube32.sdk.errors import SdkError
 
 MAIN = "main.py"
@@ -26,10 +24,7 @@ _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
 _INTEGER_BITS = 1 << 18  # a larger literal cannot fit a module, and takes minutes to compile
-_SOURCE_BYTES = 1 << 18
 _COMPACTED_BYTES = 12 << 10  # a longer driver cannot fit in one page
-# The runtime has no machine code emitter, and this decorator only asks for speed.
-_NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +42,8 @@ class Program:
     warnings: tuple[str, ...] = ()
     compact: "Program | None" = None
     is_compact: bool = False
+    files: tuple[Path, ...] = ()
+    """The sources of `modules`."""
 
     @property
     def code_bytes(self) -> int:
@@ -71,39 +68,36 @@ def available() -> frozenset[str]:
     )
 
 
-def read(file: Path) -> Program:
-    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
-    found, boot = _read(file, None), file.with_name(_BOOT)
+def read(file: Path, *, is_of_0_4: bool = False) -> Program:
+    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line.
+
+    With `is_of_0_4`, the program keeps that release's defaults: boot.py does not run, and I2C has 100 kHz.
+    """
+    found, boot = _read(file, None, is_of_0_4=is_of_0_4), file.with_name(_BOOT)
     if file.name != MAIN or _BOOT in found.modules or not boot.is_file():
         return found
-    try:
-        return _read(file, boot)
-    except SdkError as error:  # a board's boot.py often only sets up what the node manages
-        return replace(found, warnings=(*found.warnings, f"{_BOOT} does not run: {error}"))
+    cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
+    if not is_of_0_4:
+        try:
+            return _read(file, boot)
+        except SdkError as error:  # a board's boot.py often only sets up what the node manages
+            cause = str(error)
+    return replace(found, warnings=(*found.warnings, f"{_BOOT} is left out: {cause}"))
 
 
-def _read(file: Path, boot: Path | None) -> Program:
+def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
-    pending: dict[str, Path | None] = {MAIN: file, _BOOT_PATH: boot} if boot else {MAIN: file}
-    while pending:
-        path, source = pending.popitem()
-        if path in modules:
-            continue
-        if source is None:  # a package without __init__.py
-            modules[path] = runtime.compiler().compile(path, "")
-            references[path] = References()
-            continue
-        modules[path], trees[source] = _compiled(source, source.name if source in (file, boot) else path)
-        references[path] = references_of(trees[source], path)
-        package = path.split("/")[:-1]
-        for line, name, is_required in _imports(trees[source], package, source == file):
-            found = _located(file.parent, name)
-            if is_required and not found and name[0] not in available():
-                advice = advice_for(name[0])
-                raise SdkError(f"{source}:{line}: there is no module {name[0]}; {advice}", 1)
-            pending |= found
+    for path, source in _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED).items():
+        is_first = source.file in (file, boot)
+        modules[path] = _compiled(source, source.file.name if source.file and is_first else path)
+        references[path] = references_of(source.tree, path)
+        if source.file:
+            trees[source.file] = source.tree
+        for name, line in source.required.items():
+            if name not in available():
+                raise SdkError(f"{source.file}:{line}: there is no module {name}; {advice_for(name)}", 1)
     if boot:  # both files have the same variables
         trees[file].body[:0] = [
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
@@ -111,7 +105,16 @@ def _read(file: Path, boot: Path | None) -> Program:
     library = _library.modules_for(references)
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values())
-    whole = Program(file, dict(sorted(modules.items())), needs_of(trees, file), library, heap_bytes, notes)
+    needs = needs_of(trees, file, is_of_0_4=is_of_0_4)
+    whole = Program(
+        file,
+        dict(sorted(modules.items())),
+        needs,
+        library,
+        heap_bytes,
+        notes,
+        files=tuple(trees),
+    )
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return whole
     return replace(whole, compact=_compacted(whole, references, list(trees.values())))
@@ -133,71 +136,28 @@ def _checked(main: Path, trees: dict[Path, ast.Module]) -> tuple[str, ...]:
     return tuple(message for file, tree in trees.items() for check in checks for message in check(file, tree))
 
 
-def _parsed(text: str) -> ast.Module:
-    with warnings.catch_warnings(action="ignore"):
-        try:
-            return ast.parse(text)
-        except TabError:  # MicroPython accepts a mix of tabs and spaces
-            return ast.parse(re.sub(r"(?m)^[ \t]+", lambda indent: indent[0].expandtabs(), text))
-
-
-def _check_integers(file: Path, text: str) -> None:
-    if max(map(len, re.findall(r"\w+", text)), default=0) > _INTEGER_BITS // 4:
-        for node in ast.walk(_parsed(text)):
+def _check_integers(source: _loader.Source) -> None:
+    if max(map(len, re.findall(r"\w+", source.text)), default=0) > _INTEGER_BITS // 4:
+        if source.parse_error:
+            raise source.parse_error
+        for node in ast.walk(source.tree):
             if isinstance(node, ast.Constant) and isinstance(node.value, int) and node.value >> _INTEGER_BITS:
-                raise SdkError(f"{file}:{node.lineno}: the number has too many digits", 1)
+                raise SdkError(f"{source.file}:{node.lineno}: the number has too many digits", 1)
 
 
-def _compiled(file: Path, name: str) -> tuple[bytes, ast.Module]:
-    try:
-        text = _NATIVE.sub("", read_text(file, _SOURCE_BYTES).replace("\r\n", "\n"))
-        _check_integers(file, text)
-        code = runtime.compiler().compile(name, text, str(file))
-        tree = _parsed(text)
-    except OSError as error:
-        raise SdkError(f"{file}: {error.strerror}") from None
-    except TextError as error:
-        raise SdkError(f"{file}:{error.line or 1}: {error.problem}") from None
-    except SyntaxError as error:
-        raise SdkError(f"{file}:{error.lineno or 1}: SyntaxError: {error.msg}", 1) from None
-    except (ValueError, RecursionError, MemoryError) as error:
-        raise SdkError(f"{file}: cannot be parsed: {error}", 1) from None
+def _compiled(source: _loader.Source, name: str) -> bytes:
+    """MicroPython's message about a syntax error takes precedence over CPython's."""
+    file = source.file or name
+    if source.read_error:
+        raise source.read_error
+    _check_integers(source)
+    code = runtime.compiler().compile(name, source.text, str(file))
+    if source.parse_error:
+        raise source.parse_error
     if len(code) > archive.MODULE_BYTES:
         raise SdkError(
             f"{file} compiles to {len(code)} bytes, and the limit of a module is {archive.MODULE_BYTES}", 1
         )
     if len(name.encode()) > archive.PATH_BYTES:
         raise SdkError(f"{file}: the path of a module can have at most {archive.PATH_BYTES} bytes")
-    return code, tree
-
-
-def _imports(tree: ast.Module, package: list[str], is_main: bool) -> Iterator[tuple[int, list[str], bool]]:
-    """The line, the dotted name, and whether the import always runs."""
-    for node in nodes_of(tree, is_main):
-        if isinstance(node, ast.Import):
-            yield from ((node.lineno, alias.name.split("."), node in tree.body) for alias in node.names)
-        elif isinstance(node, ast.ImportFrom):
-            base = package[: max(0, len(package) + 1 - node.level)] if node.level else []
-            base += node.module.split(".") if node.module else []
-            for alias in node.names:
-                yield node.lineno, [*base, alias.name], node in tree.body
-
-
-def _located(folder: Path, name: list[str]) -> dict[str, Path | None]:
-    """The project's files that an import runs: each package on the way, and the module."""
-    for root in (folder, folder / "lib"):
-        found: dict[str, Path | None] = {}
-        for length in range(1, len(name) + 1):
-            path = "/".join(name[:length])
-            if (root / path / "__init__.py").is_file():
-                found[f"{path}/__init__.py"] = root / path / "__init__.py"
-            elif (root / f"{path}.py").is_file():
-                found[f"{path}.py"] = root / f"{path}.py"
-                break
-            elif name[0] not in _RESERVED and any((root / path).glob("**/*.py")):
-                found[f"{path}/__init__.py"] = None
-            else:
-                break
-        if found:
-            return found
-    return {}
+    return code

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from kube32.sdk import _imports, manifests
+from kube32.sdk import _imports, _loader, manifests
 from kube32.sdk.errors import SdkError
 
 MANIFEST = "pod.yaml"
@@ -13,6 +13,11 @@ DEVICES, RULES = "devices.yaml", "rules.yaml"
 PYTHON, PYTHON_MAIN = "python", "main.py"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
 MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
+# Each valid file has one of these keys, or an empty list.
+_OWN_KEYS = {
+    DEVICES: re.compile(r"""\b(?:driver|kind|defaults)["']?\s*:|\bdevices["']?\s*:\s*\{\s*\}"""),
+    RULES: re.compile(r"""\b(?:then|numbers|flags|interlocks)["']?\s*:|\brules["']?\s*:\s*\[\s*\]"""),
+}
 _PYTHON_DRIVER = re.compile(r"""^[^#\n]*\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", re.MULTILINE)
 
 
@@ -73,7 +78,19 @@ class Project:
     @property
     def has_devices(self) -> bool:
         """Whether it has devices.yaml or rules.yaml."""
-        return any((self.folder / name).exists() for name in (DEVICES, RULES, *MISNAMED))
+        return any(map(self.uses, (DEVICES, RULES, *MISNAMED)))
+
+    def uses(self, name: str) -> bool:
+        """Whether the folder has this file for Kube32. Beside compiled code, it may be another tool's."""
+        file = self.folder / name
+        if not file.exists():
+            return False
+        marks = (mark for kind in LANGUAGES.values() for mark in kind.marks)
+        if not any(any(self.folder.glob(mark)) for mark in marks):
+            return True
+        if name in _OWN_KEYS:
+            return bool(_OWN_KEYS[name].search(_imports.text_of(file)))
+        return name not in MISNAMED
 
     @property
     def is_python(self) -> bool:
@@ -85,8 +102,9 @@ class Project:
             return True
         if chosen := _imports.setting(self.folder / DEVICES, "program"):
             return chosen == PYTHON_MAIN
-        imported = _imports.reachable(self.folder, [PYTHON_MAIN], skipped=self.python_drivers)
-        return any(_imports.is_for_pods(name) for names in imported.values() for name in names)
+        drivers = [self.folder / name for name in self.python_drivers]
+        sources = _loader.load(self.folder / PYTHON_MAIN, skipped=drivers).values()
+        return any(_loader.is_for_pods(name) for source in sources for name in source.imports)
 
     @property
     def python_drivers(self) -> list[str]:

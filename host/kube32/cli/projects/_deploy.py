@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from kube32.cli import _entity_checks, manifests, rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _homing, _lock, _objects, _program, deploying, inventory, planning
+from kube32.cli.projects import _adoption, _homing, _lock, _objects, _program, deploying, inventory, planning
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
@@ -54,6 +54,7 @@ def reporter(*, quiet: bool) -> deploying.Report:
 
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
+    wanted = await _adoption.resolved(home(cluster, wanted), wanted)
     for note in wanted.notes:
         _objects.warn(note)
     return await planning._make(home(cluster, wanted), copy.deepcopy(wanted), options)

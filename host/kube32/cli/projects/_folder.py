@@ -6,9 +6,10 @@ import re
 import warnings
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
-from kube32.cli import _delivery, _unused_settings, device_file, device_project, drivers
+from kube32.cli import _delivery, _release_defaults, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _git, _placement, _program, _secrets
@@ -18,22 +19,26 @@ from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
 from kube32.sdk import _imports, manifests
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, LANGUAGES, MANIFEST, PYTHON_MAIN, RULES, Project
+from kube32.sdk.projects import DEVICES, LANGUAGES, MANIFEST, MISNAMED, PYTHON_MAIN, RULES, Project
 
 _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
 
 
-def read(source: Path, name: str, flags: PodFlags) -> Wanted:
-    """`name` is "" or the user's name for the program. Raises CliError."""
+def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted:
+    """`name` is "" or the user's name for the program. `defaults` overrides the files' choice. Raises CliError."""
     if not source.is_dir():
         return Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
     project, used = Project(source), {MANIFEST, _secrets.FILE}
+    defaults = defaults or _release_defaults.chosen_in(source)
     devices = device_project.DeviceProject([], None)
     if project.has_devices and not _is_for_kubectl(project):
-        devices = device_project.read(source, flags.node)
-        used |= {DEVICES, RULES}
+        devices = device_project.read(source, flags.node, defaults)
+        used.update(filter(project.uses, (DEVICES, RULES)))
     own_name = device_file.project_name(source) if project.has_devices else ""
-    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
+    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node, defaults=defaults)
+    wanted.reread = partial(read, source, name, flags)
+    candidates = [source / file for file in (DEVICES, RULES, *MISNAMED)]
+    wanted.foreign_files = [file for file in candidates if file.exists() and not project.uses(file.name)]
     if not project.has_only_devices:
         node = flags.node or _imports.setting(source / DEVICES, "programNode")
         _add_program(wanted, project, name, replace(flags, node=node))
@@ -42,12 +47,11 @@ def read(source: Path, name: str, flags: PodFlags) -> Wanted:
     wanted.notes += [note for entry in wanted.entries for note in entry.notes]
     _add_secrets(wanted, source / _secrets.FILE)
     wanted.unreadable = _unreadable(project)
-    roots = [*project.python_drivers, *([PYTHON_MAIN] if project.is_python else [])]
-    sources = _imports.reachable(source, roots)
+    sources = [file for _, program in wanted.python_programs for file in program.files]
     if wanted.program and wanted.program.script:
         wanted.notes += wanted.program.script.program.warnings
-    wanted.notes += _left_out(project, {source / file for file in used} | sources.keys())
-    wanted.uses_https = _uses_https(wanted, list(sources))
+    wanted.notes += _left_out(project, {source / file for file in used}.union(sources))
+    wanted.uses_https = _uses_https(wanted, sources)
     return wanted
 
 
@@ -55,7 +59,7 @@ def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -
     if project.is_python:
         from kube32.cli.python import pods  # slow to import
 
-        program = pods._read(project.folder, name, flags)
+        program = pods._read(project.folder, name, flags, defaults=wanted.defaults)
     else:
         program = _program.read_compiled(project.folder, name, flags)
     wanted.program = program
@@ -125,9 +129,9 @@ def _is_code(file: Path) -> bool:
 
 
 def _left_out(project: Project, used: set[Path]) -> list[str]:
-    """A line for the files at the top of the folder that look like part of the project, for each cause."""
+    """A line for the files in the folder and in its lib that look like part of the project, for each cause."""
     causes: dict[str, list[str]] = {}
-    for file in sorted(project.folder.iterdir()):
+    for file in sorted([*project.folder.iterdir(), *project.folder.glob("lib/*.py")]):
         is_candidate = file not in used and not file.name.startswith(".") and file.is_file()
         if is_candidate and (cause := _cause(project, file)):
             causes.setdefault(cause, []).append(str(file) if file.name.isprintable() else ascii(str(file)))
@@ -138,8 +142,10 @@ def _left_out(project: Project, used: set[Path]) -> list[str]:
 
 
 def _cause(project: Project, file: Path) -> str:
-    if file.name in ("pod.yml", "secrets.yml"):
+    if file.name in ("pod.yml", "secrets.yml", *MISNAMED):
         return "a project's files end in .yaml"
+    if not project.uses(file.name):
+        return "it defines no Devices or rules for Kube32"
     if file.suffix in (".yaml", ".yml") and _DEPLOYABLE.search(_imports.text_of(file)):
         return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
     if not (project.is_python or project.has_only_devices):
@@ -151,7 +157,9 @@ def _cause(project: Project, file: Path) -> str:
         return f"the project's program is in {language.title}" if file.name in others else ""
     if file.suffix != ".py" or _imports.setting(project.folder / DEVICES, "program") == "none":
         return ""
-    if file.name != PYTHON_MAIN:
+    if file == project.folder / "boot.py" and project.is_python:
+        return ""  # the program has a warning with the cause
+    if file != project.folder / PYTHON_MAIN:
         return "no program or driver imports this code"
     is_short = "devices" in _imports.top_level(project.folder / DEVICES)
     line = f'"program: {PYTHON_MAIN}" to {DEVICES}' if is_short else '"import kube32" to it'

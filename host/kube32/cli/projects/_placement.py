@@ -5,8 +5,9 @@ import os
 from collections import Counter
 
 from kube32.cli import device_file, manifests
+from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
-from kube32.cli.projects import _objects, _program
+from kube32.cli.projects import _alias, _objects, _program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, rules_of
 from kube32.contract import NAMES
@@ -87,12 +88,16 @@ async def _name(
         return name_of(own[0])
     if program.folder_name == project or not is_dns_label(program.folder_name):
         return project
+    if wanted.defaults == EARLIER:
+        return program.folder_name
     earlier = await cluster.found("Deployment", program.folder_name) or {}
     # 0.4.0 labeled only the Devices and rules.
     if _code(earlier) and not owners_of(earlier) and (copies or found.objects_of(project)):
         return program.folder_name
     rivals = [await cluster.found(kind, project) for kind in ("Deployment", "Service")]
-    is_taken = any(rival and project not in owners_of(rival) for rival in rivals)
+    is_taken = any(
+        project not in owners_of(rival) for rival in rivals if rival and not _alias.is_alias(rival)
+    )
     return program.folder_name if is_taken or project in map(name_of, wanted.devices) else project
 
 

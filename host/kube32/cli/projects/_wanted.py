@@ -1,7 +1,9 @@
 """Everything that a project's files ask for."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from kube32.cli import rules_files
 from kube32.cli.device_file import Entry
@@ -10,6 +12,9 @@ from kube32.cli.projects._ownership import label
 from kube32.cli.projects._program import Program
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
 from kube32.rules import RulesError, compile_text
+
+if TYPE_CHECKING:
+    from kube32.python import program as python  # slow to import
 
 
 @dataclass(slots=True)
@@ -32,6 +37,12 @@ class Wanted:
     secrets_error: str = ""
     unreadable: list[Path] = field(default_factory=list)
     """Files that seem absent or unrelated only because they cannot be read."""
+    foreign_files: list[Path] = field(default_factory=list)
+    """Those that have the name of a project's file, but seem to be another tool's."""
+    defaults: str = ""
+    """The release whose defaults it has, or "" if the files do not choose."""
+    reread: "Callable[[str], Wanted] | None" = field(default=None, repr=False, compare=False)
+    """Gives the same project with the defaults of a release."""
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
@@ -52,11 +63,17 @@ class Wanted:
         """Those of devices.yaml and of pod.yaml."""
         return [obj for obj in self.objects if obj["kind"] == "Device"]
 
+    @property
+    def python_programs(self) -> "list[tuple[Obj, python.Program]]":
+        """Each of the `objects` that runs Python, with its code."""
+        found = [(entry.device, entry.program) for entry in self.entries if entry.program]
+        if self.program and self.program.script:
+            found.append((self.program.main, self.program.script.program))
+        return found
+
     def variables_of(self, obj: Obj) -> frozenset[str] | None:
         """The environment variables that the code of one of the `objects` reads. None if they are unknown."""
-        if self.program and self.program.script and obj is self.program.main:
-            return self.program.script.program.needs.variables
-        return next((entry.variables for entry in self.entries if entry.device is obj), None)
+        return next((code.needs.variables for each, code in self.python_programs if each is obj), None)
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""

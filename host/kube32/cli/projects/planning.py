@@ -12,7 +12,17 @@ from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _deletions, _secret_plan, _workloads, capacity, inventory, owners
+from kube32.cli.projects import (
+    _adoption,
+    _alias,
+    _default_pins,
+    _deletions,
+    _secret_plan,
+    _workloads,
+    capacity,
+    inventory,
+    owners,
+)
 from kube32.cli.projects._objects import MANAGER as MANAGER
 from kube32.cli.projects._objects import resource_for, update_advice
 from kube32.cli.projects._ownership import claim
@@ -61,9 +71,11 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
             owners.check_rules(plan, rules, wanted.rules, options)
             raise
         owners.check_rules(plan, rules, wanted.rules, options)
+    await _alias.add(cluster, plan)
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
+    await _add_default_pins(cluster, plan, wanted)
     try:
         await capacity.check(cluster, plan)
     except CliError as error:
@@ -72,7 +84,19 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _workloads.check_owners(plan, wanted)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
+    plan.warnings += _adoption.expiry_warnings(wanted, found)
     return plan
+
+
+async def _add_default_pins(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
+    granted = _default_pins.grant(plan, wanted)
+    for index, step in enumerate(plan.steps):
+        if step.manifest in granted:
+            plan.steps[index] = await _step(
+                cluster, plan, Entry(step.manifest, step.place), may_wait=step.may_wait
+            )
+    if (main := plan.main) and main.manifest in granted:
+        main.after = (await _workloads.change_for(cluster, plan, main.manifest, main.before)).after
 
 
 def _warn_of_unknown_devices(plan: Plan) -> None:

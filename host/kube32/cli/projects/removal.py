@@ -83,9 +83,13 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
 def _add_unowned(removal: Removal, folder: Path) -> None:
     """What 0.3.0 has deployed from a folder has no owner, so it is found by the names in the files."""
     found, file = removal.inventory, folder / DEVICES
-    listed = {name_of(entry.device) for entry in device_file.read(file)} if file.exists() else set()
+    listed = (
+        {name_of(entry.device) for entry in device_file.read(file)}
+        if Project(folder).uses(DEVICES)
+        else set()
+    )
     try:
-        rules = name_in(folder / RULES) if (folder / RULES).exists() else ""
+        rules = name_in(folder / RULES) if Project(folder).uses(RULES) else ""
     except RulesError as error:
         raise CliError(str(error)) from None
     summary = found.summaries.get(rules)

@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-from kube32.cli import drivers
+from kube32.cli import _release_defaults, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.python import _wiring, installing
 from kube32.contract import K32S, NAMES
@@ -28,7 +28,7 @@ _ONLY_PODS = (
 )
 
 
-def resolve(device: Obj, folder: Path) -> Program:
+def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     """Completes the spec in place, and returns its driver, which is a file of the project. Raises CliError."""
     driver = device["spec"]["driver"]
     for field in ("image", "python"):
@@ -39,7 +39,9 @@ def resolve(device: Obj, folder: Path) -> Program:
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
-    run_program(device, program := installing.read(folder / driver))
+    run_program(device, program := installing.read(folder / driver, defaults))
+    if defaults == _release_defaults.EARLIER:
+        _release_defaults.keep_earlier(device, program.library)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     for warning in _wiring.warnings(device, program.needs):
         print(f"kube32-cli: warning: {warning}", file=sys.stderr)

@@ -9,6 +9,7 @@ import orjson
 
 from kube32.cli import _delivery, manifests
 from kube32.cli._programs import plain_program
+from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
@@ -41,10 +42,10 @@ _BOARD_RUNTIMES = 2
 _BOARD_MODULE_BYTES = 768 << 10
 
 
-def read(file: Path) -> Program:
+def read(file: Path, defaults: str = "") -> Program:
     """As program.read, and checks the size. Raises CliError."""
     try:
-        found = program.read(file)
+        found = program.read(file, is_of_0_4=defaults == EARLIER)
     except SdkError as error:
         raise CliError(str(error), error.code) from None
     if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:

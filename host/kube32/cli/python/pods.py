@@ -5,7 +5,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.cli import device_file, device_project, drivers, manifests
+from kube32.cli import _release_defaults, device_file, device_project, drivers, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
@@ -35,12 +35,15 @@ class Script:
     devices: device_project.DeviceProject | None
     options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
+    defaults: str = ""
     _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
 
     def fill(self, plan: _program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
         if plan.flags.embed:
             raise CliError("--embed does not apply to Python: all programs share one runtime")
+        if self.defaults == _release_defaults.EARLIER:
+            _release_defaults.keep_earlier(plan.main, self.program.library)
         if (pod := manifests.pod_of(plan.main)) is None:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
             devices.run_program(plan.main, self.program)
@@ -87,13 +90,17 @@ def _warnings(main: Obj, program: Program) -> list[str]:
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
     """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it has a route."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
-    return _read(folder, name, flags, devices)
+    return _read(folder, name, flags, devices, _release_defaults.chosen_in(folder))
 
 
 def _read(
-    folder: Path, name: str, flags: manifests.PodFlags, beside: device_project.DeviceProject | None = None
+    folder: Path,
+    name: str,
+    flags: manifests.PodFlags,
+    beside: device_project.DeviceProject | None = None,
+    defaults: str = "",
 ) -> _program.Program:
-    project, program = Project(folder), installing.read(folder / MAIN)
+    project, program = Project(folder), installing.read(folder / MAIN, defaults)
     try:
         objects = project.manifests
     except SdkError as error:
@@ -107,7 +114,7 @@ def _read(
         )
     file = runtime.runtime().file
     plan = _program.Program(
-        "", file, *read_module(file), flags, objects, main, False, Script(program, beside)
+        "", file, *read_module(file), flags, objects, main, False, Script(program, beside, defaults=defaults)
     )
     if objects:
         plan.name = check_name(name_of(main))
@@ -116,7 +123,8 @@ def _read(
         _program.use_default_objects(plan, name)
     else:
         plan.folder_name = re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
-        keeps_name = is_dns_label(plan.folder_name) and not project.has_devices
+        prefers_folder = defaults == _release_defaults.EARLIER or not project.has_devices
+        keeps_name = is_dns_label(plan.folder_name) and prefers_folder
         _program.use_default_objects(
             plan, plan.folder_name if keeps_name else device_file.project_name(folder)
         )

@@ -1,0 +1,70 @@
+"""The defaults on which 0.4.0 and 0.5.0 disagree, and how a project's files choose those of 0.4.0.
+
+See docs/reference/compatibility.md, "Defaults".
+"""
+
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from kube32.cli import manifests
+from kube32.cli.errors import CliError
+from kube32.contract import NAMES
+from kube32.contract.devices import setting_key
+from kube32.formats.devices import variable_name
+from kube32.formats.objects import Obj, labels_of, name_of
+from kube32.sdk import _imports
+from kube32.sdk import manifests as manifest_files
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import DEVICES, MANIFEST, Project
+
+FIELD = "defaults"
+EARLIER, CURRENT = "0.4.0", "0.5.0"
+MAX_AGE, UART_WAITS = "max-age-s", "uart-waits"
+
+
+def chosen_in(folder: Path) -> str:
+    """The release that devices.yaml or the label of a manifest names, or "". Raises CliError."""
+    choices = {}
+    for file in (folder / name for name in (DEVICES, MANIFEST) if Project(folder).uses(name)):
+        text = _imports.text_of(file)
+        if FIELD in text and (node := _imports.top_level(file).get(FIELD)):
+            choices[str(node.value)] = f"{file}:{node.start_mark.line + 1}: {FIELD}"
+        if NAMES.label_defaults in text:
+            with suppress(SdkError):  # the file's reader reports it
+                for release in filter(None, map(label_of, manifest_files.read(file))):
+                    choices[release] = f"{file}: {NAMES.label_defaults}"
+    for release, subject in choices.items():
+        if release not in (EARLIER, CURRENT):
+            raise CliError(f"{subject} must be {EARLIER} or {CURRENT}")
+    if len(choices) > 1:
+        raise CliError(f"{choices[EARLIER]} is {EARLIER}, but {choices[CURRENT]} is {CURRENT}; remove one")
+    return next(iter(choices), "")
+
+
+def label_of(obj: Obj) -> str:
+    """The release whose defaults an object is marked with, or ""."""
+    return str(labels_of(obj).get(NAMES.label_defaults, ""))
+
+
+def has_setting(device: Obj, key: str) -> bool:
+    """Whether its config has the key, in any spelling."""
+    config = device["spec"].get("config")
+    return isinstance(config, dict) and setting_key(key) in {setting_key(str(each)) for each in config}
+
+
+def keep_earlier(obj: Obj, library: Iterable[str]) -> None:
+    """Gives a Python Device or workload the label and the settings of 0.4.0. `library` has its modules' paths."""
+    obj["metadata"]["labels"] = {**labels_of(obj), NAMES.label_defaults: EARLIER}
+    settings = {UART_WAITS: "true"} if "machine/_uart.py" in library else {}
+    if pod := manifests.pod_of(obj):
+        for key, value in settings.items():
+            if (name := variable_name("CONFIG_", key)) not in manifests.env_names(pod, name_of(obj)):
+                manifests.container_of(pod, name_of(obj)).setdefault("env", []).append(
+                    {"name": name, "value": value}
+                )
+    elif isinstance(config := obj["spec"].get("config") or {}, dict):  # the API server refuses any other
+        defaults = {**settings, MAX_AGE: 0}
+        obj["spec"]["config"] = config | {
+            key: value for key, value in defaults.items() if not has_setting(obj, key)
+        }

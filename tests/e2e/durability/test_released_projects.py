@@ -1,0 +1,188 @@
+"""Projects that worked with 0.4.0 behave the same when they are deployed today.
+
+The folders in releases/a4a57663-projects must not be edited. The cluster gets the objects that 0.4.0 stored for them,
+but not that release's runtime, which test_python_upgrade.py builds.
+"""
+
+import json
+import shutil
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from kube32.contract import resource_of
+from kube32.python import runtime
+from kube32.sdk.new import new_project
+from tests.conftest import ROOT, SimCluster
+from tests.e2e.support.desk import CORE, DEVICES, HARDWARE
+from tests.e2e.support.projects import DEPLOYMENTS, House, switch
+from tests.python.cluster import ask, pod_of, write
+
+pytestmark = pytest.mark.both_control_planes
+PROJECTS = Path(__file__).with_name("releases") / "a4a57663-projects"
+ADOPTION = "keeps the defaults of 0.4.0"
+
+
+@pytest.fixture(scope="module")
+def shared_house(tmp_path_factory, control_plane_kind):
+    runtime.runtime()  # so that deploy need not build it within its time limit
+    folder = tmp_path_factory.mktemp("house")
+    with closing(SimCluster(folder, control_plane_kind=control_plane_kind, long_leases=True)) as cluster:
+        cluster.control_plane("card", "--hardware", "devkit", "--sim-i2c", "bme688:0x76")
+        yield House(cluster)
+
+
+@pytest.fixture
+def house(shared_house):
+    yield shared_house
+    for path in (DEPLOYMENTS, DEVICES, f"{CORE}/configmaps", f"{CORE}/services", f"{CORE}/pods"):
+        for name in shared_house.items(f"{path}?labelSelector=kube32.io/project"):
+            shared_house.send("DELETE", f"{path}/{name}")
+    shared_house.wait(f"{CORE}/pods", lambda pods: not pods["items"])
+
+
+@pytest.fixture
+def project(tmp_path):
+    return lambda name: shutil.copytree(PROJECTS / name, tmp_path / name)
+
+
+def store_as_0_4(house, name):
+    for obj in yaml.safe_load((PROJECTS / "stored.yaml").read_text())[name]:
+        path = resource_of(obj["kind"]).object_path("default", obj["metadata"]["name"])
+        status, _, body = house.cluster.http(
+            "PATCH",
+            f"{path}?fieldManager=kube32-cli",
+            json.dumps(obj).encode(),
+            {"Content-Type": "application/apply-patch+yaml"},
+        )
+        assert status == 201, body
+
+
+def deploy(house, folder, *options):
+    printed = house.cluster.cli("deploy", str(folder), *options, code=None)
+    assert "next:" in printed, printed
+    return printed
+
+
+def max_age(house, device):
+    (container,) = house.items(f"{CORE}/pods")[f"{device}-driver"]["spec"]["containers"]
+    return {each["name"]: each.get("value") for each in container["env"]}.get("CONFIG_MAX_AGE_S")
+
+
+def test_an_adopted_rain_gauge_may_stay_silent_until_the_files_choose_other_defaults(house, project):
+    store_as_0_4(house, "app")
+    folder = project("app")
+    assert ADOPTION in deploy(house, folder)
+    assert max_age(house, "rain") == "0" and list(house.items(DEPLOYMENTS)) == ["app"]
+    assert ask(house.cluster, "app") == {"n": 0, "heap": 0}
+    house.turns("card", 15, True)
+
+    before = house.snapshot()
+    assert "warning" not in deploy(house, folder) and house.snapshot() == before
+
+    devices = (folder / "devices.yaml").read_text()
+    for line in ("defaults: 0.5.0\n", ""):
+        deploy(house, write(folder, {"devices.yaml": line + devices}))
+        assert max_age(house, "rain") is None and list(house.items(DEPLOYMENTS)) == ["app"]
+
+
+@pytest.mark.parametrize("rival", ["device", "program"])
+def test_a_new_cluster_warns_of_expiry_and_serves_the_old_url_while_it_is_free(
+    house, project, tmp_path, rival
+):
+    (folder := project("app")).joinpath("rules.yaml").unlink()
+    assert "rain.py:7 reports nothing new" in deploy(house, folder)
+    assert ask(house.cluster, "app") == ask(house.cluster, "garden")
+    if rival == "device":
+        deploy(house, house.write("other", {"app": switch(4)}))
+        assert ask(house.cluster, "app")["readings"] == {"on": False}
+    else:
+        deploy(
+            house,
+            write(tmp_path / "other", {"main.py": "import kube32\nkube32.route('/')(lambda r: [1])"}),
+            "--name",
+            "app",
+        )
+        assert ask(house.cluster, "app") == [1]
+    assert "warning" not in deploy(house, folder)
+
+
+def test_one_line_gives_a_new_cluster_the_same_defaults(house, project):
+    devices = (folder := project("app")) / "devices.yaml"
+    devices.write_text(f"defaults: 0.4.0\n{devices.read_text()}")
+    assert "warning" not in deploy(house, folder)
+    assert max_age(house, "rain") == "0" and list(house.items(DEPLOYMENTS)) == ["app"]
+
+
+def test_a_leftover_boot_file_does_not_run(house, project):
+    store_as_0_4(house, "booted")
+    assert "boot.py is left out" in deploy(house, project("booted"))
+    assert house.cluster.http("GET", f"{CORE}/services/booted/proxy/")[2] == b"ok"
+    assert house.readings("lamp") == {"on": False} and not house.is_high("card", 15)
+
+
+def test_a_uart_read_waits_for_the_reply(house, project):
+    store_as_0_4(house, "serial")
+    deploy(house, project("serial"))
+    assert ask(house.cluster, "serial")["waited_ms"] >= 50  # a busy machine can only lengthen it
+
+
+@pytest.mark.parametrize(("is_adopted", "hz"), [(True, 100000), (False, 400000)])
+def test_a_bus_with_pins_from_variables_gets_the_default_ones(house, project, is_adopted, hz):
+    if is_adopted:
+        store_as_0_4(house, "envpins")
+    folder = project("envpins")
+    assert "also gets GPIO 8 and 9" in deploy(house, folder)
+    assert ask(house.cluster, "envpins") == [0x76]
+    assert f"hz={hz}" in pod_of(house.cluster, "envpins")["metadata"]["annotations"]["kube32.io/i2c-bus-0"]
+    assert "would" not in house.cluster.cli("deploy", str(folder), "--plan")
+
+
+def test_default_pins_that_a_device_needs_are_not_granted(house, project):
+    folder = write(project("envpins"), {"devices.yaml": json.dumps({"devices": {"fan": switch(8)}})})
+    printed = house.cluster.cli("deploy", folder, "--plan", code=None)
+    assert "envpins would be created: on node card" in printed and "also gets" not in printed
+
+
+def test_a_driver_gets_the_default_pins_too(house, tmp_path):
+    source = """
+        from kube32 import driver
+        from machine import UART
+        uart = UART(1, 9600, tx=driver.setting("tx", 17), rx=driver.setting("rx", 18))
+        driver.readings(sent="count")(lambda: {"sent": uart.write("?")})
+    """
+    deploy(
+        house, write(tmp_path / "meter", {"devices.yaml": "devices: {meter: {driver: m.py}}", "m.py": source})
+    )
+    assert house.readings("meter") == {"sent": 1}
+    assert house.cluster.cli("repl", "meter", stdin="driver.pin('gpio17')\n") == "17\n"
+
+
+def test_the_secrets_of_another_tool_are_left_out(house, project):
+    assert "secrets.yaml is left out" in deploy(house, project("esph"))
+    assert not house.items(f"{CORE}/secrets")
+
+
+def test_the_rules_of_another_tool_are_left_out_unless_they_replace_deployed_ones(house, tmp_path):
+    alerts = {"rules.yaml": "groups: [{name: pods, rules: [{alert: Down, expr: up == 0}]}]"}
+    new_project(folder := tmp_path / "counter", "c")
+    (folder / "build").mkdir()
+    shutil.copy(ROOT / "examples/counter/counter.wasm", folder / "build")
+    assert "rules.yaml is left out" in deploy(house, write(folder, alerts))
+    deploy(house, write(folder, {"rules.yaml": "flags: [away]"}))
+    assert "the project has deployed one" in house.refusal("deploy", write(folder, alerts), "--prune")
+
+
+def test_a_request_for_all_pins_gets_gpio_43_with_a_warning(own_cluster):
+    own_cluster.control_plane("card", "--hardware", "xiao-s3")
+    house = House(own_cluster)
+    house.cluster.cli("push", "examples/counter/counter.wasm")
+    container = {"name": "a", "image": "wasm://counter", "resources": {"limits": {"esp32.io/gpio": "10"}}}
+    metadata = {"name": "relays"}
+    house.send("POST", f"{CORE}/pods", {"metadata": metadata, "spec": {"containers": [container]}})
+    house.wait(
+        f"{CORE}/events", lambda events: "PinDrivenAtBoot" in [each["reason"] for each in events["items"]]
+    )
+    assert any(pin["pin"] == 43 and pin["owners"] for pin in house.send("GET", HARDWARE)[1]["pins"])

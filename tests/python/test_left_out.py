@@ -1,0 +1,38 @@
+"""A Python file is named as left out exactly if it is not packed."""
+
+import re
+
+import pytest
+
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder
+from tests.python.cluster import write
+
+
+def read(folder, files):
+    (folder / "lib").mkdir(parents=True)
+    write(folder, {"main.py": "import kube32"} | files)
+    return _folder.read(folder, "", PodFlags())
+
+
+@pytest.mark.parametrize(
+    ("files", "left_out"),
+    [
+        ({"boot.py": "import a", "a.py": ""}, []),
+        ({"boot.py": "import webrepl, a", "a.py": ""}, ["a.py", "boot.py"]),
+        ({"main.py": "__import__('a')", "a.py": ""}, []),
+        ({"main.py": "__import__(str('a'))", "lib/a.py": ""}, ["a.py"]),
+        ({"main.py": "import a", "a.py": "if __name__ == '__main__': import b", "b.py": ""}, ["b.py"]),
+        ({"main.py": "import a", "a.py": "if __name__ == '__main__': pass\nelse: import b", "b.py": ""}, []),
+        ({"main.py": "import a", "a.py": "", "lib/a.py": "import b", "b.py": ""}, ["a.py", "b.py"]),
+    ],
+)
+def test_each_file_is_either_packed_or_named(tmp_path, files, left_out):
+    wanted = read(tmp_path / "app", files)
+    named = [name for note in wanted.notes for name in re.findall(r"\w+\.py", note.partition("left out")[0])]
+    assert sorted(named) == left_out
+    assert len(wanted.program.script.program.modules) == len({"main.py", *files}) - len(left_out)
+
+
+def test_an_https_address_in_boot_py_counts(tmp_path):
+    assert read(tmp_path / "app", {"boot.py": "URL = 'https://example.com'"}).uses_https
