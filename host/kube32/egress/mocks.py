@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import orjson
 
-from kube32.egress import _mock_log
+from kube32.formats import _mock_log
 from kube32.formats.service_call import ServiceCall
 from kube32.system.files import read_shared
 

@@ -5,8 +5,8 @@ import pytest
 from kube32.cli.testing import _logs, _mock_calls
 from kube32.cli.testing._incidents import Incidents, Period
 from kube32.contract import text
-from kube32.egress._mock_log import Call
 from kube32.formats import yaml_io
+from kube32.formats._mock_log import Call
 
 POD = {"metadata": {"name": "app"}}
 TIME = "1970-01-01T00:01:40Z"

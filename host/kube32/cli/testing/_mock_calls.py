@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 import yaml
 
 from kube32.cli.testing import fields, world
-from kube32.egress._mock_log import Call, url_matches
+from kube32.formats._mock_log import Call, url_matches
 
 
 @dataclass(frozen=True, slots=True)

@@ -25,7 +25,7 @@ from kube32.client.http import HttpTransport
 from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
-from kube32.egress import _mock_log
+from kube32.formats import _mock_log
 from kube32.formats.disk import write_atomic
 from kube32.system import files, processes
 
