@@ -56,7 +56,9 @@ def copies(node):
 )
 def test_an_image_boots_on_a_larger_disk(pair, make, script):
     make(script)
-    log = Path(create(pair.source, disk_size_mib=2)["log_path"])
+    machine = create(pair.source, disk_size_mib=2)
+    log = Path(machine["log_path"])
+    assert machine["warning"] is None
     assert content(pair.source) == DISK + bytes(MIB)
     until("the guest prints", lambda: b"OK" in log.read_bytes())
 
@@ -86,6 +88,63 @@ def test_an_unusable_image_is_refused_by_name(pair, make, script, cause):
     for _ in range(2):
         assert f"image os {cause}" in create(pair.source, expected=400)["error"]
     assert list(pair.source.root.glob("vms/*")) == []
+
+
+def truncated(options):
+    return f"seq 400000 >>raw; qemu-img convert {options} raw x; head -c $(($(wc -c <x) * 2 / 3)) x >os"
+
+
+@pytest.mark.parametrize(
+    ("script", "cause"),
+    [
+        *((truncated(f"-O {kind}"), "is truncated") for kind in ("qcow2", "qcow2 -c", "vmdk", "vdi")),
+        ("echo 404 >os", "has neither a boot signature"),
+        (": >os", "has neither a boot signature"),
+    ],
+)
+def test_a_damaged_or_unbootable_image_is_named(pair, make, script, cause):
+    make(script)
+    for name in (NAME, "second"):
+        assert f"image os {cause}" in create(pair.source, name)["warning"]
+
+
+async def test_a_failed_conversion_is_tried_once(make, tmp_path, monkeypatch):
+    from kairon.runtime import disks
+    from kairon.runtime._conversion import Conversions
+    from kairon.runtime.errors import BadRequest
+
+    image = make(truncated("-O vmdk -o subformat=streamOptimized"))
+    (folder := tmp_path / "vms/new").mkdir(parents=True)
+    conversions = Conversions(64 * MIB)
+    for _ in range(2):
+        with pytest.raises(BadRequest, match="image os cannot be converted"):
+            await conversions.base(image, "os", folder)
+        monkeypatch.setattr(disks, "_img", None)
+
+
+def test_an_efi_system_partition_in_an_mbr_selects_uefi(pair, make):
+    make(": >os").write_bytes(((bytes(450) + b"\xef").ljust(510, b"\0") + b"\x55\xaa").ljust(MIB, b"\0"))
+    assert create(pair.source, memory_mib=128)["hardware"]["disks"][0]["kind"] == "nvram"
+
+
+def test_exported_variables_fill_the_store_of_a_new_machine(pair, make):
+    make("cp raw os")
+    uefi = {"firmware": "uefi", "memory_mib": 128}
+    machine = create(pair.source, **uefi)
+    path = f"/vms/{machine['id']}"
+    pair.source.ask("GET", f"{path}/uefi-variables", expected=409)
+    pair.source.ask("POST", f"{path}/stop?timeout_seconds=0")
+    # OVMF does not use this block, which follows the variables.
+    subprocess.run(
+        ["qemu-io", "-c", "write -P 7 256k 4k", Path(machine["workspace"], "uefi.qcow2")], check=True
+    )
+    data = pair.source.ask("GET", f"{path}/uefi-variables")["data"]
+    assert "damaged" in create(pair.target, expected=400, uefi_variables=data[:-8], **uefi)["error"]
+    copy = create(pair.target, uefi_variables=data, **uefi)
+    assert "uefi_variables" not in copy["request"]
+    subprocess.run(
+        ["qemu-io", "-rUc", "read -P 7 256k 4k", Path(copy["workspace"], "uefi.qcow2")], check=True
+    )
 
 
 def test_an_image_is_converted_once_and_its_copy_goes_with_the_last_machine(pair, make):

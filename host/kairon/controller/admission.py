@@ -6,6 +6,7 @@ from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import cpu_refusal, missing_hardware, takes_live
 from kairon.controller.view import View
+from kairon.kinds import _boot
 from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
@@ -173,7 +174,10 @@ class Admission:
             if strategy == "live" or isinstance(await self._target(machine, source, only, live=False), str):
                 raise Refused(found)  # no node would take it cold either: what follows would be bad advice
             obstacle = found
-        if strategy == "auto" and has_own_disk(machine):
+        # An older agent leaves the status field of the machine's previous node in place.
+        can_carry = _boot.CARRIES_VARIABLES in self._view.offers(name_of(source))
+        loses_disk = has_own_disk(machine) and not (can_carry and _boot.carries_variables(machine))
+        if strategy == "auto" and loses_disk:
             raise Refused(words("why_own_disk", why=obstacle.removesuffix(".")))
         if spec_of(migration).get("strategy") != "cold" and (edits := pending_edits(machine)):
             raise Refused(words("why_pending_edits", fields=", ".join(edits)))

@@ -4,6 +4,7 @@ import asyncio
 
 from kairon.controller.admission import Admission
 from kairon.controller.view import View
+from kairon.kinds import _boot
 from kairon.kinds.machine import machine_of, node_of, nodes_of, wanted
 from kairon.kinds.tables import NAMES, TEXTS, action, move, moved, phase_of
 from kube32.client.finalizers import add_finalizer, remove_finalizer
@@ -89,14 +90,20 @@ class Migrations:
             return
         if wanted(machine) != "Stopped":
             await add_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
-            await self._view.written_machines.change(machine, {"spec": {"powerState": "Stopped"}})
+            patch: Obj = {"spec": {"powerState": "Stopped"}}
+            if _boot.carries_variables(machine):
+                patch["metadata"] = {"annotations": {_boot.KEEP_VARIABLES: "true"}}
+            await self._view.written_machines.change(machine, patch)
             return
         status, generation = status_of(machine), metadata_of(machine).get("generation")
         is_off = status.get("phase") == "Stopped" and status.get("observedGeneration") == generation
         if node_of(machine) and not is_off:  # without a node: a person has said that the source is off
             return
         await self._assign(
-            migration, machine, {"powerState": status_of(migration).get("powerState") or "Running"}
+            migration,
+            machine,
+            {"powerState": status_of(migration).get("powerState") or "Running"},
+            {_boot.KEEP_VARIABLES: None},
         )
         await self._go(migration, "stopped")
 

@@ -5,6 +5,7 @@ import sys
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
+from kairon.kinds import _boot
 from kairon.kinds.machine import has_own_disk, is_cancellable, machine_of, node_of
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of
 from kube32.client.api import ApiError
@@ -18,7 +19,8 @@ async def migrate(
     found = await cluster.machine(machine)
     if spec.get("targetNode"):
         await cluster.check_node(spec["targetNode"])
-    if spec.get("strategy") == "cold" and has_own_disk(found) and not discard_disk:
+    loses_disk = has_own_disk(found) and not _boot.carries_variables(found)
+    if spec.get("strategy") == "cold" and loses_disk and not discard_disk:
         raise CtlError(
             f"a cold migration deletes the local disk of machine {machine}: omit --strategy cold to "
             "transfer the disk in a live migration, or add --discard-disk to accept its loss",

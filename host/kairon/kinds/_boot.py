@@ -7,12 +7,26 @@ from kube32.client.objects import Obj, spec_of, status_of, to_int
 # In `features` of a runtime's capabilities.
 UEFI = "uefi"
 DISK_SIZE = "diskSize"
+# Also the field of a Machine's status that holds the variables during a cold migration.
+VARIABLES = "uefiVariables"
+# In a node's offers, if its agent supports that as well as its runtime.
+CARRIES_VARIABLES = "carriesUefiVariables"
+# In a Machine's status, if its node carries variables and it has no other local disk.
+ONLY_VARIABLES = "onlyUefiVariables"
+# An annotation with which a cold migration stops a Machine.
+KEEP_VARIABLES = "kairon.zyvor.dev/keep-uefi-variables"
 _MIB = 1 << 20
 
 
 def firmware(machine: Obj) -> str:
     """bios or uefi; "" leaves the choice to the runtime."""
     return str((spec_of(machine).get("runtime") or {}).get("firmware") or "")
+
+
+def carries_variables(machine: Obj) -> bool:
+    """Whether a cold migration transfers the machine's UEFI variables, and so loses nothing."""
+    status = status_of(machine)
+    return bool(status.get(ONLY_VARIABLES) or status.get(VARIABLES))
 
 
 def disk_size_mib(machine: Obj) -> int:
@@ -36,6 +50,8 @@ def missing_feature(offers: Obj, machine: Obj, *, recreated: bool = False) -> st
     wanted = status_of(machine).get("firmware") if exists else firmware(machine)
     if wanted == UEFI and UEFI not in features:
         return "UEFI, which needs the package ovmf"
+    if not exists and wanted == UEFI and carries_variables(machine) and not offers.get(CARRIES_VARIABLES):
+        return "the transfer of UEFI variables, which needs a newer kairon-node and kairon-runtime"
     if not exists and disk_size_mib(machine) and DISK_SIZE not in features:
         return "spec.image.diskSize, which needs a newer kairon-runtime"
     return ""

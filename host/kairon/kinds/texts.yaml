@@ -45,6 +45,8 @@ image_linked: {message: "image {path!r} is a symbolic link to {place}, outside t
 image_digest: {message: "image {path} has the digest {found}, not {wanted}: replace the image, or correct spec.image.digest"}
 image_no_digest: {message: "image {url} is downloaded, so it requires a checksum: set spec.image.digest to sha256:DIGEST"}
 image_download: {message: "cannot download image {url}: {error}"}
+image_warning: {reason: ImageProblem, type: Warning, message: "{warning}"}
+variables_not_stored: {message: "the machine's UEFI variables cannot be stored for its cold migration, so it stays on this node: upgrade kairon-runtime and the CRDs"}
 boot_volume_not_raw: {reason: BootVolumeNotRaw, type: Warning, message: "the boot volume has the header of a {found} file, but volumes are raw disks, so the guest may not boot: fill it with qemu-img convert -O raw"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found: create it in the machine's namespace, or correct spec.volumes"}

@@ -3,6 +3,7 @@
 import json
 import logging
 
+from kairon.kinds import _boot
 from kairon.kinds.tables import NAMES
 from kairon.node.context import Context
 from kairon.node.runtime import RuntimeFault
@@ -16,6 +17,8 @@ async def read(context: Context) -> None:
     offers = await context.runtime.capabilities()
     if not context.options.live:
         offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
+    if _boot.VARIABLES in (offers.get("features") or ()):
+        offers[_boot.CARRIES_VARIABLES] = True
     context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
 
 

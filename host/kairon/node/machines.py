@@ -5,7 +5,7 @@ import logging
 from dataclasses import replace
 from http import HTTPStatus
 
-from kairon.kinds import disks, files
+from kairon.kinds import _boot, disks, files
 from kairon.kinds.machine import (
     Impossible,
     adopts_only,
@@ -23,7 +23,7 @@ from kairon.kinds.machine import (
 )
 from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
-from kairon.node import network
+from kairon.node import _uefi_variables, network
 from kairon.node._boot_volume import misplaced_format
 from kairon.node.bound_volumes import BoundVolumes
 from kairon.node.context import Context
@@ -71,6 +71,7 @@ _VM_FIELDS = (
     "accelerator",
     "cpuVendor",
     "firmware",
+    _boot.ONLY_VARIABLES,
     "pendingChanges",
 )
 _RESTART_FIRST_S = 10.0
@@ -294,6 +295,8 @@ class Machines:
             ended = _ended(machine, record)
             if todo.call == "start" and ended.error and not await self._restarts(machine, ended):
                 return
+            if todo.call == "delete":
+                machine = await _uefi_variables.store(self._context, machine, record)
             record = await self._call(machine, record, todo.call)
         if record.id:
             # The next poll must differ from what the status says, even if it equals the poll before.
@@ -305,6 +308,10 @@ class Machines:
         status = dict(status_of(machine))
         notes = changed_since(machine, record.request, record.cpu_model) if record.id else []
         failures = [expansion] if expansion else []
+        if record.warning and record.state == "running":
+            failures.append(record.warning)
+            if status.get("phase") != "Running":
+                self._context.events.record(machine, TEXTS["image_warning"], warning=record.warning)
         if record.state == "running":
             status |= await self._adjust(machine, record, notes, failures)
         status["pendingChanges"] = notes or None
@@ -475,6 +482,7 @@ class Machines:
             status["cpuModel"] = record.cpu_model or None
             status["firmware"] = "uefi" if record.has_uefi else None
             status["ownDisk"] = bool(record.request.get("image")) or record.has_uefi
+            status[_boot.ONLY_VARIABLES] = _uefi_variables.are_only_local_data(self._context, record) or None
             volumes = record.request.get("volumes") or []
             status["claims"] = [disks.claim_in(one) for one in volumes]
             status["volumes"] = [
@@ -483,6 +491,8 @@ class Machines:
             status["volumeDriver"] = (
                 ",".join(sorted({one["driver"] for one in volumes if one.get("driver")})) or None
             )
+        if _uefi_variables.are_obsolete(machine, record):
+            status.pop(_boot.VARIABLES, None)
         if phase not in _ON:
             status.pop("resourceUsage", None)
         if not record.id:

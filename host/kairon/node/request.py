@@ -17,7 +17,7 @@ from kairon.kinds.machine import (
 )
 from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import words
-from kube32.client.objects import Obj, spec_of, uid_of
+from kube32.client.objects import Obj, spec_of, status_of, uid_of
 
 # Fields of the spec that only other runtimes offer. A machine that needs one is refused, not run without it.
 _NOT_OFFERED = (
@@ -68,6 +68,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
         raise Impossible(words("no_disk"))
     resources = spec.get("resources") or {}
     backend = backend_of(machine)
+    has_uefi = _boot.firmware(machine) == _boot.UEFI
     pinned = ",".join(str(core) for core in cores(machine))
     return _kept(
         {
@@ -78,6 +79,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "image": parts.image,
             "disk_size_mib": _boot.disk_size_mib(machine) or None,
             "firmware": _boot.firmware(machine),
+            "uefi_variables": status_of(machine).get(_boot.VARIABLES) if has_uefi else None,
             "kernel": parts.kernel,
             "cpu_model": specified_cpu_model(machine) or parts.cpu_model,
             "vcpus": cpus(machine),

@@ -55,6 +55,7 @@ class Record:
     storage_error: str = ""
     cpu_vendor: str = ""
     has_uefi: bool = False
+    warning: str = ""
 
     @property
     def state(self) -> str:
@@ -73,6 +74,7 @@ class Record:
         return cls(
             **words,
             request=request,
+            warning=str(body.get("warning") or ""),
             stall=str(body.get("stall") or ""),
             forced_off=str(body.get("forced_off") or ""),
             storage_error=str(body.get("storage_error") or ""),

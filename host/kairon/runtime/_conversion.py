@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from kairon.kinds import _image_formats as formats
-from kairon.runtime import bases, disks, space
+from kairon.runtime import _image_checks, bases, disks, space
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotOffered, VmmFault, disk_faults
 from kube32.formats.disk import commit_file
 
@@ -37,6 +37,13 @@ class Conversions:
         # The agent retries for ever, so a conversion that cannot succeed must fail at once the next time.
         self._refusals: dict[str, str] = {}
         self._needed_bytes: dict[str, int] = {}
+        self._damage: dict[str, str] = {}
+
+    async def damage(self, image: Path, base: str) -> str:
+        """What is wrong with a result of `base` or with its original, or "". The image must be self-contained."""
+        if base not in self._damage:
+            self._damage[base] = await _image_checks.damage(image, disks._format(image))
+        return self._damage[base]
 
     async def base(self, image: Path, name: str, folder: Path) -> tuple[Path, str]:
         """Returns the file that a disk in `folder` can overlay, and that disk's `base`. Raises RuntimeFault."""
@@ -97,6 +104,7 @@ class Conversions:
             await _check_self_contained(image, kind)
             if kind in _NATIVE:
                 return image
+            self._damage[base] = await _image_checks.damage(image, kind)
             await self._to_qcow2(image, kind, converted)
         except NoRoom:
             self._needed_bytes[base] = free_bytes
@@ -138,10 +146,10 @@ class Conversions:
     async def _to_qcow2(self, image: Path, kind: str, result: Path) -> None:
         """The result is never raw, because the content of a raw file could pass for a qcow2 header."""
         arguments = ("-f", kind, "-O", "qcow2", str(image))
-        size = json.loads(await disks._img("measure", "--output=json", *arguments))["required"]
+        size = json.loads(await _read_image("measure", "--output=json", *arguments))["required"]
         self._check_size(size)
         with space.reserved(result.parent, size, "the converted image"):
-            await disks._img("convert", *arguments, str(result))
+            await _read_image("convert", *arguments, str(result))
 
     def _check_size(self, size: int) -> None:
         if size > self._limit_bytes:
@@ -149,6 +157,17 @@ class Conversions:
                 f"is larger than {self._limit_bytes / (1 << 30):g} GiB when converted: "
                 "raise kairon-runtime --max-image-gib, or convert it to qcow2 yourself"
             )
+
+
+async def _read_image(*arguments: str) -> bytes:
+    """Runs qemu-img. Raises BadRequest if the image is at fault, and not the result's disk or a signal."""
+    try:
+        return await disks._img(*arguments)
+    except VmmFault as error:
+        cause = " ".join(str(error).split())
+        if not cause or "error while writing" in cause:
+            raise VmmFault(f"the image's conversion failed: {cause or 'qemu-img was killed'}") from None
+        raise BadRequest(f"cannot be converted, and may be truncated: {cause}") from None
 
 
 async def _next_block(stream: asyncio.StreamReader) -> bytes:

@@ -106,8 +106,8 @@ async def _create(path: Path, size: int, image: Path | None = None, kind: str = 
     path.chmod(0o600)
 
 
-async def _img(*arguments: str) -> bytes:
-    """qemu-img. Raises VmmFault or NoRoom with what it said."""
+async def _img(*arguments: str, accepted: int = 0) -> bytes:
+    """Runs qemu-img. Raises VmmFault or NoRoom with its message, unless the exit status is 0 or `accepted`."""
     try:
         process = await asyncio.create_subprocess_exec(
             "qemu-img", *arguments, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE
@@ -117,7 +117,7 @@ async def _img(*arguments: str) -> bytes:
             "qemu-img is not installed on this node (Debian, Ubuntu: apt install qemu-utils)"
         ) from None
     output, errors = await process.communicate()
-    if process.returncode != 0:
+    if process.returncode not in (0, accepted):
         text = errors.decode(errors="replace").strip()
         raise (NoRoom if os.strerror(errno.ENOSPC) in text else VmmFault)(text)
     return output

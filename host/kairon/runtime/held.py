@@ -78,6 +78,7 @@ class Held:
             # Other VMMs may lack these two attributes.
             "cpu_vendor": getattr(guest, "cpu_vendor", "") or None,
             "storage_error": getattr(guest, "storage_error", "") or None,
+            "warning": record.warning or None,
             "forced_off": record.forced_off or None,
             "created_at": record.created_at,
             "network_quiesced": record.network_quiesced,

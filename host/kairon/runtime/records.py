@@ -129,6 +129,8 @@ class Machine(BaseModel):
     unclaimed: bool = False
     # Why the last stop had to cut the guest's power.
     forced_off: str = ""
+    # What was wrong with its image when it was created.
+    warning: str = ""
     # By tag. States that an older release saved have no entry.
     saved_hardware: dict[str, Plugged] = Field(default_factory=dict)
 

@@ -191,6 +191,8 @@ class VmRequest(Strict):
     disk_size_mib: Annotated[int, Field(ge=0, le=64 << 20)] = 0
     # Chosen by the image's partitions if empty.
     firmware: Literal["", "bios", "uefi"] = ""
+    # From GET uefi-variables of an earlier VM. They only fill the new store, so no record or response has them.
+    uefi_variables: str = Field(default="", exclude=True, repr=False)
 
     @model_serializer(mode="wrap")
     def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
@@ -234,6 +236,8 @@ class VmRequest(Strict):
             )
         if self.disk_size_mib and not self.image:
             raise ValueError("disk_size_mib (spec.image.diskSize) requires an image")
+        if self.uefi_variables and self.firmware != "uefi":
+            raise ValueError("uefi_variables requires the firmware uefi")
         if not (self.image or self.kernel or self.volumes or self.template):
             raise ValueError("nothing to boot from: image, kernel or volumes is required")
         return self

@@ -22,6 +22,7 @@ from kairon.runtime.http import whole as whole
 from kairon.runtime.machines import Held, Machines
 from kairon.runtime.network import routes as network
 from kairon.runtime.operations import Operations
+from kairon.runtime.qemu import _uefi
 from kairon.runtime.request import Limits, Name, Strict, VmRequest, read
 from kairon.runtime.sandboxes.service import Sandboxes
 
@@ -139,6 +140,7 @@ class Routes:
         }
         gets = {
             "snapshots": self.snapshots,
+            "uefi-variables": self._uefi_variables,
             "qga/fsfreeze-status": self.files_frozen,
             "qga/network-interfaces": self.interfaces,
             "serial": self.serial,
@@ -247,6 +249,16 @@ class Routes:
             else:
                 tags = await self.machines.vmm.saved(held.record, held.folder)
         return web.json_response({"items": [{"tag": tag} for tag in tags]})
+
+    async def _uefi_variables(self, request: web.Request) -> web.Response:
+        held = self._held(request)
+        async with self.machines.changing(held):
+            store = next((disk for disk in held.record.hardware.disks if disk.kind == "nvram"), None)
+            if store is None or not store.path:
+                raise NotOffered("the machine has no UEFI variables")
+            if held.guest is not None:
+                raise Conflict("stop the machine before reading its UEFI variables")
+            return web.json_response({"data": await _uefi.export(store)})
 
     async def resources(self, request: web.Request) -> web.Response:
         held, limits = self._held(request), read(Limits, await body(request))

@@ -6,6 +6,7 @@ import pytest
 from tests.unit.kairon.world import MemoryRuntime
 
 from kairon.kinds import disks
+from kairon.node.runtime import RuntimeFault
 from kairon.runtime.errors import BadRequest
 from kairon.runtime.request import VmRequest, read
 
@@ -62,6 +63,77 @@ async def test_no_automatic_cold_migration_discards_the_variables(world):
     await world.reach("web", "Running")
     blocked = await world.reach(await world.migrate("web"), "Blocked")
     assert "--discard-disk" in blocked["status"]["message"]
+
+
+class CarryingRuntime(CapableRuntime):
+    variables = "saved"
+
+    async def capabilities(self):
+        return await super().capabilities() | {"features": ["uefi", "uefiVariables"]}
+
+    async def get(self, record, path):
+        is_readable = path == "uefi-variables" and self.vms[record.name]["status"] == "stopped"
+        return {"data": self.variables} if is_readable else {}
+
+
+async def machine_with_only_variables(world, target=CarryingRuntime):
+    world.runtimes |= {"a": CarryingRuntime(), "b": target()}
+    await world.node("a", live=False)
+    await world.control()
+    await world.machine("web", image=None, runtime={"firmware": "uefi", "kernel": "disk.img"})
+    await world.reach("web", "Running")
+    await world.node("b", live=False)
+    return world.runtimes["a"], world.runtimes["b"]
+
+
+@pytest.mark.parametrize("is_stopped", [False, True])
+async def test_a_cold_migration_holds_the_variables_until_the_target_starts(world, is_stopped):
+    source, target = await machine_with_only_variables(world)
+    target.refuses["create"] = RuntimeFault(502, "no QEMU")
+    await world.reach(await world.migrate("web"), "Failed")
+    if is_stopped:
+        await world.change("web", powerState="Stopped")
+        await world.reach("web", "Stopped")
+        await world.change("web", powerState="Running")
+    target.refuses.clear()
+    assert "uefiVariables" not in (await world.reach("web", "Running"))["status"]
+    assert target.vms["kairon-default-web"]["request"].get("uefi_variables") == (
+        None if is_stopped else "saved"
+    )
+    assert not source.vms
+
+
+async def test_the_source_keeps_its_vm_until_the_variables_are_stored(world):
+    source, target = await machine_with_only_variables(world)
+    source.variables = ""
+    migration = await world.migrate("web")
+    assert "UEFI variables" in (await world.reach("web", "Error"))["status"]["message"]
+    assert source.vms
+    source.variables = "late"
+    await world.reach(migration, "Succeeded")
+    assert target.vms["kairon-default-web"]["request"]["uefi_variables"] == "late"
+
+
+async def test_an_older_target_does_not_get_a_machine_whose_variables_it_would_drop(world):
+    await machine_with_only_variables(world, target=CapableRuntime)
+    await world.reach(migration := await world.migrate("web", strategy="cold"), "Blocked")
+    assert "UEFI variables" in world.seen(migration)["status"]["message"]
+
+
+async def test_the_warning_about_an_image_is_in_the_status_and_an_event(world):
+    class WarningRuntime(MemoryRuntime):
+        def put(self, request, status="running"):
+            record = super().put(request, status)
+            record["warning"] = "image disk.img is truncated"
+            return record
+
+    world.runtimes["a"] = WarningRuntime()
+    await world.node("a")
+    await world.control()
+    await world.machine("web")
+    assert (await world.reach("web", "Running"))["status"]["message"] == "image disk.img is truncated"
+    await asyncio.sleep(2)
+    assert "ImageProblem" in [one["reason"] for one in (await world.client.list("Event", "default")).items]
 
 
 async def test_an_image_file_as_the_boot_volume_is_reported(world):

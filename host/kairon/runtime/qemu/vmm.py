@@ -92,7 +92,9 @@ class Qemu:
             "accelerator": self._accelerator,
             "machineTypes": self.machine_types(),
             "cpuModels": self._cpu_models,
-            "features": [_boot.DISK_SIZE, _boot.UEFI] if _uefi.is_installed() else [_boot.DISK_SIZE],
+            "features": [_boot.DISK_SIZE, _boot.UEFI, _boot.VARIABLES]
+            if _uefi.is_installed()
+            else [_boot.DISK_SIZE],
             "migration": [
                 {
                     "backend": "qemu",
@@ -120,8 +122,17 @@ class Qemu:
             image, base = await self._conversions.base(self.host.image(request.image), request.image, folder)
             own = await disks.overlay("own", image, folder / "disk.qcow2", request.disk_size_mib << 20, base)
             hardware.disks.append(own)
-            if not request.firmware and not request.kernel:
-                has_uefi = await _uefi.is_required(own)
+            if damage := await self._conversions.damage(image, base):
+                machine.warning = f"image {request.image} {damage}"
+            if not request.kernel:
+                tables = await _uefi.partition_tables(own)
+                if not request.firmware:
+                    has_uefi = _uefi.is_required(tables)
+                if not damage and not _uefi.may_boot(tables):
+                    machine.warning = (
+                        f"image {request.image} has neither a boot signature nor an EFI system partition, so the "
+                        "guest may not boot: check that it is a disk image, and not a CD image or a failed download"
+                    )
         for volume in request.volumes:
             if sum(other.name == volume.name for other in request.volumes) > 1:
                 raise BadRequest(f"two volumes are named {volume.name}: rename one of them")
@@ -135,7 +146,7 @@ class Qemu:
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
         if has_uefi:
             # A state is saved in the first disk, and -loadvm looks for it in the flash before any other.
-            hardware.disks.insert(0, await _uefi.new_variables(folder))
+            hardware.disks.insert(0, await _uefi.new_variables(folder, request.uefi_variables))
         self._check(machine)
 
     def _use_accelerator(self, machine: Machine) -> None:
