@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 
 import pytest
 
+from kube32 import __version__
 from kube32.conformance import suite
 from kube32.conformance.scenario import Scenario
 from tests import warm
@@ -67,6 +68,21 @@ def test_a_node_is_alike_to_its_own_reference_and_the_cluster_is_left_as_it_was(
         ("node", "0"),
     ]
     assert inventory(tested) == before
+
+
+def test_every_selected_scenario_that_does_not_run_is_counted_with_its_reason(tested, tmp_path):
+    only = [f"--only={name}" for name in ("store/versions", "signals", "full-store", "custom-resources")]
+    selected = len(tested.cli("conformance", "--list", *only).splitlines())
+    output = tested.cli("conformance", "--strict", *only, f"--junit={tmp_path / 'report.xml'}")
+    assert f"1 matching, 0 different, {selected - 1} skipped" in output
+    report = ElementTree.parse(tmp_path / "report.xml").getroot()
+    assert (report.get("tests"), report.get("skipped")) == (str(selected), str(selected - 1))
+    reasons = " ".join(one.get("message") for one in report.iter("skipped"))
+    for reason in ("needs a simulated board", "needs --disruptive", "board-psram does not serve"):
+        assert reason in output and reason in reasons
+    software = f"simulator v{__version__}"
+    assert f"Tested node tiny: {software}" in output
+    assert {area.find("properties/property[@name='node.tiny']").get("value") for area in report} == {software}
 
 
 def test_a_planted_difference_is_found_although_both_clusters_meet_the_expectations(

@@ -110,8 +110,8 @@ def test_failures_name_their_line_and_the_other_scenarios_still_run(tested, tmp_
         "b'reference'",
         "mine/skips ... skipped: no sensor",
         "mine/echoes ... ok",
-        "Scenarios not selected because they need --disruptive: 1",
-        "1 matching, 5 different, 1 skipped",
+        "Skipped 1: needs --disruptive\n    mine/drains",
+        "1 matching, 5 different, 2 skipped",
     ):
         assert expected in output
     assert "Traceback" not in output

@@ -44,7 +44,12 @@ CLUSTERS = "kube32.conformance.clusters"
     help="Run your own scenarios from this folder instead of the built-in ones; repeatable.",
 )
 @click.option("--node", default="", metavar="NAME", help="Compare this node with a simulated node.")
-@click.option("--strict", is_flag=True, help="Fail if a scenario is skipped.")
+@click.option(
+    "--strict",
+    is_flag=True,
+    help="Fail if a scenario is skipped although it applies to the cluster and needs no further option or "
+    "optional service.",
+)
 @click.option(
     "--disruptive",
     is_flag=True,

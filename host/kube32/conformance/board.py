@@ -8,6 +8,7 @@ from typing import Any
 
 from kube32.client.board import RemoteBoard
 from kube32.conformance import nodes, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.errors import Skipped
 from kube32.conformance.remote_calls import BUFFER, FUNCTIONS, HEAD, MEMORY, MODULE
 from kube32.conformance.scenario import Scenario, scenario
@@ -177,6 +178,13 @@ def on_each_board(
                     await bench.delete(pod["metadata"]["name"])
                 await bench.expect_warnings()
 
-        return scenario(on_node=True, only_if=lambda side: bool(_boards(side, device)), **conditions)(run)
+        return scenario(
+            on_node=True,
+            only_if=Needs(
+                f"a simulated board with {device}; it never uses a physical board's pins",
+                lambda side: bool(_boards(side, device)),
+            ),
+            **conditions,
+        )(run)
 
     return make

@@ -2,11 +2,13 @@
 
 import re
 import textwrap
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree
 
 from kube32.conformance.runner import Result
 
+_NAMES_COLUMNS = 96
 # Responses may contain anything. These would be commands to a terminal, or invalid in XML.
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
 
@@ -23,14 +25,32 @@ def verdict(result: Result) -> str:
 
 
 def summary(results: Sequence[Result]) -> str:
-    """The accepted differences that occurred, and the totals."""
+    """The accepted differences that occurred, the skipped scenarios, the tested software, and the totals."""
     accepted = sorted({reason for result in results for reason in result.accepted})
     different, skipped = _counts(results)
     totals = (
         f"{len(results)} scenario{'s' * (len(results) != 1)}, {sum(r.compared for r in results)} comparisons: "
         f"{len(results) - different - skipped} matching, {different} different, {skipped} skipped"
     )
-    return "\n".join([*(f"Accepted difference: {reason}" for reason in accepted), totals])
+    lines = [f"Accepted difference: {reason}" for reason in accepted]
+    lines += _skipped_by_reason(results)
+    lines += [f"Tested node {node}: {software}" for node, software in _software(results).items()]
+    return _printable("\n".join([*lines, totals]))
+
+
+def _skipped_by_reason(results: Sequence[Result]) -> Iterator[str]:
+    names: defaultdict[str, list[str]] = defaultdict(list)
+    for result in results:
+        if result.skipped and not result.problems:
+            names[result.skipped].append(result.name)
+    for reason, skipped in names.items():
+        yield f"Skipped {len(skipped)}: {reason}"
+        rows = textwrap.fill(", ".join(skipped), _NAMES_COLUMNS, break_on_hyphens=False)
+        yield textwrap.indent(rows, "    ")
+
+
+def _software(results: Sequence[Result]) -> dict[str, str]:
+    return {node: software for result in results for node, software in result.software.items()}
 
 
 def _counts(results: Sequence[Result]) -> tuple[int, int]:
@@ -49,6 +69,12 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
     for area in dict.fromkeys(result.name.partition("/")[0] for result in results):
         members = [result for result in results if result.name.startswith(f"{area}/")]
         suite = ElementTree.SubElement(root, "testsuite", _totals(members), name=area)
+        if nodes := _software(members):
+            properties = ElementTree.SubElement(suite, "properties")
+            for node, software in nodes.items():
+                ElementTree.SubElement(
+                    properties, "property", name=f"node.{node}", value=_printable(software)
+                )
         for result in members:
             case = ElementTree.SubElement(
                 suite, "testcase", classname=area, name=_printable(result.name), time=f"{result.seconds:.3f}"
@@ -61,7 +87,7 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
                 text = _printable("\n".join(result.problems))
                 ElementTree.SubElement(case, "failure", message=text.partition("\n")[0]).text = text
             elif result.skipped:
-                ElementTree.SubElement(case, "skipped", message=result.skipped)
+                ElementTree.SubElement(case, "skipped", message=_printable(result.skipped))
             if result.accepted:
                 ElementTree.SubElement(case, "system-out").text = "\n".join(sorted(result.accepted))
             if result.warnings:

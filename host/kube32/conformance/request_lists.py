@@ -6,10 +6,10 @@ from typing import Any
 
 import orjson
 
+from kube32.conformance._conditions import Needs
 from kube32.conformance.samples import SAMPLES, sample
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import DATA, Session
-from kube32.conformance.side import Side
 from kube32.conformance.tables import observe_table
 from kube32.contract import offers
 from kube32.formats import yaml_io
@@ -94,13 +94,12 @@ async def _send_rows(rows: list[list[Any]], s: Session) -> None:
         await _send_row(s, step, orjson.loads(_REPEATED.sub(lambda found: found[1] * int(found[2]), text)))
 
 
-def _has_apply(side: Side) -> bool:
-    return offers(side.limits.profile, "server_side_apply")
+_APPLY = Needs("server-side apply", lambda side: offers(side.limits.profile, "server_side_apply"))
 
 
 def scenarios_of(area: str, file: str) -> list[Scenario]:
     """A scenario for each list of a file."""
     return [
-        Scenario(f"{area}/{name}", partial(_send_rows, rows), only_if=_has_apply if "apply" in name else None)
+        Scenario(f"{area}/{name}", partial(_send_rows, rows), only_if=_APPLY if "apply" in name else None)
         for name, rows in yaml_io.load((DATA / file).read_text(encoding="utf-8")).items()
     ]

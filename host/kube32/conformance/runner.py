@@ -43,6 +43,8 @@ class Result:
     """Those that it has reached on either cluster."""
     reference: Recording | None = None
     warnings: list[str] = field(default_factory=list)
+    software: dict[str, str] = field(default_factory=dict)
+    """What each node of the tested cluster runs."""
 
 
 async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:

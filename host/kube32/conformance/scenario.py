@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from kube32.conformance import scenarios
+from kube32.conformance._conditions import Needs
 from kube32.conformance.session import Session
 from kube32.conformance.side import Side
 
@@ -47,7 +48,19 @@ class Scenario:
 
     def applies_to(self, side: Side) -> bool:
         """Whether a cluster with this profile has the behaviour at all."""
-        return all(map(side.should_serve, self.needs)) and (self.only_if is None or self.only_if(side))
+        return not self.why_inapplicable(side)
+
+    def why_inapplicable(self, side: Side) -> str:
+        """What such a cluster lacks by design; "" if the scenario applies to it."""
+        if missing := [name for name in self.needs if not side.should_serve(name)]:
+            return f"needs {', '.join(missing)}, which the profile {side.limits.profile} does not serve"
+        if self.only_if is None or self.only_if(side):
+            return ""
+        return (
+            f"needs {self.only_if.what}"
+            if isinstance(self.only_if, Needs)
+            else "its only_if condition is false"
+        )
 
     def lacking(self, side: Side) -> str:
         """Why it must be skipped on this cluster; "" if it can run."""

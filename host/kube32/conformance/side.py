@@ -62,6 +62,20 @@ class Node:
         return not runtime.startswith("wasmtime")
 
     @property
+    def software(self) -> str:
+        """The implementation and version that it runs, with the board and digest of its image if it reports them."""
+        version = status_of(self.obj).get("nodeInfo", {}).get("kubeletVersion") or "of an unknown version"
+        parts = [f"{'firmware' if self.is_firmware else 'simulator'} {version}"]
+        for title, key in (
+            ("platform", NAMES.ann_firmware_kind),
+            ("board", NAMES.ann_firmware_board),
+            ("SHA-256", NAMES.ann_firmware_sha256),
+        ):
+            if value := annotation(self.obj, key):
+                parts.append(f"{title} {value}")
+        return ", ".join(parts)
+
+    @property
     def is_schedulable(self) -> bool:
         spec = spec_of(self.obj)
         return bool(self.capacity) and not spec.get("unschedulable") and not spec.get("taints")

@@ -84,7 +84,7 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
 
 
 async def run(options: Options, results: list[Result]) -> None:
-    """Adds each scenario's result to `results`. Raises CannotRun, KubeconfigError."""
+    """Adds a result to `results` for each selected scenario, run or not. Raises CannotRun, KubeconfigError."""
     named = matching(options)
     chosen = [one for one in named if not missing_flag(one, options)]
     flags = " or ".join(sorted({missing_flag(one, options) for one in named} - {""}))
@@ -95,12 +95,13 @@ async def run(options: Options, results: list[Result]) -> None:
     starters = options.clusters or [lambda: nullcontext(_named_cluster(options))]
     starters = starters[: 1 if options.against else len(chosen)]
     queue = _Queue(options, chosen, results, is_shared=len(starters) > 1)
-    # Not a TaskGroup, which would not pass on the second Ctrl-C.
-    for error in await asyncio.gather(*map(queue.serve, starters), return_exceptions=True):
-        if error is not None:
-            raise error
-    if flags:
-        print(f"Scenarios not selected because they need {flags}: {len(named) - len(chosen)}")
+    try:
+        # Not a TaskGroup, which would not pass on the second Ctrl-C.
+        for error in await asyncio.gather(*map(queue.serve, starters), return_exceptions=True):
+            if error is not None:
+                raise error
+    finally:
+        results += queue.not_run(named)
     print(report.summary(results))
 
 
@@ -122,6 +123,22 @@ class _Queue:
         self._waiting: list[tuple[int, Scenario]] = []
         self._total = 0
         self._has_failed = False
+        self._finished: set[str] = set()
+        self._inapplicable: dict[str, str] = {}
+        self._software: dict[str, str] = {}
+
+    def not_run(self, selected: Sequence[Scenario]) -> list[Result]:
+        """A skipped result for each scenario that has none. --strict accepts these."""
+        return [
+            Result(one.name, skipped=self._why_not_run(one), software=self._software)
+            for one in selected
+            if one.name not in self._finished
+        ]
+
+    def _why_not_run(self, scenario: Scenario) -> str:
+        if flag := missing_flag(scenario, self._options):
+            return f"needs {flag}"
+        return self._inapplicable.get(scenario.name) or "the run ended early"
 
     async def serve(self, start: Starter) -> None:
         """Runs scenarios on one cluster and its reference. An error also ends the run on the other clusters."""
@@ -150,10 +167,15 @@ class _Queue:
     def _fill(self, sides: Sequence[Side]) -> None:
         for side in sides:
             _introduce(side)
-        self._waiting = list(enumerate((one for one in self._chosen if one.applies_to(sides[0])), 1))
+        self._software = {node.name: node.software for node in sides[0].nodes if node.capacity}
+        self._inapplicable = {one.name: one.why_inapplicable(sides[0]) for one in self._chosen}
+        self._waiting = list(enumerate((one for one in self._chosen if not self._inapplicable[one.name]), 1))
         self._total = len(self._waiting)
         if not self._total:
-            raise CannotRun("none of the selected scenarios applies to this cluster's profile and nodes")
+            name, reason = next(iter(self._inapplicable.items()))
+            raise CannotRun(
+                f"none of the selected scenarios applies to this cluster's profile and nodes ({name}: {reason})"
+            )
 
     async def _run_next(self, sides: Sequence[Side], settings: Settings) -> Result:
         number, scenario = self._waiting.pop(0)
@@ -168,6 +190,8 @@ class _Queue:
             )
         if self._options.strict and result.skipped and not scenario.may_skip:
             result.problems.append(f"skipped with --strict: {result.skipped}")
+        result.software = self._software
+        self._finished.add(scenario.name)
         self._results.append(result)
         print(title * self._is_shared + report.verdict(result), flush=True)
         return result

@@ -3,6 +3,7 @@
 from contextlib import AsyncExitStack
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import CLUSTER_LIMITS, Needs
 from kube32.conformance.raw import open_request
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
@@ -37,7 +38,7 @@ async def _hold(s: Session, count: int, request_line: str, headers: str, admitte
     return 200 if status == admitted else status
 
 
-@scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0)
+@scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def users(s: Session) -> None:
     line, headers = f"POST {s.path('ConfigMap')} HTTP/1.1", "Content-Length: 9\r\nExpect: 100-continue\r\n"
     s.observe(
@@ -46,7 +47,13 @@ async def users(s: Session) -> None:
     )
 
 
-@scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0 and bool(_workers(side)))
+@scenario(
+    disruptive=True,
+    only_if=Needs(
+        "a board as control plane, and a worker that streams more logs than it",
+        lambda side: side.psram_bytes > 0 and bool(_workers(side)),
+    ),
+)
 async def followed_logs(s: Session) -> None:
     await pods.run_pod(s, "probe", nodeName=_workers(s.side)[0])
     line = f"GET {s.path('Pod', 'probe', 'log')}?follow=true HTTP/1.1"

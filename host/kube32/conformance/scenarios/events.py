@@ -3,6 +3,7 @@
 import asyncio
 
 from kube32.conformance import agent, containers, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import MEMORY, Errors, Out, Pointer
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
@@ -102,7 +103,14 @@ async def delivery(s: Session) -> None:
         )
 
 
-@scenario(on_node=True, pods=1, only_if=lambda side: side.schedulable[0].limits.pod_publish_burst < 50)
+@scenario(
+    on_node=True,
+    pods=1,
+    only_if=Needs(
+        "a node with a board's rate limit for events",
+        lambda side: side.schedulable[0].limits.pod_publish_burst < 50,
+    ),
+)
 async def limits(s: Session) -> None:
     """A board bounds an event's size, a publisher's rate and a subscriber's queue."""
     limits = s.side.schedulable[0].limits

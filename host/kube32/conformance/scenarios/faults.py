@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from kube32.conformance import fault_steps, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.errors import Skipped
 from kube32.conformance.fault_matrix import (
     BARE_POD,
@@ -209,7 +210,7 @@ SCENARIOS = [
         cell.name,
         partial(_run, cell),
         nodes=2,
-        only_if=lambda side: side.inject is not None,
+        only_if=Needs("--fault", lambda side: side.inject is not None),
         fault=True,
     )
     for cell in CELLS

@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Any
 
 from kube32.conformance import agent, containers, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import MEMORY, Agent, Errors, Out, Row
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
@@ -131,8 +132,7 @@ def _with_storage(side: Side) -> list[Node]:
     return sorted(found, key=lambda node: NAMES.resource_sd not in node.obj["status"]["allocatable"])
 
 
-def _has_storage(side: Side) -> bool:
-    return bool(_with_storage(side))
+_STORAGE = Needs("a node with storage", lambda side: bool(_with_storage(side)))
 
 
 def _stored(s: Session, path: str) -> str:
@@ -156,7 +156,7 @@ async def _start_with_storage(s: Session, name: str, *arguments: Obj | None, **s
     return await agent.start(s, name, *arguments, nodeName=None, affinity=node, **spec)
 
 
-@scenario("PersistentVolumeClaim", on_node=True, pods=1, only_if=_has_storage)
+@scenario("PersistentVolumeClaim", on_node=True, pods=1, only_if=_STORAGE)
 async def claim(s: Session) -> None:
     """Its files outlive the pod, and are deleted with it."""
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
@@ -187,7 +187,7 @@ async def claim(s: Session) -> None:
     await s.until("the volume's deletion", lambda: s.send("GET", volume), lambda got: got.code == 404)
 
 
-@scenario("PersistentVolumeClaim", on_node=True, pods=1, only_if=_has_storage)
+@scenario("PersistentVolumeClaim", on_node=True, pods=1, only_if=_STORAGE)
 async def unusable_volumes(s: Session) -> None:
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
     await s.create("PersistentVolumeClaim", "unbound", spec={**spec, "storageClassName": ""})
@@ -203,7 +203,7 @@ async def unusable_volumes(s: Session) -> None:
         await s.delete("Pod", name)
 
 
-@scenario(on_node=True, pods=1, only_if=_has_storage)
+@scenario(on_node=True, pods=1, only_if=_STORAGE)
 async def blobs_and_assets(s: Session) -> None:
     blob, assets = f"{s.namespace}.bin", f"images/{s.settings.run}-agent"
     large = bytes(range(251)) * 80
@@ -259,7 +259,7 @@ async def blobs_and_assets(s: Session) -> None:
     s.expect("assets in the footprint", footprint.get("assets"), assets.removeprefix("images/"))
 
 
-@scenario(on_node=True, only_if=_has_storage)
+@scenario(on_node=True, only_if=_STORAGE)
 async def storage_endpoint(s: Session) -> None:
     folder, content, node = s.namespace, bytes(range(251)) * 20, _with_storage(s.side)[0]
 
@@ -304,7 +304,7 @@ async def storage_endpoint(s: Session) -> None:
         )
 
 
-@scenario(on_node=True, pods=1, only_if=_has_storage)
+@scenario(on_node=True, pods=1, only_if=_STORAGE)
 async def stored_module(s: Session) -> None:
     """An image wasm://sd/NAME:TAG runs from the node's storage, without a Module."""
     wasm = pods.module_bytes("job") + b"\0\x07\x06stored"  # a custom section, so that no node has it yet

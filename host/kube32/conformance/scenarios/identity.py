@@ -12,6 +12,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from kube32.conformance import credentials, fault_steps
+from kube32.conformance._conditions import CLUSTER_LIMITS
 from kube32.conformance.credentials import (
     USERS,
     Credential,
@@ -257,7 +258,7 @@ async def revocations_survive_a_power_cut(s: Session) -> None:
     s.expect("HTTP status after the user's removal", await status_as(s, second, "GET", "/api"), 401)
 
 
-@scenario(disruptive=True, only_if=lambda side: side.psram_bytes > 0)
+@scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def limits(s: Session) -> None:
     """A board refuses further nodes and users, and names the limit. Those that it has can renew."""
     invitation, free = await credentials.invite(s), s.side.limits.cluster_nodes - len(s.side.nodes)

@@ -7,6 +7,7 @@ from functools import partial
 from typing import Any
 
 from kube32.conformance import agent, containers, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import MEMORY, Call, Errors
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
@@ -293,7 +294,14 @@ async def ticks(s: Session) -> None:
     s.expect("ticks with a long interval", await slow.result("load", agent.TICKS), 1)
 
 
-@scenario(on_node=True, pods=1, only_if=lambda side: side.schedulable[0].limits.pod_log_burst_lines <= 200)
+@scenario(
+    on_node=True,
+    pods=1,
+    only_if=Needs(
+        "a node with a board's rate limit for logs",
+        lambda side: side.schedulable[0].limits.pod_log_burst_lines <= 200,
+    ),
+)
 async def log_limits(s: Session) -> None:
     """A board keeps only the last lines, and counts those that come too fast."""
     limits = s.side.schedulable[0].limits

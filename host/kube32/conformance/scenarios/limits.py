@@ -5,12 +5,12 @@ from contextlib import AsyncExitStack
 
 from kube32.client.api import ApiError
 from kube32.conformance import pods, stand_ins
+from kube32.conformance._conditions import CLUSTER_LIMITS, SMALL_PROFILE, Needs
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import SAMPLES
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session, manifest
-from kube32.conformance.side import Side
 from kube32.formats.objects import Obj, condition
 
 
@@ -34,7 +34,7 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
     raise Unmet(f"more than {most} objects of kind {kind} were accepted")
 
 
-@scenario(disruptive=True, only_if=lambda side: side.limits.profile != "laptop")
+@scenario(disruptive=True, only_if=SMALL_PROFILE)
 async def watches(s: Session) -> None:
     await pods.run_pod(s, "probe")
     async with AsyncExitStack() as stack:
@@ -65,7 +65,12 @@ async def watches(s: Session) -> None:
         await s.create("Secret", "meanwhile")
 
 
-@scenario(disruptive=True, only_if=lambda side: side.limits.profile.startswith("board"))
+@scenario(
+    disruptive=True,
+    only_if=Needs(
+        "a control plane with a board's profile", lambda side: side.limits.profile.startswith("board")
+    ),
+)
 async def full_store(s: Session) -> None:
     data = {"data": {"a": "x" * 20_000}}
     status = await _fill(s, "ConfigMap", data, 100)  # enough for a journal on microSD
@@ -76,11 +81,7 @@ async def full_store(s: Session) -> None:
     await s.create("ConfigMap", "fits-again", **data)
 
 
-def _is_board(side: Side) -> bool:
-    return side.psram_bytes > 0
-
-
-@scenario("Service", disruptive=True, only_if=_is_board)
+@scenario("Service", disruptive=True, only_if=CLUSTER_LIMITS)
 async def counts(s: Session) -> None:
     limits = s.side.limits
     for kind, fields, most in (
@@ -94,7 +95,7 @@ async def counts(s: Session) -> None:
     await s.patch("ConfigMap", f"{s.namespace}-0", data={"still": "writable"})
 
 
-@scenario(disruptive=True, only_if=_is_board)
+@scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def module_storage(s: Session) -> None:
     size = s.side.limits.cluster_module_bytes * 5 // 9
     length = bytes((size & 0x7F | 0x80, size >> 7 & 0x7F | 0x80, size >> 14))  # LEB128
@@ -105,7 +106,7 @@ async def module_storage(s: Session) -> None:
         await s.compare("upload", code, "PUT", path, pods.module_bytes("job") + custom_section, OCTETS)
 
 
-@scenario("Deployment", disruptive=True, only_if=_is_board)
+@scenario("Deployment", disruptive=True, only_if=CLUSTER_LIMITS)
 async def many_replicas(s: Session) -> None:
     await s.create("Deployment", "many", spec={**SAMPLES["Deployment"]["spec"], "replicas": 100_000})
     found = await s.wait(
@@ -115,7 +116,7 @@ async def many_replicas(s: Session) -> None:
     await pods.run_pod(s, "meanwhile")
 
 
-@scenario(disruptive=True, only_if=_is_board)
+@scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def finished_pods(s: Session) -> None:
     """At the pod limit, the pod that finished first gives way to a new one."""
     pod = {"spec": stand_ins.template("a")["spec"]}
@@ -129,7 +130,7 @@ async def finished_pods(s: Session) -> None:
     s.expect("HTTP status of the finished pods", found, [404, 200])
 
 
-@scenario(disruptive=True, only_if=_is_board)
+@scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def events(s: Session) -> None:
     """The oldest ones are dropped."""
     involved = {"kind": "Pod", "namespace": s.namespace, "name": "a"}

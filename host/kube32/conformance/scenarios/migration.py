@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import Any
 
 from kube32.conformance import nodes, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import DATA, OCTETS, Session
@@ -179,7 +180,7 @@ def _nodes_with_storage(side: Side) -> list[str]:
     return [node.name for node in side.schedulable if "assets" in node.capacity]
 
 
-@scenario(only_if=lambda side: len(_nodes_with_storage(side)) > 1)
+@scenario(only_if=Needs("two nodes with storage", lambda side: len(_nodes_with_storage(side)) > 1))
 async def assets(s: Session) -> None:
     """They do not travel: the pod serves those of the node where it runs."""
     source, target = _nodes_with_storage(s.side)[-2:]
@@ -365,8 +366,9 @@ def _nodes_for_large_pod(side: Side) -> list[str]:
 
 
 @scenario(
-    only_if=lambda side: (
-        side.limits.snapshot_pool_bytes <= _LARGE_BYTES and len(_nodes_for_large_pod(side)) > 1
+    only_if=Needs(
+        "two nodes that fit a pod larger than the snapshot pool",
+        lambda side: side.limits.snapshot_pool_bytes <= _LARGE_BYTES and len(_nodes_for_large_pod(side)) > 1,
     )
 )
 async def larger_than_the_pool(s: Session) -> None:
@@ -384,7 +386,12 @@ async def larger_than_the_pool(s: Session) -> None:
     )
 
 
-@scenario(only_if=lambda side: 0 < len(_nodes_for_large_pod(side)) < len(side.schedulable))
+@scenario(
+    only_if=Needs(
+        "one node that fits a large pod and one that does not",
+        lambda side: 0 < len(_nodes_for_large_pod(side)) < len(side.schedulable),
+    )
+)
 async def target_without_capacity(s: Session) -> None:
     large = _nodes_for_large_pod(s.side)
     small = next(name for name in s.nodes if name not in large)

@@ -6,6 +6,7 @@ import hashlib
 import time
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
@@ -48,7 +49,13 @@ def _bytes_before_pressure(node: Node) -> int:
     return int(free - node.limits.node_memory_pressure_bytes)
 
 
-@scenario(on_node=True, disruptive=True, only_if=lambda side: bool(_small_nodes(side)))
+@scenario(
+    on_node=True,
+    disruptive=True,
+    only_if=Needs(
+        "a node that one small pod puts under memory pressure", lambda side: bool(_small_nodes(side))
+    ),
+)
 async def memory_pressure(s: Session) -> None:
     node = _small_nodes(s.side)[0]
     s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))

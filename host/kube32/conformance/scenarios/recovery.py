@@ -3,6 +3,7 @@
 from typing import Any
 
 from kube32.conformance import pods, stand_ins
+from kube32.conformance._conditions import Needs
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn
@@ -209,7 +210,13 @@ async def full_nodes(s: Session) -> None:
         await s.delete("Deployment", app)
 
 
-@scenario(disruptive=True, only_if=lambda side: side.limits.finished_moves <= 32)
+@scenario(
+    disruptive=True,
+    only_if=Needs(
+        "a control plane that keeps at most 32 finished migrations",
+        lambda side: side.limits.finished_moves <= 32,
+    ),
+)
 async def retention(s: Session) -> None:
     """The oldest finished Checkpoint is deleted when there are too many, unless it is kept."""
     spec = {"podName": "absent", "action": "Check"}

@@ -4,6 +4,7 @@ import hashlib
 from typing import Any
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES, offers
@@ -167,7 +168,9 @@ async def definitions(s: Session) -> None:
     )
 
 
-@scenario(only_if=lambda side: offers(side.limits.profile, "metrics"))
+@scenario(
+    only_if=Needs("a control plane that serves metrics", lambda side: offers(side.limits.profile, "metrics"))
+)
 async def metrics(s: Session) -> None:
     """The page is in Prometheus' text format, and declares each family of samples."""
     lines = (await s.call("GET", "/metrics")).splitlines()

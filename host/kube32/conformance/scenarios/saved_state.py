@@ -7,6 +7,7 @@ from dataclasses import replace
 from kube32.client import saved_states
 from kube32.client.api import ApiError
 from kube32.conformance import fault_steps, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
@@ -106,7 +107,12 @@ async def follows_a_migration(s: Session) -> None:
         s.expect(f"state after migration {count}", await _state(s, pod), (4, count))
 
 
-@scenario("Deployment", pods=1, power_cycle=True, only_if=lambda side: side.nodes[0].is_schedulable)
+@scenario(
+    "Deployment",
+    pods=1,
+    power_cycle=True,
+    only_if=Needs("a schedulable control plane", lambda side: side.nodes[0].is_schedulable),
+)
 async def survives_a_power_cut(s: Session) -> None:
     pod = await _deploy(s, "saver", s.side.nodes[0].name)
     s.expect("state after a save", await _state(s, pod, "POST"), (4, 1))

@@ -4,6 +4,7 @@ import struct
 from dataclasses import replace
 
 from kube32.conformance import agent, containers, pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.agent import Errors, Out
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
@@ -98,7 +99,14 @@ async def forged(s: Session) -> None:
         await s.delete("Checkpoint", name)
 
 
-@scenario(on_node=True, pods=1, only_if=lambda side: side.schedulable[0].limits.profile == "board-psram")
+@scenario(
+    on_node=True,
+    pods=1,
+    only_if=Needs(
+        "a node with the profile board-psram",
+        lambda side: side.schedulable[0].limits.profile == "board-psram",
+    ),
+)
 async def left_behind(s: Session) -> None:
     """What exceeds a snapshot's limits is omitted with a warning: files only if the pod allows that."""
     limits = s.side.schedulable[0].limits

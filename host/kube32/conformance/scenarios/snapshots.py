@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Any
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import SMALL_PROFILE
 from kube32.conformance.normalize import without
 from kube32.conformance.raw import raw_status
 from kube32.conformance.scenario import scenario
@@ -223,7 +224,7 @@ def _blank(pages: int) -> bytes:
     return k32s.encode(k32s.Snapshot(bytes(32), size, pages, 0, 0, bytes(size)))
 
 
-@scenario(disruptive=True, only_if=lambda side: side.limits.profile != "laptop")
+@scenario(disruptive=True, only_if=SMALL_PROFILE)
 async def full_pool(s: Session) -> None:
     pages = s.side.limits.snapshot_pool_bytes // K32S.page_bytes
     stored = [await pods.import_snapshot(s, f"quarter-{number}", _blank(pages // 4)) for number in range(4)]

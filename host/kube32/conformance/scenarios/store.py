@@ -6,6 +6,7 @@ from typing import Any
 from urllib.parse import quote
 
 from kube32.conformance import nodes, pods
+from kube32.conformance._conditions import SMALL_PROFILE, Needs
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import sample
@@ -124,7 +125,13 @@ async def watch_from_the_future(s: Session) -> None:
     await s.compare("list", 504, "GET", f"{s.path('Secret')}?resourceVersion={2**62}", ignore=("message",))
 
 
-@scenario("Deployment", pods=3, only_if=lambda side: side.limits.profile != "board")
+@scenario(
+    "Deployment",
+    pods=3,
+    only_if=Needs(
+        "a control plane with a larger profile than board", lambda side: side.limits.profile != "board"
+    ),
+)
 async def watch_after_a_rollout(s: Session) -> None:
     """The history holds the creation and one rollout of a small Deployment."""
     await pods.image(s)
@@ -140,7 +147,7 @@ async def watch_after_a_rollout(s: Session) -> None:
     s.expect("replayed events", (types[0], set(types[1:])), ("ADDED", {"MODIFIED"}))
 
 
-@scenario(only_if=lambda side: side.limits.profile != "laptop")
+@scenario(only_if=SMALL_PROFILE)
 async def watch_history(s: Session) -> None:
     """Uses Leases, which cause no flash wear."""
     count = s.side.limits.watch_ring_events + 2
