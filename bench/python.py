@@ -15,6 +15,7 @@ from urllib.parse import quote, unquote
 from kube32_build import debian
 from kube32_build.build import BuildError, build
 
+from bench import python_pins
 from bench.callgrind import Profile
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
@@ -67,6 +68,7 @@ def run() -> Path:
     report = Report(
         "python", "Instructions of Python pods on the firmware's interpreter, relative to native MicroPython"
     )
+    python_pins.measure(report)
     if shutil.which("valgrind") is None:
         print("no figures of valgrind: it is not installed; run `make deps`")
         return report.finish()

@@ -30,7 +30,9 @@ def test_snapshot() -> None:
 
 @pytest.mark.nightly
 def test_python() -> None:
-    outcome("python").has_or_skips("valgrind", "calls", "geomean, other programs", "size of the runtime")
+    outcome("python").has_or_skips(
+        "valgrind", "calls", "edge whose handler counts", "geomean, other programs", "size of the runtime"
+    )
 
 
 @pytest.mark.nightly

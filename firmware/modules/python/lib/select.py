@@ -43,7 +43,7 @@ class poll:
                 ready.append((stream, events))
         if self._masks and not 0 <= ms < _POLL_MS:
             ms = _POLL_MS
-        if not ready and _k32.sleep(ms, True):  # the VM suspends at this branch
+        if _k32.sleep(0 if ready else ms, True):  # the VM suspends at this branch
             pass
         return ready
 

@@ -19,9 +19,10 @@ def sleep(seconds: float) -> None:
 
 
 def sleep_us(us: int) -> None:
-    if us >= 1000:
+    if us >= 10000:
         sleep_ms(us // 1000)
-    _k32.spin(max(us, 0) % 1000)
+        us %= 1000
+    _k32.spin(us)
 
 
 def time() -> int:

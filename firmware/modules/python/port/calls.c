@@ -15,6 +15,9 @@ void push_call(Call *call, CallKind kind, mp_obj_t subject, mp_code_state_t *fra
     call->subject = subject;
     call->kind = kind;
     call->slice = slice_number;
+    if (kind >= CALL_IMPORT) {
+        call->seen_ms = 0;
+    }
     current_call = call;
 }
 
@@ -126,6 +129,16 @@ __attribute__((noinline)) static mp_obj_t start_other_call(mp_obj_t callee, size
     return mp_call_function_n_kw(callee, count, keywords, arguments);
 }
 
+// False also if the lookup cache does not know.
+INLINE bool is_pin_class(const mp_obj_type_t *type) {
+    if (!mp_obj_is_instance_type(type)) {
+        return false;
+    }
+    const mp_map_elem_t *entry =
+        cached_entry(&MP_OBJ_TYPE_GET_SLOT(type, locals_dict)->map, MP_QSTR___call__);
+    return entry && entry->value == &pin_methods[PIN_VALUE];
+}
+
 mp_obj_t start_call(mp_obj_t callee, size_t count, size_t keywords, const mp_obj_t *arguments) {
     const mp_obj_type_t *type = type_of(callee);
     fuel -= FUEL_OF_C_CALL;
@@ -134,7 +147,11 @@ mp_obj_t start_call(mp_obj_t callee, size_t count, size_t keywords, const mp_obj
         if (is_for_generator && !keywords && start_generator_method(callee, count, arguments)) {
             return MP_OBJ_NULL;
         }
-    } else if (type != &mp_type_type || mp_obj_is_instance_type((const mp_obj_type_t *)callee)) {
+    } else if (type == &mp_type_type ? mp_obj_is_instance_type((const mp_obj_type_t *)callee)
+                                     : type != &pin_method_type) {
+        if (is_pin_class(type) && count <= 1 && !keywords) {
+            return pin_value(callee, count ? arguments[0] : MP_OBJ_NULL);
+        }
         return start_other_call(callee, count, keywords, arguments);
     }
     return MP_OBJ_TYPE_GET_SLOT(type, call)(callee, count, keywords, arguments);

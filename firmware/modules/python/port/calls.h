@@ -19,7 +19,13 @@ typedef struct Call {
     void *stack_mark;
     mp_obj_t subject; // the instance, the generator, or the name of the module
     mp_obj_t detail;  // a native base class, the exception to throw, or the locals of the importer
-    uint8_t kind, slice, count, keywords;
+    uint8_t kind, slice;
+    union {
+        struct {
+            uint8_t count, keywords; // of a constructor with a native base
+        };
+        uint16_t seen_ms; // from CALL_IMPORT on: see is_in_short_step()
+    };
     mp_obj_t arguments[]; // those of a constructor with a native base
 } Call;
 

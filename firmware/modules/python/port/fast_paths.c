@@ -76,7 +76,8 @@ __attribute__((noinline)) void load_method(mp_obj_t object, qstr name, mp_obj_t 
         const mp_obj_type_t *kind = type_of(entry->value);
         const bool is_bound =
             mp_obj_is_instance_type(type)
-                ? kind == &mp_type_fun_bc && !has_name(&((mp_obj_instance_t *)object)->members, name)
+                ? (kind == &mp_type_fun_bc || kind == &pin_method_type) &&
+                      !has_name(&((mp_obj_instance_t *)object)->members, name)
                 : kind->flags & MP_TYPE_FLAG_BINDS_SELF && !MP_OBJ_TYPE_HAS_SLOT(type, attr);
         if (is_bound) {
             method[0] = entry->value;

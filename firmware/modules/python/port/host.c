@@ -8,8 +8,8 @@
 #include "drivers/pin_levels.h"
 #include "port.h"
 
-MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[5]);
-_Static_assert(HOOK_COUNT == 5, "the root pointer's size is a literal");
+MP_REGISTER_ROOT_POINTER(mp_obj_t hooks[8]);
+_Static_assert(HOOK_COUNT == 8, "the root pointer's size is a literal");
 
 // Generated from the contract: HOST_FUNCTIONS(X) has X(name, signature, grant, call) for each function. In a
 // signature, i is an integer, r and w are a readable or writable buffer with its length, and R and W without.
@@ -34,6 +34,15 @@ static int32_t dispatch(uint32_t number, const uintptr_t *a) {
     default:
         return K32_ERR_NOTSUP;
     }
+}
+
+void raise_host_error(int32_t result, qstr grant, size_t count, const mp_obj_t *arguments) {
+    if (result == K32_ERR_PERM && grant != MP_QSTR_) {
+        const mp_obj_t errors = mp_import_name(MP_QSTR__denied, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+        nlr_raise(mp_call_function_2(mp_load_attr(errors, MP_QSTR_error), MP_OBJ_NEW_QSTR(grant),
+                                     mp_obj_new_tuple(count, arguments)));
+    }
+    mp_raise_OSError(-result);
 }
 
 // Returns None for K32_ERR_AGAIN, and raises OSError for the other errors.
@@ -63,13 +72,8 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
     if (function->number == NUMBER_uart_write) { // an RS-485 driver must release its bus next
         extend_slice();
     }
-    if (result == K32_ERR_PERM && function->grant != MP_QSTR_) {
-        const mp_obj_t errors = mp_import_name(MP_QSTR__denied, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
-        nlr_raise(mp_call_function_2(mp_load_attr(errors, MP_QSTR_error), MP_OBJ_NEW_QSTR(function->grant),
-                                     mp_obj_new_tuple(count, arguments)));
-    }
     if (result < 0 && result != K32_ERR_AGAIN) {
-        mp_raise_OSError(-result);
+        raise_host_error(result, function->grant, count, arguments);
     }
     return result < 0 ? mp_const_none : mp_obj_new_int(result);
 }
@@ -91,33 +95,15 @@ mp_uint_t mp_hal_ticks_ms(void) {
 
 enum { TICKS_MASK = MP_SMALL_INT_POSITIVE_MASK, HALF_TICKS = TICKS_MASK / 2 + 1 };
 
-// While the handler of an edge runs, the ticks show the time of that edge. This ends after a few readings or
-// at a sleep, so that the handler can still wait.
-static int64_t held_us;
-static uint32_t held_readings;
-
-// A negative value ends the hold.
-static mp_obj_t hold_us(mp_obj_t ticks) {
-    enum { READINGS = 16 };
-    const mp_int_t edge = mp_obj_get_int(ticks);
-    const int64_t now = esp32_get_time_us();
-    held_us = now - ((now - edge) & TICKS_MASK);
-    held_readings = edge < 0 ? 0 : READINGS;
-    return mp_const_none;
-}
-static MP_DEFINE_CONST_FUN_OBJ_1(hold_us_obj, hold_us);
-
-static bool takes_held_reading(void) {
-    return held_readings && held_readings--;
-}
-
 static mp_obj_t ticks_ms(void) {
-    return MP_OBJ_NEW_SMALL_INT((takes_held_reading() ? held_us / 1000 : k32_time_ms()) & TICKS_MASK);
+    int64_t us;
+    return MP_OBJ_NEW_SMALL_INT((take_replayed_time(&us) ? us / 1000 : k32_time_ms()) & TICKS_MASK);
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(ticks_ms_obj, ticks_ms);
 
 static mp_obj_t ticks_us(void) {
-    return MP_OBJ_NEW_SMALL_INT((takes_held_reading() ? held_us : esp32_get_time_us()) & TICKS_MASK);
+    int64_t us;
+    return MP_OBJ_NEW_SMALL_INT((take_replayed_time(&us) ? us : esp32_get_time_us()) & TICKS_MASK);
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(ticks_us_obj, ticks_us);
 
@@ -168,7 +154,7 @@ static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(get_variable_obj, 1, 2, get_variable)
 
 // The VM suspends at the next branch, so the caller tests the result.
 static mp_obj_t sleep_ms(mp_obj_t ms, mp_obj_t is_wakeable) {
-    held_readings = 0;
+    end_replay();
     pod_sleep(mp_obj_get_int(ms), mp_obj_is_true(is_wakeable));
     return mp_const_false;
 }
@@ -180,22 +166,39 @@ static mp_obj_t hook(size_t count, const mp_obj_t *arguments) {
     if (count) {
         hooks[(mp_uint_t)mp_obj_get_int(arguments[0]) % HOOK_COUNT] = arguments[count - 1];
     }
-    return mp_obj_new_bool(hooks[HOOK_REQUEST] || hooks[HOOK_EVENT] || hooks[HOOK_TIMER] || hooks[HOOK_TICK]);
+    return mp_obj_new_bool(hooks[HOOK_REQUEST] || hooks[HOOK_EVENT] || has_callbacks());
 }
 static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(hook_obj, 0, 2, hook);
 
-static mp_obj_t set_timer(mp_obj_t ms) {
-    timer_due_ms = k32_time_ms() + mp_obj_get_int(ms);
+// set_timer(kind, ms) has the hook of that TimerKind called after that time at the latest.
+static mp_obj_t set_timer(mp_obj_t kind, mp_obj_t ms) {
+    int64_t *due = &timer_due_ms[mp_obj_is_true(kind)];
+    const int64_t wanted = k32_time_ms() + mp_obj_get_int(ms);
+    timer_needs_tick |= !mp_obj_is_true(kind) && !mp_obj_is_true(ms);
+    *due = MIN(*due, wanted);
     return mp_const_none;
 }
-static MP_DEFINE_CONST_FUN_OBJ_1(set_timer_obj, set_timer);
+static MP_DEFINE_CONST_FUN_OBJ_2(set_timer_obj, set_timer);
 
-// A node sleeps only in milliseconds, so this polls the clock. It gives up on a clock that has been paused.
+// Returns the previous state.
+static mp_obj_t disable_irq(mp_obj_t state) {
+    const bool before = is_irq_disabled;
+    is_irq_disabled = mp_obj_is_true(state);
+    return mp_obj_new_bool(before);
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(disable_irq_obj, disable_irq);
+
+// A node sleeps only in milliseconds, so this polls the clock for the rest. It gives up on a clock that has
+// been paused.
 static mp_obj_t spin(mp_obj_t us) {
     enum { MOST_EQUAL_READINGS = 200 };
-    held_readings = 0;
+    end_replay();
+    const mp_int_t total_us = mp_obj_get_int(us);
+    if (total_us >= 1000) {
+        block_without_callbacks(total_us / 1000);
+    }
     int64_t now = esp32_get_time_us();
-    const int64_t end = now + mp_obj_get_int(us);
+    const int64_t end = now + total_us % 1000;
     for (unsigned equal = 0; now < end && equal < MOST_EQUAL_READINGS;) {
         const int64_t before = now;
         now = esp32_get_time_us();
@@ -256,7 +259,7 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_sleep), MP_ROM_PTR(&sleep_ms_obj)},
     {MP_ROM_QSTR(MP_QSTR_hook), MP_ROM_PTR(&hook_obj)},
     {MP_ROM_QSTR(MP_QSTR_set_timer), MP_ROM_PTR(&set_timer_obj)},
-    {MP_ROM_QSTR(MP_QSTR_hold_us), MP_ROM_PTR(&hold_us_obj)},
+    {MP_ROM_QSTR(MP_QSTR_disable_irq), MP_ROM_PTR(&disable_irq_obj)},
     {MP_ROM_QSTR(MP_QSTR_spin), MP_ROM_PTR(&spin_obj)},
     {MP_ROM_QSTR(MP_QSTR_exit), MP_ROM_PTR(&exit_now_obj)},
     {MP_ROM_QSTR(MP_QSTR_failed), MP_ROM_PTR(&failed_obj)},

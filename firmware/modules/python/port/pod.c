@@ -91,12 +91,26 @@ static void exit_pod(int32_t code) {
     }
 }
 
+// The next size above the memory limit that also holds the failed allocation, whose size is in the message.
+static uint32_t advised_kib(mp_obj_t error) {
+    enum { LEAST_STEP_KIB = 8, PAGE_KIB = PAGE_BYTES / 1024 };
+    const mp_obj_t message = mp_obj_exception_get_value(error);
+    uint32_t bytes = 0;
+    for (const char *at = mp_obj_is_str(message) ? mp_obj_str_get_str(message) : ""; *at; at++) {
+        if (unichar_isdigit(*at)) {
+            bytes = 10 * bytes + *at - '0';
+        }
+    }
+    const uint32_t step_kib = bytes / 960; // the collector's table and the frames grow with the heap
+    return (memory_end / 1024 + MAX(step_kib, LEAST_STEP_KIB) + PAGE_KIB - 1) / PAGE_KIB * PAGE_KIB;
+}
+
 void log_exception(mp_obj_t exception) {
     mp_obj_print_exception(&mp_plat_print, exception);
     if (mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_MemoryError))) {
         mp_printf(&mp_plat_print,
                   "[python] the pod's memory limit is %dKi: raise --memory, or a Device's memory, to %dKi\n",
-                  (int)(memory_end / 1024), (int)(memory_end / PAGE_BYTES + 1) * (PAGE_BYTES / 1024));
+                  (int)(memory_end / 1024), (int)advised_kib(exception));
     }
 }
 
@@ -332,6 +346,18 @@ static void resume_if_due(ThreadId thread, int64_t now) {
     }
 }
 
+static void call_callbacks(const void *unused) {
+    (void)unused;
+    run_callbacks(false);
+}
+
+static void tick_callbacks(void) {
+    if (has_callbacks()) {
+        begin_call(SLICE_MS);
+        guarded(call_callbacks, NULL, IS_COUNTED);
+    }
+}
+
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     (void)unused;
     const int64_t now = k32_time_ms();
@@ -343,21 +369,22 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     if (now >= driver_due_ms()) {
         run_handler(tick_driver, NULL);
     }
-    if (MP_STATE_VM(hooks)[HOOK_TICK]) {
-        run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TICK]);
-    }
+    tick_callbacks();
     resume_if_due(THREAD_JOB, now);
     const bool is_held = is_job_holding();
-    if (!is_held && now >= timer_due_ms && MP_STATE_VM(hooks)[HOOK_TIMER]) {
-        timer_due_ms = NEVER;
+    if (!is_held && now >= timer_due_ms[TIMER_HANDLER]) {
+        timer_due_ms[TIMER_HANDLER] = NEVER;
+        timer_needs_tick = false;
         run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_TIMER]);
     }
     if (!is_held) {
         resume_if_due(THREAD_MAIN, now);
         resume_if_due(THREAD_JOB, 0); // one that has just been spawned
     }
+    tick_callbacks(); // those that have waited for the code above
+    const int64_t timers_due_ms = MIN(timer_due_ms[TIMER_HANDLER], timer_due_ms[TIMER_CALLBACK]);
     const int64_t own_due_ms = MIN(driver_due_ms(), due_ms(THREAD_JOB));
-    const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timer_due_ms);
+    const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
     return MIN(others_due_ms, own_due_ms) - k32_time_ms() < TICK_MS;
 }
 

@@ -6,8 +6,18 @@
 #include "py/runtime.h"
 #include "runtime/k32_app_abi.h"
 
-// The callbacks that the library registers with _k32.hook.
-enum { HOOK_REQUEST, HOOK_EVENT, HOOK_TIMER, HOOK_RESTORED, HOOK_TICK, HOOK_COUNT };
+// What the library registers with _k32.hook.
+enum {
+    HOOK_REQUEST,
+    HOOK_EVENT,
+    HOOK_TIMER,
+    HOOK_RESTORED,
+    HOOK_PIN_HANDLERS, // a dict of (handler, Pin, trigger) by pin number
+    HOOK_PIN_RESULT,   // gets a coroutine that a pin's handler has returned
+    HOOK_EDGE_SOURCE,  // replaces k32_edges_read while the library also needs the edges
+    HOOK_MACHINE_TIMER,
+    HOOK_COUNT,
+};
 
 // A program starts with its identity, in base64. The byte at PROGRAM_FLAGS_AT, decoded, has the flags.
 enum { PROGRAM_ID_CHARS = 16, PROGRAM_HEADER_BYTES = 12, PROGRAM_FLAGS_AT = 9 };
@@ -63,6 +73,47 @@ enum { TICK_MS = 100 }; // as in formats/python_pods.py
 int64_t driver_due_ms(void);
 void tick_driver(const void *unused);
 
+// --- host.c
+
+// Raises the OSError for a host function's result.
+NORETURN void raise_host_error(int32_t result, qstr grant, size_t count, const mp_obj_t *arguments);
+
+// --- callbacks.c
+
+// The timers of kube32 are handlers, like routes. Those of machine are callbacks, like the functions of pins.
+typedef enum { TIMER_HANDLER, TIMER_CALLBACK, TIMER_KINDS } TimerKind;
+extern int64_t timer_due_ms[TIMER_KINDS];
+// A handler without a delay waits for a tick, so that the program has finished its set-up.
+extern bool timer_needs_tick;
+
+// No callback starts while one runs, or after disable_irq.
+extern bool is_in_callback, is_irq_disabled;
+// Whether a callback or a timer runs on top of other code.
+extern bool is_interrupted;
+// The running code is not interrupted before this time, which each sleep renews.
+extern int64_t protected_until_ms;
+
+// Whether the program has used a timer or an edge.
+bool has_callbacks(void);
+// Runs the callbacks that are due, and logs their exceptions. Returns false if none can run here.
+bool run_callbacks(bool includes_timer_handlers);
+
+// --- pins.c
+
+// Calls the handler of the oldest edge. Returns false if there is no edge.
+bool handle_edge(void);
+// Ends the replay of an edge's time and levels.
+void end_replay(void);
+// Stores the time of the edge, if that is being replayed.
+bool take_replayed_time(int64_t *us);
+void reset_pins(void);
+extern const mp_obj_type_t pin_method_type;
+// `level` is MP_OBJ_NULL for a read.
+mp_obj_t pin_value(mp_obj_t pin, mp_obj_t level);
+// Pin.off, Pin.on and Pin.value.
+enum { PIN_OFF, PIN_ON, PIN_VALUE, PIN_METHODS };
+extern const mp_obj_base_t pin_methods[PIN_METHODS];
+
 // --- streams.c
 
 void flush_log(void);
@@ -77,7 +128,7 @@ enum { SLICE_MS = 100 };
 
 // Starts the time slice of a call from the node.
 void begin_call(uint32_t slice_ms);
-// Keeps the time slice from ending in the next few milliseconds. It works only a few times in each.
+// Keeps the code from being interrupted in the next few milliseconds. It works only a few times in a row.
 void extend_slice(void);
 // The function is called when the thread first runs.
 void start_thread(ThreadId id, mp_obj_t function);
@@ -99,13 +150,13 @@ bool suspend_if_due(mp_code_state_t *frame);
 // Called in the long loops of C code. Raises RuntimeError if the pod has not returned to its node for too
 // long.
 void note_c_step(void);
+void block_without_callbacks(mp_int_t ms);
 // Waits for a time, or until a handler has run if `is_wakeable`. A negative time is endless.
 void pod_sleep(mp_int_t ms, bool is_wakeable);
 void wake_threads(void);
 void mark_threads(void);
 void reset_schedule(void);
 
-extern int64_t timer_due_ms;
 extern uint8_t slice_number;
 extern bool is_slice_over, may_have_blocked;
 

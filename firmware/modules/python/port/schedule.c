@@ -23,6 +23,8 @@ enum {
     MOST_FUEL = 2048,
     EXTENSION_MS = 20,
     MOST_EXTENSIONS = 4,
+    // A blocking sleep looks for due callbacks this often.
+    CALLBACK_POLL_MS = 2,
     JOB_STACK_BYTES = 1536,
 };
 
@@ -39,11 +41,11 @@ typedef struct {
     const nlr_buf_t *handler;
     mp_obj_t function; // until the thread has its first frame
     int64_t due_ms;
+    int64_t protected_until_ms; // 0 unless its time slice has ended while it was computing
     bool is_sleeping, is_wakeable;
 } Thread;
 
 int32_t fuel;
-int64_t timer_due_ms;
 uint8_t slice_number;
 bool is_slice_over, may_have_blocked;
 
@@ -56,7 +58,9 @@ void reset_schedule(void) {
     __builtin_memset(threads, 0, sizeof threads);
     running = NULL;
     current_call = NULL;
-    timer_due_ms = NEVER;
+    timer_due_ms[TIMER_HANDLER] = timer_due_ms[TIMER_CALLBACK] = NEVER;
+    is_irq_disabled = timer_needs_tick = false;
+    reset_pins();
     reported_block_ms = 0;
     has_wake_up = false;
 }
@@ -74,18 +78,24 @@ void begin_call(uint32_t slice_ms) {
     slice_number++;
     computed_ms = extensions = 0;
     fuel = full_fuel = LEAST_FUEL;
-    is_slice_over = false;
+    is_slice_over = is_in_callback = is_interrupted = false;
+    protected_until_ms = checked_ms + SLICE_MS;
 }
 
 void extend_slice(void) {
     const int64_t end = k32_time_ms() + EXTENSION_MS;
-    if (end > slice_end_ms && extensions++ < MOST_EXTENSIONS) {
+    const bool is_extended = end > slice_end_ms && extensions++ < MOST_EXTENSIONS;
+    const bool had_callbacks = checked_ms >= protected_until_ms + EXTENSION_MS;
+    if (is_extended) {
         slice_end_ms = end;
+    }
+    if (is_extended || had_callbacks) {
+        protected_until_ms = MAX(protected_until_ms, end);
     }
 }
 
 bool is_in_main(void) {
-    return running == &threads[THREAD_MAIN];
+    return running == &threads[THREAD_MAIN] && !is_interrupted;
 }
 
 void drop_handlers(void) {
@@ -108,6 +118,27 @@ static bool should_finish_call(void) {
         }
     }
     return false;
+}
+
+// Whether an import or a step of a generator began less than a time slice ago, counted from its first check.
+static bool is_in_short_step(void) {
+    enum { IS_LONG = 2 }; // times are stored as odd numbers
+    const uint16_t now = checked_ms | 1;
+    bool is_short = false;
+    for (Call *call = current_call; call; call = call->outer) {
+        if (call->kind < CALL_IMPORT || call->seen_ms == IS_LONG) {
+            continue;
+        }
+        if (!call->seen_ms) {
+            call->seen_ms = now;
+        }
+        if ((uint16_t)(now - call->seen_ms) > SLICE_MS) {
+            call->seen_ms = IS_LONG;
+        } else {
+            is_short = true;
+        }
+    }
+    return is_short;
 }
 
 static void read_clock(void) {
@@ -148,11 +179,15 @@ void note_c_step(void) {
 bool suspend_if_due(mp_code_state_t *frame) {
     if (!running || !running->is_sleeping) {
         read_clock();
+        if (!is_in_short_step() && checked_ms >= protected_until_ms) {
+            run_callbacks(false);
+        }
         if (!is_slice_over || !can_suspend() || should_finish_call()) {
             limit_computing();
             return false;
         }
         running->due_ms = checked_ms;
+        running->protected_until_ms = protected_until_ms;
     }
     running->is_sleeping = false;
     running->suspended_frame = frame;
@@ -232,6 +267,10 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
     Thread *thread = &threads[id], *outer = running;
     running = thread;
     thread->is_wakeable = false;
+    if (thread->protected_until_ms) {
+        protected_until_ms = thread->protected_until_ms;
+        thread->protected_until_ms = 0;
+    }
     switch_context(&thread->context);
     nlr_buf_t handler;
     if (nlr_push(&handler) == 0) {
@@ -260,7 +299,7 @@ static void delay(mp_int_t ms) {
 bool join_job(mp_int_t ms) {
     const Thread *job = &threads[THREAD_JOB];
     const int64_t deadline = k32_time_ms() + ms;
-    while (is_alive(THREAD_JOB) && running != job && ms >= 0 && job->due_ms <= deadline) {
+    while (is_alive(THREAD_JOB) && !job->handler && ms >= 0 && job->due_ms <= deadline) {
         const int64_t wait = job->due_ms - k32_time_ms();
         if (wait > 0) {
             delay(wait);
@@ -276,7 +315,7 @@ bool join_job(mp_int_t ms) {
 // The exception lets `finally` clauses run. A job that survives it is dropped.
 void cancel_job(void) {
     Thread *job = &threads[THREAD_JOB];
-    if (running == job) {
+    if (job->handler) {
         return;
     }
     if (job->suspended_frame) {
@@ -287,7 +326,21 @@ void cancel_job(void) {
     job->context.stack_top = job->context.stack_start;
 }
 
-static void block(mp_int_t ms) {
+void block_without_callbacks(mp_int_t ms) {
+    request_check();
+    delay(ms);
+    if (running) {
+        computed_ms = 0;
+    }
+}
+
+// The timers of kube32 run only where a longer sleep would let them, and not within a short step.
+static bool run_callbacks_in_sleep(void) {
+    const bool is_about_to_suspend = running && running->is_sleeping;
+    return !is_about_to_suspend && run_callbacks(is_in_main() && can_suspend() && !is_in_short_step());
+}
+
+static void block(mp_int_t ms, bool wakeable) {
     if (ms >= SHORTEST_SUSPENSION_MS && (uint32_t)ms / 4 >= reported_block_ms) {
         reported_block_ms = ms;
         mp_printf(&mp_plat_print,
@@ -295,25 +348,38 @@ static void block(mp_int_t ms) {
                   "so requests and migration wait for it\n",
                   (int)ms);
     }
-    delay(ms);
-    if (running) {
-        computed_ms = 0;
+    const int64_t end = k32_time_ms() + ms;
+    for (;;) {
+        const bool polls = run_callbacks_in_sleep();
+        if (polls) {
+            const int64_t left = end - k32_time_ms();
+            ms = MIN(ms, left);
+        }
+        if (ms <= 0 || (wakeable && has_wake_up)) {
+            break;
+        }
+        const mp_int_t step = polls ? MIN(ms, CALLBACK_POLL_MS) : ms;
+        block_without_callbacks(step);
+        ms -= step; // the clock may have been paused
     }
+    protected_until_ms = k32_time_ms() + SLICE_MS;
 }
 
 void pod_sleep(mp_int_t ms, bool wakeable) {
-    request_check();
     if (wakeable && has_wake_up) {
         has_wake_up = false;
-    } else if (can_suspend() && (ms < 0 || ms >= SHORTEST_SUSPENSION_MS)) {
+        ms = 0;
+    }
+    if (can_suspend() && (ms < 0 || ms >= SHORTEST_SUSPENSION_MS)) {
         running->due_ms = ms < 0 ? NEVER : k32_time_ms() + ms;
         running->is_sleeping = true;
         running->is_wakeable = wakeable;
     } else if (ms < 0) {
         mp_raise_msg(&mp_type_RuntimeError, MP_ERROR_TEXT("only the main program can wait for a handler"));
-    } else if (ms > 0) {
-        block(ms);
+    } else {
+        block(ms, wakeable);
     }
+    request_check();
 }
 
 // A handler may have scheduled an asyncio task.

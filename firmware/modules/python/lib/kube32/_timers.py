@@ -17,19 +17,12 @@ class Timer:
         self._function, self._due, self._period = function, _k32.uptime_ms() + delay_ms, period_ms
         _timers.append(self)
         _k32.hook(2, _run)
-        _schedule()
+        _k32.set_timer(0, min(delay_ms, 3600000))
 
     def cancel(self) -> None:
         """Prevents the call, unless it has already happened."""
         if self in _timers:
             _timers.remove(self)
-
-
-def _schedule() -> None:
-    now, wait = _k32.uptime_ms(), 3600000
-    for timer in _timers:
-        wait = min(wait, timer._due - now)
-    _k32.set_timer(max(wait, 0))
 
 
 def _run() -> None:
@@ -43,7 +36,9 @@ def _run() -> None:
                     timer.cancel()
                 _call(timer._function)
     finally:
-        _schedule()
+        now = _k32.uptime_ms()
+        for timer in _timers:
+            _k32.set_timer(0, max(1, min(timer._due - now, 3600000)))
 
 
 def after(seconds: float, function: Callable[[], object]) -> Timer:

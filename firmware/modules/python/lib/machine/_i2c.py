@@ -7,6 +7,11 @@ from machine._wiring import IS_FIXED, number_of
 _set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
 
 
+def _bytes_of(buf: bytes) -> bytes:
+    """`bytes` alone would turn a number into so many zeros."""
+    return bytes(memoryview(buf) if isinstance(buf, (int, str)) else buf)
+
+
 class I2C:
     """A bus. Pins and a speed that are left out are as deployed."""
 
@@ -14,7 +19,7 @@ class I2C:
         self, id: int = 0, scl: object = None, sda: object = None, freq: int = 0, timeout: int = 0
     ) -> None:
         self._bus = int(_k32.getenv("I2C_BUS", "0")) if id == -1 else id
-        self._wiring, self._unsent = (0, -2, -2, 0), b""
+        self._wiring, self._unsent = (0, -2, -2, 0), None
         I2C.init(self, scl, sda, freq)
 
     def init(self, scl: object = None, sda: object = None, freq: int = 0, timeout: int = 0) -> None:
@@ -38,6 +43,9 @@ class I2C:
 
     def _call(self, function: object, *arguments: object) -> None:
         """Objects share a controller. Without a branch between the two calls, no handler can rewire it."""
+        if unsent := self._unsent:
+            self._unsent = None
+            self._call(_k32.i2c_write, *unsent)
         _set_up(*self._wiring)
         function(self._bus, *arguments)
 
@@ -58,25 +66,23 @@ class I2C:
         return found
 
     def writeto(self, addr: int, buf: bytes, stop: bool = True) -> int:
-        """Without `stop`, the bytes are sent with the next read, before a repeated start."""
-        if self._unsent:
-            unsent, self._unsent = self._unsent, b""
-            self._call(_k32.i2c_write, addr, unsent)
+        """Without `stop`, the bytes are sent with the next transfer; a read of the same part has a repeated start."""
         if stop:
             self._call(_k32.i2c_write, addr, buf)
         else:
-            self._unsent = bytes(buf)
+            self._call(max, 0)  # sends an earlier write
+            self._unsent = (addr, _bytes_of(buf)) if len(buf) else None
         return len(buf)
 
     def writevto(self, addr: int, vector: list[bytes], stop: bool = True) -> int:
         """Writes several buffers in one transfer."""
-        return self.writeto(addr, b"".join([bytes(part) for part in vector]), stop)
+        return self.writeto(addr, b"".join(map(_bytes_of, vector)), stop)
 
     def readfrom_into(self, addr: int, buf: bytearray, stop: bool = True) -> None:
         """Fills the buffer."""
-        unsent, self._unsent = self._unsent, b""
-        if unsent:
-            self._call(_k32.i2c_transfer, addr, unsent, buf)
+        if (unsent := self._unsent) and unsent[0] == addr:
+            self._unsent = None
+            self._call(_k32.i2c_transfer, addr, unsent[1], buf)
         else:
             self._call(_k32.i2c_read, addr, buf)
 

@@ -1,6 +1,7 @@
 """A GPIO."""
 
 import _k32
+import _k32pins
 
 _pins = {}
 _edges = None  # the module machine._edges, once it is loaded
@@ -39,6 +40,8 @@ class Pin:
 
             if take_pin(self._number, error):
                 self._configure(value)
+        if self._input_mode:
+            _k32pins.add_input(self._number)
         wanted = _k32.getenv("WIRING_EDGES", "").split(",")
         if self._mode == Pin.IN and (str(self._number) in wanted or "all" in wanted):
             # time_pulse_us would begin to watch too late. deploy packs that module only with its callers.
@@ -52,28 +55,21 @@ class Pin:
         if value is None or self._mode != Pin.OPEN_DRAIN:
             _k32.gpio_set_mode(self._number, 1 if self._mode == Pin.OUT else self._input_mode)
 
-    def value(self, level: object = ...) -> int | None:
-        """Returns the level, or sets it."""
-        if level is ...:
-            return _edges.level_of(self) if _edges else _k32.gpio_read(self._number)
-        if _edges:
-            _edges.note_write()
-        if self._mode == Pin.OPEN_DRAIN:
-            _k32.gpio_write(self._number, 0)
-            _k32.gpio_set_mode(self._number, self._input_mode if level else 1)
-        else:
-            _k32.gpio_write(self._number, 1 if level else 0)
-        return None
+    if False:  # for editors
+
+        def value(self, level: object = ...) -> int | None:
+            """Returns the level, or sets it."""
+
+        def on(self) -> None:
+            """Sets the level to 1."""
+
+        def off(self) -> None:
+            """Sets the level to 0."""
+
+    else:
+        value, on, off = _k32pins.value, _k32pins.on, _k32pins.off
 
     __call__ = value
-
-    def on(self) -> None:
-        """Sets the level to 1."""
-        self.value(1)
-
-    def off(self) -> None:
-        """Sets the level to 0."""
-        self.value(0)
 
     def toggle(self) -> None:
         """Inverts the level."""

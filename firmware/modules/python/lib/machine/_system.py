@@ -6,7 +6,8 @@ PWRON_RESET, HARD_RESET, WDT_RESET, DEEPSLEEP_RESET, SOFT_RESET, SLEEP, DEEPSLEE
 
 
 def idle() -> None:
-    """Does nothing."""
+    """Runs the callbacks that are due."""
+    _k32.sleep(0, False)
 
 
 def reset() -> None:
