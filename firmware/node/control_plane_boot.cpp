@@ -6,6 +6,8 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
 
+#include <algorithm>
+
 namespace kube32::node {
 
 async::Task<void> serve_by_settings(async::Loop &loop, Options options, ServerOptions server,
@@ -13,6 +15,7 @@ async::Task<void> serve_by_settings(async::Loop &loop, Options options, ServerOp
     constexpr uint32_t poll_ms = 100;
     constexpr uint32_t retry_s = 30;
     read_identity(machine, options);
+    options.memory_bytes = std::max(options.memory_bytes, pod_budget(machine).value_or(0));
     server.plain_host = server.host;
     server.plain_port = plain_port(machine);
     server.names_itself = true;

@@ -80,6 +80,7 @@ Error forget_control_plane(Machine &machine, Flash *journal) {
         }
     }
     Error error = machine.set("plain", "");
+    error = error ? std::move(error) : machine.set("budget", "");
     return error ? std::move(error) : machine.set(former_role, "");
 }
 

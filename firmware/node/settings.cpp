@@ -4,6 +4,7 @@
 #include "role.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/client/api.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/messages_roles.hpp"
@@ -55,6 +56,13 @@ std::optional<uint16_t> read_plain_port(std::string_view text) {
                                                                                         : std::nullopt;
 }
 
+std::optional<uint64_t> read_budget(std::string_view text) {
+    const uint64_t bytes = client::quantity(text).value_or(0);
+    const bool is_allowed =
+        bytes >= limits::cluster_own_memory_bytes && bytes <= limits::cluster_own_memory_max_bytes;
+    return is_allowed ? std::optional(bytes / 1024 * 1024) : std::nullopt;
+}
+
 Error check(std::string_view command, std::string_view value) {
     if (value.empty()) {
         return {};
@@ -74,6 +82,10 @@ Error check(std::string_view command, std::string_view value) {
     }
     if (command == "PLAIN" && !read_plain_port(value)) {
         return wrong(text::roles::bad_port);
+    }
+    if (command == "BUDGET" && !read_budget(value)) {
+        return wrong(text::roles::bad_budget, unsigned(limits::cluster_own_memory_bytes / 1024),
+                     unsigned(limits::cluster_own_memory_max_bytes / 1024));
     }
     std::string ip;
     uint16_t port = 0;
@@ -151,6 +163,9 @@ Error keep_setting(Machine &machine, std::string_view command, std::string_view 
     if (command == "ROLE") {
         return set_role(machine, value);
     }
+    if (command == "BUDGET" && !value.empty() && !wants_control_plane(machine)) {
+        return wrong(text::roles::budget_of_worker);
+    }
     if (Error error = check(command, value)) {
         return error;
     }
@@ -169,6 +184,10 @@ std::string name_of(const Machine &machine, const Options &options) {
 
 std::optional<uint16_t> plain_port(const Machine &machine) {
     return read_plain_port(machine.setting("plain"));
+}
+
+std::optional<uint64_t> pod_budget(const Machine &machine) {
+    return read_budget(machine.setting("budget"));
 }
 
 void read_identity(const Machine &machine, Options &into) {

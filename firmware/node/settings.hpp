@@ -21,6 +21,7 @@ inline constexpr Setting settings[] = {
     {"ROLE", "<worker|control-plane>", "role"},
     {"BOARD", "<board>", "board"},
     {"PLAIN", "<port>", "plain"},
+    {"BUDGET", "<size>", "budget"},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
 };
 inline constexpr std::string_view wifi_password = "wifi_pass";
@@ -39,6 +40,8 @@ Error keep_network(Machine &machine, const WifiCredentials &wifi);
 
 // Of a control plane's plaintext listener.
 std::optional<uint16_t> plain_port(const Machine &machine);
+// The least pod budget of a control plane's own node, in bytes.
+std::optional<uint64_t> pod_budget(const Machine &machine);
 // The node's name and advertised address, which both roles have.
 void read_identity(const Machine &machine, Options &into);
 

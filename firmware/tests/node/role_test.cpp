@@ -1,5 +1,6 @@
 // The role setting, and the console commands of a control plane.
 #include "node/commands.hpp"
+#include "node/settings.hpp"
 
 #include "../testing.hpp"
 #include "desk.hpp"
@@ -61,4 +62,17 @@ TEST_CASE("TIME and PLAIN take only plausible numbers") {
     CHECK(board.clock_s == 0);
     CHECK(board.answers("TIME:1800000000", "K32_OK:TIME"));
     CHECK(board.clock_s == 1800000000);
+}
+
+TEST_CASE("BUDGET takes a size within its range, and only on a control plane") {
+    Devkit board;
+    CHECK(board.answers("BUDGET:512Ki", "only a control plane"));
+    board.kept["role"] = "control-plane";
+    for (const char *wrong : {"BUDGET:513Ki", "BUDGET:278Ki", "BUDGET:512", "BUDGET:-300Ki", "BUDGET:all"}) {
+        CHECK_MESSAGE(board.answers(wrong, "from 279Ki to 512Ki"), wrong);
+    }
+    CHECK(board.answers("BUDGET:512Ki", "K32_OK"));
+    CHECK(node::pod_budget(board).value_or(0) == 512 * 1024);
+    CHECK(board.answers("BUDGET:", "K32_OK"));
+    CHECK(!node::pod_budget(board));
 }
