@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -95,7 +95,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -114,12 +114,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_events 144
+    - kube32::SnapshotReader::read_channels 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -139,11 +139,11 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 6120
+  base: 6207
   formats: 39566
   json: 13056
-  storage: 87937
-  wasm: 135062
+  storage: 88053
+  wasm: 138507
 static_ram:
   base: 2112
 functions:
@@ -221,16 +221,16 @@ functions:
   storage/flash_files kube32::FlashFiles::FlashFiles: 676
   storage/flash_files kube32::FlashFiles::below: 389
   storage/flash_files kube32::FlashFiles::entries: 479
-  storage/flash_files kube32::FlashFiles::flush: 378
-  storage/flash_files kube32::FlashFiles::hold: 382
+  storage/flash_files kube32::FlashFiles::flush: 375
+  storage/flash_files kube32::FlashFiles::hold: 379
   storage/flash_files kube32::FlashFiles::is_named: 286
-  storage/flash_files kube32::FlashFiles::keep: 388
+  storage/flash_files kube32::FlashFiles::keep: 422
   storage/flash_files kube32::FlashFiles::largest_gap: 298
   storage/flash_files kube32::FlashFiles::move: 280
   storage/flash_files kube32::FlashFiles::note: 293
   storage/flash_files kube32::FlashFiles::read: 287
   storage/flash_files kube32::FlashFiles::release: 296
-  storage/flash_files std::vector::_M_realloc_insert: 668
+  storage/flash_files std::vector::_M_realloc_insert: 672
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1346
   storage/flash_log kube32::FlashLog::append: 275
@@ -326,17 +326,18 @@ functions:
   wasm/far kube32::wasm::far: 2349
   wasm/files kube32::wasm::FileTable::open: 371
   wasm/files kube32::wasm::FileTable::resolve: 604
-  wasm/instance kube32::wasm::Instance::call: 306
-  wasm/instance kube32::wasm::Instance::ended: 359
+  wasm/instance kube32::wasm::Instance::call: 303
+  wasm/instance kube32::wasm::Instance::ended: 356
+  wasm/instance kube32::wasm::Instance::initialise: 288
   wasm/instance kube32::wasm::Instance::make: 796
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 54375
+  wasm/interpreter kube32::wasm::interpret: 57533
   wasm/loader kube32::wasm::Loader::Loader: 328
   wasm/loader kube32::wasm::Loader::finish: 588
   wasm/loader kube32::wasm::Loader::next_section: 496
   wasm/loader kube32::wasm::Loader::preamble: 705
-  wasm/loader kube32::wasm::Loader::section: 287
+  wasm/loader kube32::wasm::Loader::section: 326
   wasm/loader kube32::wasm::Module::~Module: 294
   wasm/loader_code kube32::wasm::Loader::body: 659
   wasm/loader_code kube32::wasm::Loader::data: 583

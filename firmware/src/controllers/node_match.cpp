@@ -144,6 +144,21 @@ bool lacks_stored_programs(const Value &node, const Value &pod) {
            annotation(node, names::ann_stored_programs).str() != node.str("status.nodeInfo.kubeletVersion");
 }
 
+bool lacks_constant_segments(const Value &node, const Value &pod) {
+    const std::string_view version = node.str("status.nodeInfo.kubeletVersion");
+    if (annotation(pod, names::ann_python_code).is_null() ||
+        annotation(node, names::ann_constant_segments).str() == version) {
+        return false;
+    }
+    const std::string prefix = cat(names::image_prefix, names::constants_runtime_prefix);
+    for (const Value &container : pod.at("spec.containers")) {
+        if (container.str("image").starts_with(prefix)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool offer_changed(const Value &old, const Value &now) {
     for (const char *path : {"metadata.uid", "metadata.labels", "metadata.annotations", "spec",
                              "status.allocatable", "status.capacity"}) {

@@ -96,7 +96,7 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
     if (lacks_abi(candidate, pod)) {
         found.add(K32_REASON(legacy_abi));
     }
-    if (lacks_stored_programs(candidate, pod)) {
+    if (lacks_stored_programs(candidate, pod) || lacks_constant_segments(candidate, pod)) {
         found.add(K32_REASON(stored_program));
     }
     if (lacks_storage(candidate, pod)) {

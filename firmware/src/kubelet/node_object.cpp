@@ -215,6 +215,7 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     const bool had_left = before != nullptr && before->has_annotation(names::ann_left);
     text.begin("annotations");
     text.put(names::ann_stored_programs, names::version);
+    text.put(names::ann_constant_segments, names::version);
     text.put(names::ann_storage, has_card(options) ? "true" : "false");
     put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);
     std::string capabilities(layout.capabilities);

@@ -21,6 +21,20 @@ struct TableState {
     uint32_t size;
 };
 
+// A module's constant segment, where the module itself is stored. Without one, `size` is 0.
+struct Constants {
+    const uint8_t *bytes;
+    uint32_t address;
+    uint32_t size;
+
+    // Whether `length` bytes lie in it from `pointer`. A lower pointer wraps around to beyond its end.
+    [[gnu::always_inline]] bool holds(uint32_t pointer, uint32_t length) const {
+        const uint32_t offset = pointer - address;
+        return offset <= size && length <= size - offset;
+    }
+    [[gnu::always_inline]] const uint8_t *at(uint32_t pointer) const { return bytes + (pointer - address); }
+};
+
 // Each sets `trap` of the Execution to anything but none to end the call.
 // Calls a host function: arguments lie from `arguments` as in a frame; the bits of the result.
 using HostFunction = uint64_t (*)(Execution &x, uint32_t import, uint32_t *arguments);
@@ -54,6 +68,7 @@ struct Execution {
     uint64_t x;       // operands of `far`
     uint64_t y;
     void *owner;
+    Constants constants;
 };
 
 // Runs from x.pc in x.frame until `exit` or a trap. After Trap::paused it may be called again as it stands,

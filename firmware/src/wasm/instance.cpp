@@ -193,8 +193,10 @@ Error Instance::initialise() {
         if (segment.mode == Mode::active) {
             const uint32_t operands[] = {segment.offset, 0, segment.size};
             Work::init_memory(*this, i, operands, trap);
-            dropped_data_[i] = 1;
+        } else if (segment.mode == Mode::constant) {
+            execution_->constants = {module_->content(segment).data(), segment.offset, segment.size};
         }
+        dropped_data_[i] = segment.mode != Mode::passive;
     }
     return trap == Trap::none ? Error() : Error(ErrorKind::trap, trap_text(trap, 0));
 }

@@ -56,7 +56,7 @@
     case Flow::poll:                                                                                         \
         goto on_poll;                                                                                        \
     case Flow::out_of_bounds:                                                                                \
-        goto on_out_of_bounds;                                                                               \
+        goto label##_outside;                                                                                \
     case Flow::trapped:                                                                                      \
         goto on_trap;                                                                                        \
     case Flow::called:                                                                                       \
@@ -123,6 +123,32 @@ K32_PLACE __attribute__((noinline, noclone)) Trap interpret(Execution *given,
 
 #define K32_SEQUENCE(a, b, c, d) JOINED(a, b, c, d) : RUN(a) RUN(b) RUN(c) RUN(d) GO();
 #include "sequences.inc"
+
+    // An op's own handler shares this with all superinstructions that contain the op. Their later
+    // instructions have kept their opcodes, so a dispatch continues them.
+#define AT(label)                                                                                            \
+    label##_outside : switch (m.retry_##label()) {                                                           \
+    case Retry::load:                                                                                        \
+        goto on_missed_load;                                                                                 \
+    case Retry::load_to_slot:                                                                                \
+        goto on_missed_load_to_slot;                                                                         \
+    default:                                                                                                 \
+        goto on_out_of_bounds;                                                                               \
+    }
+#define NONE
+#include "interpreter_rows.inc"
+on_missed_load:
+    if (!m.load_constant<false>()) {
+        goto on_out_of_bounds;
+    }
+    PROFILE(end_trace());
+    GO();
+on_missed_load_to_slot:
+    if (!m.load_constant<true>()) {
+        goto on_out_of_bounds;
+    }
+    PROFILE(end_trace());
+    GO();
 
     // The table follows the handlers, because GCC 14 checks each computed goto against every label whose
     // address has been taken before it. With the table first, parsing this function takes minutes.
@@ -194,6 +220,7 @@ on_return:
     }
     GO();
 
+none_outside:
 on_out_of_bounds:
     m.execution->trap = Trap::memory_bounds;
 on_trap:

@@ -58,10 +58,11 @@
 #endif
 
 #ifdef __clang__
-#define OP(label) [[gnu::noinline]] Flow do_##label() // clang would take minutes to inline them all
+#define INLINED [[gnu::noinline]] // clang would take minutes to inline them all
 #else
-#define OP(label) [[gnu::always_inline]] Flow do_##label()
+#define INLINED [[gnu::always_inline]]
 #endif
+#define OP(label) INLINED Flow do_##label()
 #define NEXT(n) return pc += (n), Flow::next
 // A displacement counts from the start of its instruction.
 #define JUMP(n) return pc += SignedUnit(pc[n]), Flow::jumped
@@ -188,7 +189,23 @@
         OUTSIDE_IF(sizeof(type) == 2 && at + 1 == size)                                                      \
         OUTSIDE_IF(sizeof(type) == 8 && at + 4 >= word_limit)                                                \
     }
-#define LOAD_FORM(name, form, cls, type, expression, address, offset, units)                                 \
+// Prepares Machine::load_constant for a load that was outside the memory. `row` is its K32_LOAD in ops.inc.
+// The `asm` keeps the compiler from saving the first attempt's values, which would slow every load.
+#define RETRY(label, row, address, offset, units, outcome)                                                   \
+    INLINED Retry retry_##label() {                                                                          \
+        asm volatile("" : "+r"(pc));                                                                         \
+        const uint32_t by = (offset);                                                                        \
+        missed_address = uint32_t(address) + by;                                                             \
+        missed_row = row;                                                                                    \
+        if (__builtin_expect(missed_address < by, 0)) {                                                      \
+            return Retry::none;                                                                              \
+        }                                                                                                    \
+        after_missed = pc + units;                                                                           \
+        return outcome;                                                                                      \
+    }
+#define LOAD_FORM(name, row, form, cls, type, expression, address, offset, units)                            \
+    RETRY(name##_##form, row, address, offset, units, Retry::load)                                           \
+    RETRY(name##_##form##_to, row, address, offset, units + 1, Retry::load_to_slot)                          \
     OP(name##_##form) {                                                                                      \
         PLACE(address, offset, type)                                                                         \
         const type m = from_memory<type>(memory + at);                                                       \

@@ -59,6 +59,9 @@ enum class Flow : uint8_t {
     far_a,
 };
 
+// What follows an access outside the memory.
+enum class Retry : uint8_t { none, load, load_to_slot };
+
 #ifdef __XTENSA__
 // Read from the C stack at each use: the registers are for what most ops need.
 struct ExecutionPointer {
@@ -89,6 +92,9 @@ struct Registers {
     double twice;
 #endif
     unsigned far_op;
+    uint32_t missed_address; // of a load that was outside the memory
+    unsigned missed_row;
+    const Unit *after_missed;
 
     // Before and after a call of a function outside the loop, which may change the memory.
     [[gnu::always_inline]] void save() const {

@@ -8,7 +8,17 @@ namespace kube32::wasm {
 
 namespace {
 
-struct Machine : Registers {
+// An access outside the memory traps, unless Machine has its own `retry_LABEL`. Only loads do.
+struct NoRetries {
+#define AT(label)                                                                                            \
+    [[gnu::always_inline]] static constexpr Retry retry_##label() {                                          \
+        return Retry::none;                                                                                  \
+    }
+#define NONE
+#include "interpreter_rows.inc"
+};
+
+struct Machine : Registers, NoRetries {
 // --- the rows of the op table
 #ifdef K32_FAR
 // One exit for all: library calls inside the handlers would make the compiler spill registers.
@@ -54,11 +64,11 @@ struct Machine : Registers {
         NEXT(1);                                                                                             \
     }
 #define K32_LOAD(name, opcode, cls, type, expression)                                                        \
-    LOAD_FORM(name, a, cls, type, expression, ACC_i32, pc[1], 2)                                             \
-    LOAD_FORM(name, s, cls, type, expression, SLOT_i32(pc[1]), pc[2], 3)                                     \
-    LOAD_FORM(name, a0, cls, type, expression, ACC_i32, 0, 1)                                                \
-    LOAD_FORM(name, s0, cls, type, expression, SLOT_i32(pc[1]), 0, 2)                                        \
-    LOAD_FORM(name, k, cls, type, expression, LONG_i32(1), 0, 3)
+    LOAD_FORM(name, name, a, cls, type, expression, ACC_i32, pc[1], 2)                                       \
+    LOAD_FORM(name, name, s, cls, type, expression, SLOT_i32(pc[1]), pc[2], 3)                               \
+    LOAD_FORM(name, name, a0, cls, type, expression, ACC_i32, 0, 1)                                          \
+    LOAD_FORM(name, name, s0, cls, type, expression, SLOT_i32(pc[1]), 0, 2)                                  \
+    LOAD_FORM(name, name, k, cls, type, expression, LONG_i32(1), 0, 3)
 #define STORE_FORMS(name, cls, type, zero, offset, more)                                                     \
     STORE_FORM(name, ss##zero, type, SLOT_i32(pc[1]), offset(3), SLOT_##cls(pc[2]), 3 + more)                \
     STORE_FORM(name, as##zero, type, ACC_i32, offset(2), SLOT_##cls(pc[1]), 2 + more)                        \
@@ -323,7 +333,8 @@ struct Machine : Registers {
         NEXT(4);
     }
 #define LOAD_SUM(name, type, form, address, units)                                                           \
-    LOAD_FORM(name, form, i32, type, m, uint32_t(address), 0, units)
+    LOAD_FORM(name, (sizeof(type) == 4 ? i32_load : i32_load8_u), form, i32, type, m, uint32_t(address), 0,  \
+              units)
 #define LOAD_SUMS(name, type)                                                                                \
     LOAD_SUM(name, type, si, frame[pc[1]] + SHORT_i32(2), 3)                                                 \
     LOAD_SUM(name, type, sw, frame[pc[1]] + LONG_i32(2), 4)                                                  \
@@ -409,6 +420,27 @@ struct Machine : Registers {
     SLOW(table_copy, pc[1], pc[2], pc[3], 4)
     SLOW(table_init, pc[1], pc[2], pc[3], 4)
     SLOW(elem_drop, 0, pc[1], 0, 2)
+
+    // Repeats a load in the constant segment. False if it is outside that too.
+    template <bool writes_slot> INLINED bool load_constant() {
+#define K32_LOAD(name, opcode, cls, type, expression)                                                        \
+    if (missed_row == name) {                                                                                \
+        const Constants &constants = execution->constants;                                                   \
+        if (__builtin_expect(!constants.holds(missed_address, sizeof(type)), 0)) {                           \
+            return false;                                                                                    \
+        }                                                                                                    \
+        const type m = from_memory<type>(constants.at(missed_address));                                      \
+        const TYPE_##cls result = expression;                                                                \
+        SET_##cls(result);                                                                                   \
+        if constexpr (writes_slot) {                                                                         \
+            PUT_##cls(after_missed[-1], result);                                                             \
+        }                                                                                                    \
+        pc = after_missed;                                                                                   \
+        return true;                                                                                         \
+    }
+#include "ops.inc"
+        return false;
+    }
 };
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "leb128.hpp"
 
 #include "kube32/formats/utf8.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/wasm/pod_abi.hpp"
 
 #include <algorithm>
@@ -223,11 +224,12 @@ bool Loader::section(uint8_t number) {
     }
     switch (number) {
     case 0: {
-        Array<char> ignored;
-        if (!name(ignored)) {
+        Array<char> title;
+        if (!name(title)) {
             return false;
         }
-        return take(nullptr, size_t(left()));
+        const bool marks_constants = std::string_view(title.data(), title.size()) == names::constants_section;
+        return marks_constants ? mark_constants() : take(nullptr, size_t(left()));
     }
     case 1:
         return types();

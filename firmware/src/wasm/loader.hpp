@@ -67,6 +67,7 @@ class Loader {
     bool body();
     bool pass_on_code();
     bool data();
+    bool mark_constants();
     bool finish();
     bool pod_rules();
     void escape(uint64_t function) {

@@ -176,4 +176,26 @@ bool Loader::data() {
     return !error_;
 }
 
+// The custom section follows the data section, and holds the index of the constant segment.
+bool Loader::mark_constants() {
+    Array<Segment> &segments = module_.data_segments;
+    const uint32_t index = u32();
+    if (error_ || index >= segments.size()) {
+        return fail("the constant segment does not exist");
+    }
+    for (const Segment &other : segments) {
+        if (other.mode == Mode::constant) {
+            return fail("a module can have only one constant segment");
+        }
+    }
+    Segment &segment = segments[index];
+    const bool is_in_last_page =
+        segment.offset >= limits::module_constants_address && segment.size <= UINT32_MAX - segment.offset;
+    if (segment.mode != Mode::active || !is_in_last_page) {
+        return fail("the constant segment is not in the last page");
+    }
+    segment.mode = Mode::constant;
+    return true;
+}
+
 } // namespace kube32::wasm

@@ -78,10 +78,11 @@ uint64_t Work::copy_memory(Execution &x, const uint32_t *operands, Trap &trap) {
     const uint32_t to = operands[0];
     const uint32_t from = operands[1];
     const uint32_t size = operands[2];
-    if (!memory.holds(to, size) || !memory.holds(from, size)) {
+    const bool is_constant = x.constants.holds(from, size);
+    if (!memory.holds(to, size) || !(is_constant || memory.holds(from, size))) {
         trap = Trap::memory_bounds;
     } else if (size != 0) {
-        std::memmove(x.memory + to, x.memory + from, size);
+        std::memmove(x.memory + to, is_constant ? x.constants.at(from) : x.memory + from, size);
     }
     return 0;
 }

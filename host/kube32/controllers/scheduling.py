@@ -22,7 +22,7 @@ from kube32.controllers.node_match import (
     untolerated_taints,
 )
 from kube32.controllers.resources import allocatable, requests
-from kube32.formats._programs import reference_of, resolves_references
+from kube32.formats._programs import needs_update_for
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import Request, is_pin_resource, request_of
 from kube32.formats.legacy import lacks_abi
@@ -206,7 +206,7 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
         yield words.volume_node, ()
     if lacks_abi(node, pod):
         yield words.legacy_abi, ()
-    if reference_of(pod) and not resolves_references(node):
+    if needs_update_for(node, pod):
         yield words.stored_program, ()
     if lacks_storage(node, pod):
         yield words.storage, ()

@@ -133,6 +133,7 @@ def _running(limits: Limits) -> wasmtime.Config:
     """The configuration that runs what `rewrite` made of valid modules."""
     config = _config()
     config.wasm_custom_page_sizes = True
+    config.wasm_multi_memory = True
     config.cranelift_nan_canonicalization = True
     config.epoch_interruption = True
     config.max_wasm_stack = limits.pod_stack_bytes

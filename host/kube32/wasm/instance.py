@@ -108,8 +108,10 @@ class Instance:
         # When the call began that keeps the lock; None: it is free.
         self._held_since: int | None = None
         self._exports: dict[str, tuple[Any, bool]] = {}
+        constants = module.info.constants
+        largest_memory = max(self._plan.limit_bytes, constants.length if constants else 0)
         self._native = NativeInstance(
-            module.engine.native, self._plan.limit_bytes, limits.pod_table_elements, self._on_epoch
+            module.engine.native, largest_memory, limits.pod_table_elements, self._on_epoch
         )
         pod_memory = PodMemory()
         self._abi = self._make_abi(pod_memory)

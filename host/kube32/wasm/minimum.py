@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from kube32.contract import K32S
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, leb
+from kube32.wasm.rewrite import data_end
 from kube32.wasm.traits import has_instruction
 
 _PAGE = K32S.page_bytes
@@ -34,9 +35,8 @@ def minimum_memory(wasm: bytes, info: ModuleInfo) -> MinimumMemory:
     declared = max(info.memory_minimum, 1) * _PAGE
     if declared > _PAGE:
         return MinimumMemory(declared, declared, "as the module declares")
-    data_end = max((s.offset + s.length for s in info.data_segments if s.offset is not None), default=0)
     heap_base = _heap_base(wasm, info)
-    static = max(data_end, heap_base or 0)
+    static = max(data_end(info), heap_base or 0)
     if has_instruction(wasm, info, MEMORY_SIZE):
         required = declared if _END_OF_PAGES in wasm else static
         return MinimumMemory(required, declared, "its allocator uses whole pages")

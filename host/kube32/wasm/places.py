@@ -8,12 +8,13 @@ from itertools import islice
 
 from kube32.contract import ABI, text
 from kube32.formats.wasm_module import ModuleInfo
+from kube32.wasm import _constants
 from kube32.wasm.code import bodies, leb, locals_of
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
 from kube32.wasm.native import Frame
-from kube32.wasm.rewrite import original_offset, replacements
+from kube32.wasm.rewrite import _replaced_body, original_offset, replacements
 from kube32.wasm.symbols import demangled
 from kube32.wasm.validate import CODE_SECTION
 
@@ -34,8 +35,10 @@ def places_of(
     for frame in frames:
         nth = frame.function - len(info.imports)
         body, end = next(islice(bodies(wasm, start, start + code.size), nth, None))
+        replaced = _replaced_body(wasm[body:end], others)
+        offset = _constants.original_offset(replaced, info, frame.function, frame.offset)
         # A trap without an instruction of its own, such as a first `unreachable`, is reported at the locals.
-        offset = max(original_offset(wasm[body:end], frame.offset, others), locals_of(wasm, body)[1] - body)
+        offset = max(original_offset(wasm[body:end], offset, others), locals_of(wasm, body)[1] - body)
         if frame is frames[0]:
             offset = trapping_offset(wasm[body:end], offset, trap_code)
         where.append(body + offset)

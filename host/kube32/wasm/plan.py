@@ -34,7 +34,7 @@ def plan_memory(info: ModuleInfo, memory_limit: int | None, limits: Limits) -> M
         raise ModuleRefused(cause)
     exact = limit if sub_page else pages * _PAGE
     for index, segment in enumerate(info.data_segments):
-        if segment.offset is not None and segment.offset + segment.length > exact:
-            end = segment.offset + segment.length
+        end = (segment.offset or 0) + segment.length
+        if segment.mode == "active" and end > exact:
             raise ModuleRefused(text.module_refusals.data_limit(index=index, end=end, limit=limit))
     return MemoryPlan(sub_page, exact)

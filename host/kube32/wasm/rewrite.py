@@ -9,6 +9,7 @@ stay.
   constant 1.
 - `memory.grow` asks the node, which may have no memory left: it calls the function in a hidden table, where the node
   puts one of its own.
+- A constant segment becomes a second memory (_constants.py).
 """
 
 from collections.abc import Iterator, Mapping
@@ -16,9 +17,10 @@ from dataclasses import dataclass
 
 from kube32.contract import K32S
 from kube32.formats.wasm_module import ModuleInfo
+from kube32.wasm import _constants
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, encode_leb, instructions, leb, locals_of
 
-REWRITE_VERSION = 4
+REWRITE_VERSION = 5
 """Part of the cache's key: changes when the same module would be rewritten otherwise."""
 
 _ORDER = (1, 2, 3, 4, 5, 6, 7, 9, 12, 10, 11)
@@ -92,6 +94,7 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
         code = _replaced_code(sections[_CODE], replacements(info, sub_page))
         grows = code is not None
         sections[_CODE] = code or sections[_CODE]
+    _constants.lower(sections, info)
     if grows:
         sections[_TYPE] = _extended(sections.get(_TYPE), [_GROW_TYPE])
         sections[_TABLE] = _extended(sections.get(_TABLE), [_TABLE_OF_ONE])
@@ -116,7 +119,7 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
 
 def data_end(info: ModuleInfo) -> int:
     """The first byte after all active data segments."""
-    return max((s.offset + s.length for s in info.data_segments if s.offset is not None), default=0)
+    return max(((s.offset or 0) + s.length for s in info.data_segments if s.mode == "active"), default=0)
 
 
 def _extended(vector: bytes | None, entries: list[bytes]) -> bytes:

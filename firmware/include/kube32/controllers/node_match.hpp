@@ -27,6 +27,8 @@ bool lacks_abi(const Value &node, const Value &pod);
 std::string_view stored_program(const Value &pod);
 // Whether the pod has one, and the node is of a release that cannot read it.
 bool lacks_stored_programs(const Value &node, const Value &pod);
+// Whether the pod's Python runtime has a constant segment, and the node is of a release that refuses it.
+bool lacks_constant_segments(const Value &node, const Value &pod);
 // Whether a node has changed in a way that matters to scheduling. Heartbeats do not.
 bool offer_changed(const Value &old, const Value &now);
 // Whether the node's Lease has expired. Only the control plane sets Ready to Unknown.

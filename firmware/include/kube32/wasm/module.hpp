@@ -64,7 +64,8 @@ struct Missing {
     uint32_t name_bytes;
 };
 
-enum class Mode : uint8_t { active, passive, declared };
+// A constant segment is read where the module is stored (docs/internals/interpreter.md, "Constant segment").
+enum class Mode : uint8_t { active, passive, declared, constant };
 
 // Module::content has the bytes of a data segment; entries of an element segment lie in Module::elements,
 // from `first`.

@@ -2,12 +2,12 @@
 
 import hashlib
 
-from kube32.contract import LIMITS, Limits, text
+from kube32.contract import LIMITS, NAMES, Limits, text
 from kube32.formats.wasm_module.cursor import EXCEPTIONS, Cursor
 from kube32.formats.wasm_module.legacy_abi import is_legacy
 from kube32.formats.wasm_module.pod_abi import check_pod_abi
 from kube32.formats.wasm_module.records import ModuleInfo, ModuleRefused, Section
-from kube32.formats.wasm_module.sections import READERS, Draft
+from kube32.formats.wasm_module.sections import READERS, Draft, _mark_constants
 
 _WHY = text.module_refusals
 _PREAMBLE = b"\0asm\1\0\0\0"
@@ -83,7 +83,8 @@ def _read_sections(data: bytes, draft: Draft) -> tuple[Section, ...]:
             raise walk.malformed(f"the module has more than {draft.limits.module_items} sections")
         cursor = Cursor(data, walk.position, walk.position + size, name, walk.name_limit)
         if number == 0:
-            cursor.name()
+            if cursor.name() == NAMES.constants_section:
+                _mark_constants(cursor, draft)
         else:
             if _RANK[number] <= last:
                 raise ModuleRefused(

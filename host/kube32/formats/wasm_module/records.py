@@ -87,7 +87,7 @@ class ExportDecl:
 
 @dataclass(frozen=True, slots=True)
 class DataSegment:
-    """A data segment of `length` bytes; `offset` is None for a passive one."""
+    """A data segment of `length` bytes; `mode` is active, constant, or passive with `offset` None."""
 
     mode: str
     offset: int | None
@@ -135,6 +135,11 @@ class ModuleInfo:
     sections: tuple[Section, ...]
     # Whether it uses the first release's pod ABI (legacy_abi.py).
     legacy: bool = False
+
+    @property
+    def constants(self) -> DataSegment | None:
+        """The constant segment, which lies outside the pod's memory."""
+        return next((segment for segment in self.data_segments if segment.mode == "constant"), None)
 
     @property
     def kind(self) -> str:

@@ -212,6 +212,21 @@ def read_data(cursor: Cursor, draft: Draft) -> None:
         draft.data.append(DataSegment("passive" if flags == 1 else "active", offset, length))
 
 
+def _mark_constants(cursor: Cursor, draft: Draft) -> None:
+    """The custom section that follows the data section, and holds the index of the constant segment."""
+    index = cursor.u32()
+    if index >= len(draft.data):
+        raise cursor.malformed("the constant segment does not exist")
+    if any(other.mode == "constant" for other in draft.data):
+        raise cursor.malformed("a module can have only one constant segment")
+    address, length = draft.data[index].offset or 0, draft.data[index].length
+    if not draft.limits.module_constants_address <= address <= 0xFFFFFFFF - length:
+        raise cursor.malformed("the constant segment is not in the last page")
+    if cursor.position != cursor.end:
+        raise cursor.malformed("bytes follow the last entry")
+    draft.data[index] = DataSegment("constant", address, length)
+
+
 def _type_index(cursor: Cursor, draft: Draft) -> int:
     index = cursor.u32()
     if index >= len(draft.types):

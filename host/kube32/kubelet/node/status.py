@@ -243,6 +243,7 @@ class NodeStatus:
         if self._options.capabilities:
             found[NAMES.ann_capabilities] = ",".join(self._options.capabilities)
         found[NAMES.ann_stored_programs] = f"v{__version__}"
+        found[NAMES.ann_constant_segments] = f"v{__version__}"
         found[NAMES.ann_storage] = "true" if self._options.storage is not None else "false"
         return found
 
