@@ -52,6 +52,12 @@ def test_another_or_a_second_release_is_refused(tmp_path, value, cause):
         read(tmp_path, {"devices.yaml": f"defaults: {value}", "pod.yaml": POD})
 
 
+def test_that_line_changes_neither_the_program_nor_the_name_of_the_project(tmp_path):
+    write(tmp_path, {"main.py": "import requests", "devices.yaml": "defaults: 0.4.0"})
+    wanted = _folder.read(tmp_path, "poller", PodFlags())
+    assert (wanted.project, wanted.defaults, wanted.notes) == ("poller", "0.4.0", [])
+
+
 def test_a_setting_takes_precedence_over_the_defaults(tmp_path):
     devices = "defaults: 0.4.0\ndevices: {a: {driver: a.py, config: {MAX_AGE_S: 90}}}"
     wanted = read(tmp_path, {"devices.yaml": devices, "a.py": DRIVER % ("mm", "pass")})

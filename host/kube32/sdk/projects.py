@@ -77,8 +77,11 @@ class Project:
 
     @property
     def has_devices(self) -> bool:
-        """Whether it has devices.yaml or rules.yaml."""
-        return any(map(self.uses, (DEVICES, RULES, *MISNAMED)))
+        """Whether it has devices.yaml or rules.yaml. A file that only chooses the defaults does not count."""
+        names, file = [RULES, *MISNAMED], self.folder / DEVICES
+        if not (_imports.setting(file, "defaults") and len(_imports.top_level(file)) == 1):
+            names.append(DEVICES)
+        return any(map(self.uses, names))
 
     def uses(self, name: str) -> bool:
         """Whether the folder has this file for Kube32. Beside compiled code, it may be another tool's."""

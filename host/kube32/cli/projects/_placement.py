@@ -88,7 +88,7 @@ async def _name(
         return name_of(own[0])
     if program.folder_name == project or not is_dns_label(program.folder_name):
         return project
-    if wanted.defaults == EARLIER:
+    if wanted.defaults == EARLIER and program.folder_name not in map(name_of, wanted.devices):
         return program.folder_name
     earlier = await cluster.found("Deployment", program.folder_name) or {}
     # 0.4.0 labeled only the Devices and rules.
