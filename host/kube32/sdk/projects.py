@@ -16,7 +16,9 @@ MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they
 # Each valid file has one of these keys, or an empty list.
 _OWN_KEYS = {
     DEVICES: re.compile(r"""\b(?:driver|kind|defaults)["']?\s*:|\bdevices["']?\s*:\s*\{\s*\}"""),
-    RULES: re.compile(r"""\b(?:then|numbers|flags|interlocks)["']?\s*:|\brules["']?\s*:\s*\[\s*\]"""),
+    RULES: re.compile(
+        r"""\b(?:when|while|then|numbers|flags|interlocks)["']?\s*:|\brules["']?\s*:\s*\[\s*\]"""
+    ),
 }
 _PYTHON_DRIVER = re.compile(r"""^[^#\n]*\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", re.MULTILINE)
 
