@@ -14,7 +14,6 @@ _ALTERNATIVES = {
     "_onewire": "delete the project's onewire.py, because onewire is built in",
     "_thread threading": "a pod has no threads: use asyncio",
     "bluetooth ubluetooth aioble espnow": "a pod has no radio of its own: use kube32.publish or kube32.mqtt",
-    "esp": "the node manages the chip, so remove the import",
     "pyb stm rp2 microbit pycom": "this code is for another chip: use a version for the ESP32, which imports machine",
     "board busio digitalio analogio": "this code is for CircuitPython: use a MicroPython version",
     "mip upip": "install packages on this computer, with kube32-cli install",

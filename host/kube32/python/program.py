@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.python import _compaction, _library, _memory, _mistakes, _mpy, archive, runtime
+from kube32.python import _adapting, _compaction, _library, _memory, _mistakes, _mpy, archive, runtime
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of
@@ -89,15 +89,19 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
-    for path, source in _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED).items():
+    sources = _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED)
+    warnings = _adapting.adapt(sources)
+    always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
+    for path, source in sources.items():
         is_first = source.file in (file, boot)
         modules[path] = _compiled(source, source.file.name if source.file and is_first else path)
         references[path] = references_of(source.tree, path)
         if source.file:
             trees[source.file] = source.tree
-        for name, line in source.required.items():
-            if name not in available():
-                raise SdkError(f"{source.file}:{line}: there is no module {name}; {advice_for(name)}", 1)
+        for problem in _missing_modules(source):
+            if path in always_run:
+                raise SdkError(problem, 1)
+            warnings.append(f"{problem}. The program fails only if it imports this file.")
     if boot:  # both files have the same variables
         trees[file].body[:0] = [
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
@@ -112,12 +116,20 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
         needs,
         library,
         heap_bytes,
-        notes,
+        (*warnings, *notes),
         files=tuple(trees),
     )
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return whole
     return replace(whole, compact=_compacted(whole, references, list(trees.values())))
+
+
+def _missing_modules(source: _loader.Source) -> list[str]:
+    return [
+        f"{source.file}:{line}: there is no module {name}; {advice_for(name)}"
+        for name, line in source.required.items()
+        if name not in available()
+    ]
 
 
 def _compacted(whole: Program, references: dict[str, References], trees: list[ast.Module]) -> Program:

@@ -19,6 +19,7 @@ MAIN_PATH = "main.py"
 """The path from which the runtime imports a program's first file, whatever its name."""
 MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
 _IMPORT = re.compile(r"\b(?:from[ \t]+[\w.]+[ \t]+import\b|import[ \t][\w., \t]+)")
+_MOST_BARE_GENERATORS = 50
 # The runtime has no machine code emitter, and this decorator only asks for speed.
 _NATIVE = re.compile(r"^[ \t]*@micropython\.native[ \t]*$", re.MULTILINE)
 
@@ -48,6 +49,8 @@ class Source:
     """All dotted names that it imports."""
     required: dict[str, int] = field(default_factory=dict)
     """The top-level modules outside the project that it always imports, each with its line."""
+    always_imported: set[str] = field(default_factory=set)
+    """The paths of the project's modules that it always imports."""
 
 
 def imports_in(node: ast.AST, package: Sequence[str]) -> Iterator[Import]:
@@ -106,14 +109,48 @@ def load(
             continue
         source = sources[path] = _read(file) if file else Source(None)
         for node in nodes_of(source.tree, file == main):
-            for imported in imports_in(node, path.split("/")[:-1]):
+            package = path.split("/")[:-1]
+            for imported in (*imports_in(node, package), *_computed_imports(node, source, package)):
                 parts = imported.name.split(".")
                 found = _located(main.parent, parts, reserved)
                 pending |= found
                 source.imports.add(imported.name)
-                if not found and isinstance(node, ast.stmt) and node in source.tree.body:
-                    source.required.setdefault(parts[0], node.lineno)
+                if isinstance(node, ast.stmt) and node in source.tree.body:
+                    source.always_imported.update(found)
+                    if not found:
+                        source.required.setdefault(parts[0], node.lineno)
     return sources
+
+
+def _computed_imports(node: ast.AST, source: Source, package: Sequence[str]) -> Iterator[Import]:
+    """For a relative __import__, the modules beside the file that its strings name, also after a constant prefix."""
+    match node:
+        case ast.Call(ast.Name("__import__"), [name, _, _, _, ast.Constant(1)]) if package and source.file:
+            prefixes = {"", *_strings_in(name)}
+            stems = {prefix + text for prefix in prefixes for text in _strings_in(source.tree)}
+            for file in sorted(source.file.parent.glob("*.py")):
+                if file.stem in stems - {"__init__", "__main__"}:
+                    yield Import(".".join([*package, file.stem]))
+
+
+def _strings_in(tree: ast.AST) -> set[str]:
+    return {
+        node.value
+        for node in ast.walk(tree)
+        if isinstance(node, ast.Constant) and isinstance(node.value, str)
+    }
+
+
+def always_run(sources: Mapping[str, Source], first: Collection[str]) -> set[str]:
+    """The paths of the `first` files, and of the modules that they import without a condition."""
+    found: set[str] = set()
+    pending = set(first) & sources.keys()
+    while pending:
+        found |= pending
+        pending = {
+            each for path in pending for each in sources[path].always_imported if each in sources
+        } - found
+    return found
 
 
 def _read(file: Path) -> Source:
@@ -126,7 +163,7 @@ def _read(file: Path) -> Source:
         source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
         source.text = text_of(file)
     try:
-        source.tree = _parsed(source.text)
+        source.tree = _parenthesized(source.text)
     except SyntaxError as error:
         source.parse_error = SdkError(f"{file}:{error.lineno or 1}: SyntaxError: {error.msg}", 1)
     except (ValueError, RecursionError, MemoryError) as error:
@@ -138,12 +175,45 @@ def _read(file: Path) -> Source:
     return source
 
 
+def _parenthesized(text: str) -> ast.Module:
+    """Parses a file. MicroPython accepts a bare generator beside other arguments, so this adds its parentheses."""
+    for _ in range(_MOST_BARE_GENERATORS):
+        try:
+            return _parsed(text)
+        except SyntaxError as error:
+            if error.msg != "Generator expression must be parenthesized":
+                raise
+        text = _with_first_error_in_parentheses(text)
+    return _parsed(text)
+
+
+def _with_first_error_in_parentheses(text: str) -> str:
+    lines = text.split("\n")
+    try:  # only in ASCII do all versions of Python count an error's columns alike
+        with warnings.catch_warnings(action="ignore"):
+            ast.parse(re.sub(r"[^\x00-\x7f]", "z", text))
+    except TabError:
+        return _without_tabs(text)
+    except SyntaxError as error:
+        for line, column, mark in (
+            (error.end_lineno, error.end_offset, ")"),
+            (error.lineno, error.offset, "("),
+        ):
+            if line and column:
+                lines[line - 1] = lines[line - 1][: column - 1] + mark + lines[line - 1][column - 1 :]
+    return "\n".join(lines)
+
+
+def _without_tabs(text: str) -> str:
+    return re.sub(r"(?m)^[ \t]+", lambda indent: indent[0].expandtabs(), text)
+
+
 def _parsed(text: str) -> ast.Module:
     with warnings.catch_warnings(action="ignore"):
         try:
             return ast.parse(text)
         except TabError:  # MicroPython accepts a mix of tabs and spaces
-            return ast.parse(re.sub(r"(?m)^[ \t]+", lambda indent: indent[0].expandtabs(), text))
+            return ast.parse(_without_tabs(text))
 
 
 def _located(folder: Path, name: list[str], reserved: Collection[str]) -> dict[str, Path | None]:

@@ -32,13 +32,22 @@ class WLAN:
 
     disconnect = connect
 
-    def config(self, param: str = "", **settings: object) -> None:
-        """A query raises ValueError."""
+    def config(self, param: str = "", **settings: object) -> bytes | str | None:
+        """The "mac" is a locally administered address from machine.unique_id. Most other queries raise ValueError."""
+        if param == "mac":
+            import hashlib
+
+            return b"\x02" + hashlib.sha256(_k32.getenv("DEVICE_NAME") or hostname()).digest()[1:6]
+        if param in ("hostname", "dhcp_hostname"):
+            return hostname()
         if param:
             raise ValueError(f"a pod has no {param}: the node manages the network")
+        return None
 
     def status(self, param: str = "") -> int:
-        """STAT_GOT_IP for the station."""
+        """STAT_GOT_IP for the station. The "rssi" is 0, because a pod has no radio."""
+        if param == "rssi":
+            return 0
         self.config(param)
         return STAT_GOT_IP if self._is_station else STAT_IDLE
 

@@ -46,3 +46,9 @@ def mktime(fields: tuple[int, ...]) -> int:
     from _calendar import to_seconds
 
     return to_seconds(*fields[:6])
+
+
+def strftime(format: str, fields: tuple[int, ...] | None = None) -> str:
+    from _strftime import strftime
+
+    return strftime(format, fields or gmtime())

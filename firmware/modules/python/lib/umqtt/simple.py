@@ -61,6 +61,10 @@ class MQTTClient:
             if publish(name, data):
                 return
             _k32.sleep(100, False)
+        if len(data) > 1024:  # a board reports this like its rate limit
+            raise OSError(
+                110, f"{len(data)} bytes were not sent: a board's limit is 1024, or 4096 with PSRAM"
+            )
         raise OSError(110)
 
     def subscribe(self, topic: str | bytes, qos: int = 0) -> None:

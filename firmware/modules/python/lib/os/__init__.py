@@ -2,6 +2,9 @@
 
 import _k32
 
+if False:  # for deploy to pack it with a program that names it
+    from . import path as path
+
 getenv = _k32.getenv
 sep = "/"
 
@@ -40,6 +43,11 @@ def rename(old: str, new: str) -> None:
 
 
 def __getattr__(name: str) -> object:
+    if name == "path":
+        try:
+            return __import__("os." + name, None, None, True)
+        except ImportError:
+            raise AttributeError(name)
     import _files
 
     return getattr(_files, name)

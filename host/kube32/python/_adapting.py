@@ -1,0 +1,82 @@
+"""Rewrites valid MicroPython that the runtime cannot take as it is. Every line keeps its number."""
+
+import ast
+import re
+from collections.abc import Collection, Iterator, Mapping
+
+from kube32.python import _library
+from kube32.python._references import references_of
+from kube32.sdk import _loader
+
+_MACHINE_CODE = re.compile(r"viper|asm_\w+")
+_LAZY_PACKAGES = ("machine", "kube32")
+
+
+def adapt(sources: Mapping[str, _loader.Source]) -> list[str]:
+    """Changes the text and the tree of a program's files. Returns warnings."""
+    warnings: list[str] = []
+    for source in sources.values():
+        if source.read_error or source.parse_error:
+            continue
+        lines = source.text.split("\n")
+        _expand_stars(source.tree, lines, sources)
+        warnings += [f"{source.file}:{warning}" for warning in _replace_machine_code(source.tree, lines)]
+        if (text := "\n".join(lines)) != source.text:
+            source.text, source.tree = text, _loader._parenthesized(text)
+    return warnings
+
+
+def _expand_stars(tree: ast.Module, lines: list[str], sources: Mapping[str, _loader.Source]) -> None:
+    """These packages load each name on first use, so `import *` must list those that the program uses."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.ImportFrom(str(package), [ast.alias("*")], 0) if package in _LAZY_PACKAGES:
+                if not sources.keys().isdisjoint({f"{package}.py", f"{package}/__init__.py"}):
+                    continue
+                names = ", ".join(sorted(_exported_by(package) & _unbound_names(sources.values())))
+                statement = f"from {package} import {names}" if names else "pass"
+                pattern = rf"from\s+{package}\s+import\s*\*"
+                lines[node.lineno - 1] = re.sub(pattern, statement, lines[node.lineno - 1])
+
+
+def _exported_by(package: str) -> set[str]:
+    path = _library.paths()[package]
+    functions = re.findall(r"^def ([a-z]\w*)", _library.sources()[path], re.MULTILINE)
+    return {*functions, *_library.references(path).lazy}
+
+
+def _unbound_names(sources: Collection[_loader.Source]) -> set[str]:
+    """The names that some file uses without importing them, or assigning them at its top level."""
+    found: set[str] = set()
+    for source in sources:
+        file = references_of(source.tree, "")
+        bound = {variable for variable, _ in file.bindings}
+        for node in source.tree.body:
+            if isinstance(node, ast.Assign):
+                assignment = references_of(ast.Module([node], []), "")
+                bound |= assignment.assigned - assignment.values - dict(assignment.attributes).keys()
+        found |= {node.id for node in ast.walk(source.tree) if isinstance(node, ast.Name)} - bound
+    return found
+
+
+def _emitter_of(function: ast.FunctionDef) -> str:
+    for decorator in function.decorator_list:
+        match decorator:
+            case ast.Attribute(ast.Name("micropython"), name) if _MACHINE_CODE.fullmatch(name):
+                return f"@micropython.{name}"
+    return ""
+
+
+def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[str]:
+    """Makes each such function raise an error. As bytecode, it could compute other results."""
+    for node in ast.walk(tree):
+        if not (isinstance(node, ast.FunctionDef) and (emitter := _emitter_of(node))):
+            continue
+        if not lines[node.lineno - 1]:  # it was inside another one
+            continue
+        indent = lines[node.lineno - 1].partition("def")[0]
+        for at in range(node.decorator_list[0].lineno - 1, node.end_lineno or node.lineno):
+            lines[at] = ""
+        cause = f"a pod cannot run {emitter}"
+        lines[node.lineno - 1] = f"{indent}def {node.name}(*_, **__): raise NotImplementedError({cause!r})"
+        yield f"{node.lineno}: a call of {node.name} will fail, because {cause}: rewrite it in plain Python"

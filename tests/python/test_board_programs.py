@@ -1,0 +1,103 @@
+"""Programs that were written for a MicroPython board build and run without edits."""
+
+import posixpath
+import time
+
+import pytest
+
+from kube32.python import program
+from kube32.sdk.errors import SdkError
+from tests.python.rig import AGAIN, Pod
+
+
+@pytest.fixture
+def build(tmp_path):
+    def read(main, **others):
+        for name, text in {"main": main, **others}.items():
+            (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / f"{name}.py").write_text(text)
+        return program.read(tmp_path / "main.py")
+
+    return read
+
+
+def log_of(built):
+    pod = Pod("", esp32_gpio_set_mode=lambda *_: 0)
+    pod.files["/python/code"] = built.packed().encode()
+    return pod.run(100).log[1:]
+
+
+@pytest.mark.parametrize("emitter", ["viper", "asm_thumb"])
+def test_machine_code_fails_only_when_it_is_called(build, emitter):
+    built = build(
+        f"class A:\n @staticmethod\n @micropython.{emitter} # fast\n def f(\n  r0):\n  nop()\nprint(1)\nA.f(2)"
+    )
+    assert "main.py:4: a call of f will fail" in built.warnings[0]
+    first, _, place, _, error = log_of(built)
+    assert (first, error) == ("1", f"NotImplementedError: a pod cannot run @micropython.{emitter}")
+    assert "line 8" in place
+
+
+def test_a_module_for_another_port_is_an_error_only_if_it_is_always_imported(build):
+    others = {"port": "import board_pins", "board_pins": "import pyb"}
+    built = build("import sys\nif sys.platform == 'pyboard':\n    import port\nprint(1)", **others)
+    assert log_of(built) == ["1"] and "board_pins.py:1: there is no module pyb" in built.warnings[0]
+    with pytest.raises(SdkError, match="no module pyb"):
+        build("import port", **others)
+
+
+def test_a_generator_needs_no_parentheses(build):
+    source = (
+        "from array import array\nprint('°€', sum(n for n in\n (1, 2), 4), array('i', n for n in range(2)))"
+    )
+    assert log_of(build(source)) == ["°€ 7 array('i', [0, 1])"]
+
+
+def test_a_star_imports_and_grants_what_the_program_uses(build):
+    built = build(
+        "from kube32 import *\nstate = Pin(4, Pin.OUT)\nafter(0, lambda: print(state, env('A', 1)))",
+        boot="import esp\nesp.osdebug(None)\nfrom machine import *",
+    )
+    assert (log_of(built), built.needs.outputs, built.warnings) == (["Pin(4) 1"], {4}, ())
+    assert not built.library.keys() & {"machine/_uart.py", "kube32/state.py"}
+
+
+def test_a_package_imports_its_parts_by_computed_names(build):
+    files = {
+        "lib/codes/__init__": "for name in ['a']:\n    __import__('_' + name, None, None, (), 1)",
+        "lib/codes/_a": "print('a')",
+        "lib/codes/_unused": "def f(:",
+    }
+    assert log_of(build("import codes", **files)) == ["a"]
+
+
+def test_a_missing_part_of_os_is_an_import_error():
+    assert Pod("try:\n    from os.other import a\nexcept ImportError:\n    print(1)").log == ["1"]
+
+
+@pytest.mark.parametrize("statement", ["import os", "import os.path", "import uos as os"])
+def test_paths_are_those_of_cpython(statement):
+    paths = ["", "/", "a", "/a/b.c.d", "a.b/.c", "a//b/", "../a/../..", "/../a/./b"]
+    calls = f"[(m.split(p), m.splitext(p), m.normpath(p), m.join(p, 'x'), m.join('x', p)) for p in {paths}]"
+    source = f"{statement}\nm = os.path\nfor row in {calls}: print(row)\nprint(m.isfile('/python/code'), m.exists('x'))"
+    assert Pod(source).log == [*map(str, eval(calls, {"m": posixpath})), "True False"]
+
+
+@pytest.mark.parametrize("seconds", [0, 1_709_467_509])
+def test_strftime_is_that_of_cpython(seconds):
+    pattern = "%a %A %b %B %d %H %I %j %m %M %p %S %w %y %Y %F %T °%%d"
+    source = f"import time\nprint(time.strftime({pattern!r}, time.gmtime({seconds})))"
+    assert Pod(source).log == [time.strftime(pattern, time.gmtime(seconds))]
+
+
+def test_each_pod_has_its_own_mac_address():
+    source = (
+        "import network\nstation = network.WLAN()\nprint(station.config('mac').hex(), station.status('rssi'))"
+    )
+    (first,), (second,) = (Pod(source, env={"HOSTNAME": name}).log for name in "ab")
+    assert first != second and (first[:2], first[12:]) == ("02", " 0")
+
+
+def test_an_oversized_mqtt_message_names_the_limit():
+    source = "from umqtt.simple import MQTTClient\nMQTTClient('a').publish('t', bytes(1500))"
+    assert "a board's limit is 1024" in Pod(source, k32_publish=lambda *_: AGAIN).run(6000).log[-1]
