@@ -14,30 +14,39 @@ from kube32 import __version__
 from kube32.contract import paths
 from kube32_build import archives
 from kube32_build._probes import within
-from kube32_build.downloads import Location
+from kube32_build.downloads import DownloadError, Location, NotFoundError
 
 VARIABLE = "KUBE32_REPOSITORY"
 RECORD = "repository.txt"  # in a release's wheel, which users may download by hand
 _DOWNLOADS = "/releases/download/"
 _TIMEOUT_S = 5.0
+_REQUIRED_TIMEOUT_S = 90.0
 _SCP_ADDRESS = re.compile(r"[\w.-]+@([\w.-]+):/?(.+)")
 _ARCHIVE = re.compile(r"kube32-([\w-]+)\.zip", re.ASCII)
 
 
-def released_images() -> dict[str, str]:
-    """The URL of each board's image archive, by board ID. Empty if no release is found."""
+def released_images(*, is_required: bool = False) -> dict[str, str]:
+    """The URL of each board's image archive, by board ID. Empty if there is no release.
+
+    Raises DownloadError if that cannot be determined. With `is_required`, it waits longer.
+    """
     if not (address := repository()):
         return {}
     checksums = Location(f"{address}{_DOWNLOADS}v{__version__}/{archives.CHECKSUMS}")
-    names = within(_TIMEOUT_S, lambda: _listed_files(checksums)) or []
+    timeout_s = _REQUIRED_TIMEOUT_S if is_required else _TIMEOUT_S
+    names = within(timeout_s, lambda: _listed_files(checksums))
+    if names is None:
+        raise DownloadError(f"{checksums}: cannot be read: no response within {timeout_s:g} s")
+    if isinstance(names, DownloadError):
+        raise names
     return {found[1]: str(checksums.sibling(name)) for name in names if (found := _ARCHIVE.fullmatch(name))}
 
 
-def _listed_files(checksums: Location) -> list[str]:
+def _listed_files(checksums: Location) -> list[str] | DownloadError:
     try:
         return list(archives.read_checksums(checksums))
-    except archives.ArchiveError:
-        return []
+    except archives.ArchiveError as error:
+        return [] if isinstance(error.__cause__, NotFoundError) else DownloadError(str(error))
 
 
 def repository() -> str:

@@ -63,7 +63,7 @@ def read_checksums(checksums: Location) -> dict[str, str]:
     try:
         lines = decode(checksums.read(_CHECKSUMS_BYTES)).splitlines()
     except DownloadError as error:
-        raise ArchiveError(str(error)) from None
+        raise ArchiveError(str(error)) from error
     except TextError as error:
         raise ArchiveError(f"{checksums}: {error}") from None
     matches = (pattern.fullmatch(line.strip()) for line in lines for pattern in _LINES)

@@ -1,10 +1,8 @@
 """Reads a file from a path or an HTTP URL, with a size limit."""
 
-import http.client
 import re
-import urllib.error
-import urllib.request
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path, PurePosixPath
 from urllib.parse import unquote, urljoin, urlsplit
 
@@ -12,11 +10,16 @@ from kube32.formats.text_files import TextError, read_bounded
 from kube32_build.causes import cause_of
 
 _TIMEOUT_S = 30
+_CHUNK_BYTES = 1 << 16
 _SCHEME = re.compile(r"([a-z][a-z0-9+.-]+)://", re.IGNORECASE)
 
 
 class DownloadError(Exception):
     """The file cannot be read; str() is one line that names it."""
+
+
+class NotFoundError(DownloadError):
+    """The server has responded with 404."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,26 +51,38 @@ class Location:
             return _download(self.text, limit) if self.is_url else read_bounded(Path(self.text), limit)
         except TextError as error:
             cause = str(error)
-        except urllib.error.HTTPError as error:
-            error.close()
-            cause = f"the server responded with {error.code} {error.reason}".splitlines()[0]
-        except urllib.error.URLError as error:
-            cause = cause_of(error.reason) if isinstance(error.reason, Exception) else str(error.reason)
-        except http.client.IncompleteRead:
-            cause = "the download ended early"
-        except (OSError, ValueError, http.client.HTTPException) as error:
+        except (OSError, ValueError) as error:
             cause = " ".join(cause_of(error).split())
         raise DownloadError(f"{self}: cannot be read: {cause}")
 
 
 def _download(url: str, limit: int) -> bytes:
+    # Imported here, because every command loads this module.
+    from kube32.sdk import _https
+
     if urlsplit(url).scheme not in ("http", "https"):
         raise ValueError("only http and https URLs are supported")
-    with urllib.request.urlopen(url, timeout=_TIMEOUT_S) as response:
-        announced = response.length or 0
-        data: bytes = response.read(limit + 1) if announced <= limit else b""
+    data = bytearray()
+    headers = {"Accept-Encoding": "identity"}
+    try:
+        with (
+            _https.session(anonymous=True) as session,
+            session.get(url, headers=headers, timeout=_TIMEOUT_S, stream=True) as response,
+        ):
+            if not response.ok:
+                kind = NotFoundError if response.status_code == HTTPStatus.NOT_FOUND else DownloadError
+                status = f"{response.status_code} {response.reason}".splitlines()[0]
+                raise kind(f"{url}: cannot be read: the server responded with {status}")
+            announced = response.raw.length_remaining or 0
+            response.raw.enforce_content_length = False  # checked below, with a clearer message
+            for chunk in response.iter_content(_CHUNK_BYTES):
+                data += chunk
+                if max(announced, len(data)) > limit:
+                    break
+    except OSError as error:
+        raise OSError(_https.root_cause(error)) from None
     if max(announced, len(data)) > limit:
         raise TextError(f"the file exceeds the limit of {limit} bytes")
     if len(data) < announced:
         raise TextError(f"the download ended after {len(data)} of {announced} bytes")
-    return data
+    return bytes(data)

@@ -10,6 +10,7 @@ from kube32 import __version__
 from kube32_build import _origin, boards, esp, images, project
 from kube32_build.boards import Board
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.downloads import DownloadError
 
 _Say = Callable[[str], None]
 
@@ -19,7 +20,13 @@ def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[s
 
     `possible` are the boards that may be connected, and `release` is the flag --release, if it was given.
     """
-    released = {} if release is False else _released(possible)
+    try:
+        released = {} if release is False else _released(possible, is_required=bool(release))
+    except DownloadError as error:
+        if release:
+            raise DeviceError(f"--release: {error}. Nothing was written", Exit.INPUT) from None
+        say(f"warning: cannot look for a released image, so the firmware will be built: {error}")
+        released = {}
     if release and not released:
         raise no_release(possible)
     if released and (release or _accepts(released, say)):
@@ -38,11 +45,12 @@ def no_release(possible: Sequence[Board]) -> DeviceError:
     return DeviceError(f"--release: {cause}. Nothing was written", Exit.INPUT)
 
 
-def _released(possible: Sequence[Board]) -> dict[str, str]:
+def _released(possible: Sequence[Board], *, is_required: bool) -> dict[str, str]:
     """A user's board file may replace a shipped one, whose image would then drive other pins."""
     shipped = boards.names()
     unchanged = {board.id for board in possible if board.id in shipped and board == boards.board(board.id)}
-    return {name: url for name, url in _origin.released_images().items() if name in unchanged}
+    released = _origin.released_images(is_required=is_required)
+    return {name: url for name, url in released.items() if name in unchanged}
 
 
 def _accepts(released: dict[str, str], say: _Say) -> bool:

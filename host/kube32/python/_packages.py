@@ -9,8 +9,7 @@ from urllib.parse import quote, urljoin
 
 import requests
 from kube32.formats.text_files import TextError, decode, read_bounded
-from kube32.python.builder import _https
-from kube32.python.builder.source import _root_cause
+from kube32.sdk import _https
 from kube32.sdk.errors import SdkError
 from kube32.system import files
 
@@ -150,7 +149,7 @@ def _fetched(url: str) -> bytes:
                 if len(data) > _FILE_BYTES:
                     raise SdkError(f"{url} is larger than {_FILE_BYTES} bytes", 1)
     except (requests.RequestException, ValueError) as error:
-        raise SdkError(f"cannot download {url}: {_root_cause(error)}", 1) from None
+        raise SdkError(f"cannot download {url}: {_https.root_cause(error)}", 1) from None
     return data
 
 

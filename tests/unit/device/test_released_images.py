@@ -9,7 +9,7 @@ import pytest
 from kube32_build import _origin
 from tests.unit.device import images
 from tests.unit.device.conftest import new_chip
-from tests.unit.device.web import served
+from tests.unit.device.web import Files, served
 
 from kube32 import __version__
 
@@ -68,6 +68,30 @@ def test_a_first_board_needs_no_compiler(setup, archive, words, typed):
 )
 def test_the_image_is_used_only_with_consent_and_for_its_board(setup, words, typed, message):
     assert message in setup(*words, typed=typed, code=2)[0]
+
+
+@pytest.mark.parametrize(
+    ("status", "words", "message"),
+    [
+        (404, ["--release"], "no image of version"),
+        (503, ["--release"], "responded with 503"),
+        (503, [], "responded with 503"),
+    ],
+)
+def test_only_404_means_that_there_is_no_release(setup, tmp_path, monkeypatch, status, words, message):
+    credentials = []
+
+    def respond(handler):
+        credentials.append(handler.headers["Authorization"])
+        handler.send_response(status if handler.path == "/asset" else 302)
+        handler.send_header("Location", "/asset")
+        handler.end_headers()
+
+    monkeypatch.setattr(Files, "do_GET", respond)
+    (tmp_path / "netrc").write_text("default login user password secret")
+    monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    assert message in setup("devkit", *words, code=2)[0]
+    assert credentials == [None, None]
 
 
 def test_a_damaged_image_is_refused_before_the_board_is_reset(setup, archive):

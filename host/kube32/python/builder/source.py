@@ -9,7 +9,7 @@ from pathlib import Path, PurePosixPath
 
 import requests
 from kube32.formats.disk import write_atomic
-from kube32.python.builder import _https
+from kube32.sdk import _https
 from kube32.sdk.errors import SdkError
 
 VERSION = "1.25.0"
@@ -53,7 +53,7 @@ def _download() -> bytes:
             with _https.session() as session:
                 response = session.get(url, timeout=_TIMEOUT_S)
         except requests.RequestException as error:
-            causes.append(_root_cause(error))
+            causes.append(_https.root_cause(error))
             continue
         if _is_pinned(response.content):
             return response.content
@@ -61,13 +61,6 @@ def _download() -> bytes:
     raise SdkError(
         f"cannot download {URLS[0]}: {causes[0]}. To use a copy, set {SOURCE_VARIABLE} to its path"
     )
-
-
-def _root_cause(error: BaseException) -> str:
-    """The message of the innermost error, without the layers that requests and urllib3 add."""
-    while inner := error.__cause__ or error.__context__:
-        error = inner
-    return (isinstance(error, OSError) and error.strerror) or str(error) or type(error).__name__
 
 
 def files_of(data: bytes, prefixes: Iterable[str]) -> dict[str, bytes]:

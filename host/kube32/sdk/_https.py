@@ -19,8 +19,26 @@ class _SystemTrust(requests.adapters.HTTPAdapter):
         return host, pool
 
 
-def session() -> requests.Session:
+class _Anonymous(requests.Session):
+    """Sends no credentials from .netrc, also after a redirect."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.auth = lambda request: request
+
+    def rebuild_auth(self, prepared_request: requests.PreparedRequest, response: requests.Response) -> None:
+        pass
+
+
+def session(*, anonymous: bool = False) -> requests.Session:
     """The caller closes it."""
-    made = requests.Session()
+    made = _Anonymous() if anonymous else requests.Session()
     made.mount("https://", _SystemTrust())
     return made
+
+
+def root_cause(error: BaseException) -> str:
+    """The message of the innermost error, without the layers that requests and urllib3 add."""
+    while inner := error.__cause__ or error.__context__:
+        error = inner
+    return (isinstance(error, OSError) and error.strerror) or str(error) or type(error).__name__
