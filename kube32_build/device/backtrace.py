@@ -41,8 +41,8 @@ class Program:
             return [self.place(int(counter[1], 16))]
         if trace is None:
             return []
-        # A return address is behind its call: three bytes earlier is inside of it.
-        return [self.place(int(address, 16) - 3) for address in _PAIR.findall(trace[1])]
+        # ESP-IDF has already moved each return address back into its call instruction.
+        return [self.place(int(address, 16)) for address in _PAIR.findall(trace[1])]
 
     def place(self, address: int) -> str:
         """Function, file and line of an address, as far as they are known."""
