@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 
 import serial
 
+from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, open_port
 
@@ -39,9 +40,10 @@ class Answer:
 
 
 class Console:
-    """An open console. Raises DeviceError when the board is gone."""
+    """An open console, whose lines all pass through `diagnosis`. Raises DeviceError when the board is gone."""
 
-    def __init__(self, port: Port, device: serial.Serial) -> None:
+    def __init__(self, port: Port, device: serial.Serial, diagnosis: Diagnosis | None = None) -> None:
+        self.diagnosis = diagnosis or Diagnosis()
         self._port = port
         self._device = device
         self._pending = b""
@@ -66,16 +68,21 @@ class Console:
         *lines, self._pending = (self._pending + data).replace(b"\r", b"\n").split(b"\n")
         if len(self._pending) > _LONGEST:
             lines, self._pending = [*lines, self._pending], b""
-        return [shown(line) for line in lines if line]
+        texts = [shown(line) for line in lines if line]
+        for text in texts:
+            self.diagnosis.read(text)
+        return texts
 
     def ask(self, command: str, patience_s: float, others: list[str] | None = None) -> Answer | None:
-        """Returns the answer to a command, None if there is none in time. `others` gets all other lines."""
+        """Returns the response, or None after a timeout or in a boot loop. `others` gets all other lines."""
         verb = command.partition(":")[0]
         self.send(f"\nK32_CMD:{command}")
         ends = time.monotonic() + patience_s
         while time.monotonic() < ends:
             if answers := [answer for line in self.read() if (answer := self._parse(line, verb, others))]:
                 return answers[0]
+            if self.diagnosis.is_looping:
+                break
         return None
 
     def _parse(self, line: str, verb: str, others: list[str] | None) -> Answer | None:
@@ -108,11 +115,11 @@ def shown(raw: bytes) -> str:
 
 
 @contextmanager
-def opened(port: Port) -> Iterator[Console]:
+def opened(port: Port, diagnosis: Diagnosis | None = None) -> Iterator[Console]:
     """The console at a port; the board goes on as it was. Raises DeviceError."""
     device = open_port(port)
     try:
-        yield Console(port, device)
+        yield Console(port, device, diagnosis)
     finally:
         _close(device)
 
@@ -137,7 +144,7 @@ def _discard_output(device: serial.Serial) -> None:
 
 def describe(port: Port, patience_s: float = 1) -> str:
     """What runs at a port, for a list of ports: a node's name, or "". Never raises."""
-    with suppress(DeviceError), opened(port) as console:
+    with suppress(DeviceError), opened(port, Diagnosis(lambda _: None)) as console:
         if answer := console.ask("STATUS", patience_s):
             return " ".join(
                 f"{name} {answer.facts[name]}" for name in ("node", "version", "mac") if name in answer.facts

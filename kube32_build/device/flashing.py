@@ -124,11 +124,10 @@ def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
     """Returns the STATUS of a board that was just flashed. Raises DeviceError if it does not start."""
     start = await_start(port, wishes.patience_s)
     if not start.facts:
-        raise DeviceError(
-            f"the firmware is written and verified, but the board did not respond: {start.why_not}. "
-            "Unplug it, plug it in again, and check its output with kube32-build monitor",
-            Exit.NOT_SEEN,
-        )
+        problem = f"the firmware is written and verified, but the board did not respond: {start.why_not}"
+        if not start.has_remedy:
+            problem += ". Unplug it, plug it in again, and check its output with kube32-build monitor"
+        raise DeviceError(problem, Exit.NOT_SEEN)
     return start.facts
 
 

@@ -5,6 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
+from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.console import Console, opened
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
@@ -15,16 +16,19 @@ _LOOK_S = 0.3
 Show = Callable[[str], None]
 
 
-def ask(port: Port, commands: list[str]) -> Iterator[tuple[str, dict[str, str]]]:
+def ask(
+    port: Port, commands: list[str], diagnosis: Diagnosis | None = None
+) -> Iterator[tuple[str, dict[str, str]]]:
     """Yields each command's verb and the facts that the board answers. Raises DeviceError."""
-    with opened(port) as console:
+    with opened(port, diagnosis) as console:
         for command in commands:
             name = command.removeprefix(PREFIX)
             answer = console.ask(name, ANSWER_S)
             if answer is None:
-                raise DeviceError(
-                    f"the board did not respond to {name.partition(':')[0]} within {ANSWER_S} s", Exit.BOARD
-                )
+                problem = f"the board did not respond to {name.partition(':')[0]}"
+                if not console.diagnosis.is_looping:
+                    problem += f" within {ANSWER_S} s"
+                raise DeviceError(console.diagnosis.explained(problem), Exit.BOARD)
             if answer.refused:
                 raise DeviceError(f"the board reports: {answer.text}", Exit.BOARD)
             yield name.partition(":")[0], answer.facts
@@ -38,6 +42,7 @@ class Follower:
         self._show = show
         self._explain = explain
         self._console: Console | None = None
+        self._diagnosis = Diagnosis()
         self._ends = threading.Event()
 
     def run(self) -> None:
@@ -45,7 +50,7 @@ class Follower:
         was_open = False
         while not self._ends.is_set():
             try:
-                with opened(whereabouts(self._port)) as self._console:
+                with opened(whereabouts(self._port), self._diagnosis) as self._console:
                     if was_open:
                         self._show("-- reconnected")
                     was_open = True

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from kube32.contract import NAMES, limits_for
 from kube32.formats.components import CONTROL_PLANE
+from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.console import Answer, Console, opened, shown
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
@@ -212,6 +213,8 @@ def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
 
 def _await(console: Console, patience_s: float) -> dict[str, str]:
     if (status := _ask(console, "STATUS", patience_s)) is None:
+        if console.diagnosis.cause:
+            raise DeviceError(console.diagnosis.explained("the board is not responding"), Exit.BOARD)
         raise DeviceError(
             "the board is not responding on its console. If it does not run Kube32 yet, run kube32-build flash BOARD",
             Exit.BOARD,
@@ -264,6 +267,8 @@ def _is_final(settings: Settings, facts: dict[str, str]) -> bool:
         return True
     if not (settings.url or settings.control_plane):
         return False
+    if is_safe_boot(facts):
+        return True
     if "reason" in facts:
         return facts["reason"] in _FINAL_REASONS
     return any(text in facts.get("state", "") for text in _FINAL_STATES)
@@ -278,17 +283,23 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
     """The board's STATUS after the restart that was requested at `began`."""
     facts: dict[str, str] = {}
     final_since: float | None = None
-    while time.monotonic() < began + patience_s:
-        with suppress(DeviceError), opened(whereabouts(port)) as console:
-            while time.monotonic() < began + patience_s:
+    diagnosis = Diagnosis()
+    while time.monotonic() < began + patience_s and not diagnosis.is_looping:
+        with suppress(DeviceError), opened(whereabouts(port), diagnosis) as console:
+            while time.monotonic() < began + patience_s and not diagnosis.is_looping:
                 answer = console.ask("STATUS", 1)
                 if answer is not None and answer.facts and _lives_since(began, answer.facts):
                     facts, now = answer.facts, time.monotonic()
+                    diagnosis.read_status(facts)
                     final_since = (final_since or now) if _is_final(settings, facts) else None
                     if succeeded(settings, facts) or (final_since and now - final_since >= CONFIRM_S):
                         return facts
                 time.sleep(0.2)
         time.sleep(0.2)
+    if diagnosis.is_looping or (diagnosis.cause and not facts):
+        raise DeviceError(
+            diagnosis.explained("the settings are stored, but the board does not start"), Exit.NOT_SEEN
+        )
     if not facts:
         raise DeviceError(
             "the settings are stored, but the board did not respond after rebooting; check its output with "

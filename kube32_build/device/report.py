@@ -19,11 +19,14 @@ from kube32.client.kubeconfig import KubeconfigError
 from kube32.contract import paths
 from kube32.formats.objects import Obj, is_true, labels_of, name_of
 from kube32_build.device import monitor
+from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.ports import Port
 
 _COMMANDS = ["STATUS", "HEAP", "TASKS", "POOL", "NET", "STORE"]
 # Of all other facts, only numbers are included.
-_PUBLIC = {"version", "role", "tls", "journal", "chip", "reset"}
+_PUBLIC = {"version", "role", "tls", "journal", "chip", "reset", "reason", "networkState"}
+# These can consist of digits.
+_PRIVATE = {"mac", "node", "network"}
 _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 _MODULE = paths.ROOT / "examples/counter/counter.wasm"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
@@ -33,21 +36,45 @@ _FAILURES = (CliError, KubeconfigError, ApiError, OSError)
 
 def collect(port: Port, target: Target, warn: Callable[[str], None]) -> dict[str, Any]:
     """Raises DeviceError if the board does not answer. `warn` gets the cluster's errors, which may contain names."""
-    answers = dict(monitor.ask(port, _COMMANDS))
-    report: dict[str, Any] = {
-        "kube32": f"kube32-build {__version__}",
-        "computer": f"{platform.system()} {platform.machine()}, Python {platform.python_version()}",
-        "board": {command: anonymous(command, facts) for command, facts in answers.items()},
-    }
-    if not (node := answers["STATUS"].get("node")):
+    report: dict[str, Any] = {}
+    _fill(report, port, target, warn)
+    return report
+
+
+def _read_board(port: Port, report: dict[str, Any]) -> dict[str, str]:
+    """Returns the board's STATUS. Raises DeviceError."""
+    diagnosis = Diagnosis()
+    status: dict[str, str] = {}
+    report["board"] = {}
+    try:
+        for command, facts in monitor.ask(port, _COMMANDS, diagnosis):
+            report["board"][command] = anonymous(command, facts)
+            if command == "STATUS":
+                status = facts
+    finally:
+        diagnosis.read_status(status)
+        found = {
+            "cause": diagnosis.cause,
+            "console": list(diagnosis.evidence),
+            "safeBoot": is_safe_boot(status),
+        }
+        report.update({name: value for name, value in found.items() if value})
+    return status
+
+
+def _fill(report: dict[str, Any], port: Port, target: Target, warn: Callable[[str], None]) -> None:
+    """As `collect`. What has been learned stays in `report` after a failure."""
+    report["kube32"] = f"kube32-build {__version__}"
+    report["computer"] = f"{platform.system()} {platform.machine()}, Python {platform.python_version()}"
+    status = _read_board(port, report)
+    if not (node := status.get("node")):
         warn("the board has not joined a cluster, so the report has no migration times")
-        return report
+        return
     try:
         asyncio.run(connected(target, lambda cluster: _measure(cluster, target, node, report)))
     except _FAILURES as error:
         report["incomplete"] = True
         warn(f"the report is incomplete: {error}")
-    return report
 
 
 def anonymous(command: str, facts: dict[str, str]) -> dict[str, str]:
@@ -56,7 +83,8 @@ def anonymous(command: str, facts: dict[str, str]) -> dict[str, str]:
         pods = [value for name, value in facts.items() if "/" in name]
         others = {name: value for name, value in facts.items() if "/" not in name}
         return {f"pod {number}": value for number, value in enumerate(pods, 1)} | others
-    return {name: value for name, value in facts.items() if name in _PUBLIC or _NUMBER.fullmatch(value)}
+    numbers = {name for name, value in facts.items() if _NUMBER.fullmatch(value)} - _PRIVATE
+    return {name: value for name, value in facts.items() if name in _PUBLIC or name in numbers}
 
 
 def _described(node: Obj) -> Obj:

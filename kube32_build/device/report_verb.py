@@ -30,13 +30,26 @@ def report(file: Path, kubeconfig: Path | None, context: str, port: Any) -> None
     to the board and back. It omits passwords, tokens, addresses and names.
     """
     from kube32.cli.cluster import Target
-    from kube32_build.device.report import collect
+    from kube32_build.device.report import _fill
 
     if not file.parent.is_dir():
         raise DeviceError(f"{file}: the directory does not exist", Exit.INPUT)
-    found = collect(
-        port, Target(kubeconfig, context, ""), lambda text: print(f"warning: {text}", file=sys.stderr)
-    )
+    found: dict[str, Any] = {}
+    try:
+        _fill(
+            found,
+            port,
+            Target(kubeconfig, context, ""),
+            lambda text: print(f"warning: {text}", file=sys.stderr),
+        )
+    except BaseException:
+        found["incomplete"] = True
+        raise
+    finally:
+        _write(file, found)
+
+
+def _write(file: Path, found: dict[str, Any]) -> None:
     try:
         write_atomic(file, json.dumps(found, indent=2).encode() + b"\n", mode=0o644)
     except OSError as error:

@@ -9,6 +9,7 @@ from pathlib import Path
 from kube32_build import esp
 from kube32_build.boards import Board
 from kube32_build.device import firmware, flashing, matching, provisioning
+from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.console import opened
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Facts, connected
@@ -104,7 +105,8 @@ class BoardSetup(ABC):
 
     def _status(self) -> dict[str, str]:
         """What running firmware reports, without a reset; empty if nothing answers."""
-        with opened(whereabouts(self._port)) as console:
+        # A blank chip fails to boot, which needs no warning before it is flashed.
+        with opened(whereabouts(self._port), Diagnosis(lambda _: None)) as console:
             # Asked twice: a board that misses the command would be reset, with its pods.
             timeout_s = provisioning.ANSWER_S / 2
             status = console.ask("STATUS", timeout_s) or console.ask("STATUS", timeout_s)
