@@ -18,6 +18,7 @@ from kube32.cli.projects import (
     _default_pins,
     _deletions,
     _secret_plan,
+    _storage,
     _workloads,
     capacity,
     inventory,
@@ -84,6 +85,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _workloads.check_owners(plan, wanted)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
+    plan.warnings += _storage.warnings(plan)
     plan.warnings += _adoption.expiry_warnings(wanted, found)
     return plan
 
