@@ -218,6 +218,50 @@ def test_the_loss_of_a_shared_device_is_named(house, tmp_path):
     assert "device/air kept for project vent" in cli("remove", heat, "--yes")
 
 
+NOTES = """
+    import os, kube32
+
+    @kube32.route("/")
+    def index(request):
+        with open("log.txt", "a") as file:
+            file.write("x")
+        open("/volumes/files/my notes", "w").close()
+        return [open("log.txt").read()]
+"""
+
+
+def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path):
+    own_cluster.control_plane("control", "--hardware", "cardputer")
+    own_cluster.board("card", "--hardware", "cardputer")
+    own_cluster.board("bare", "--hardware", "devkit")
+    folder, large = write(tmp_path / "notes", {"main.py": NOTES}), bytes(range(256)) * 1024
+
+    def move(node):
+        said = own_cluster.cli("deploy", folder, "--node", node, code=None)
+        assert "next:" in said, said
+        return said
+
+    move("control")
+    assert ask(own_cluster, "notes") == ["x"]
+    said = move("bare")
+    assert "log.txt) stay on node control, because node bare has no microSD card" in said
+    old = re.search(r"kubectl get --raw (\S+)", said)[1]
+    new = old.replace("/control/", "/card/")
+    assert own_cluster.kubectl("get", "--raw", f"{old}/log.txt") == "x"
+
+    assert own_cluster.http("PUT", f"{old}/a/large", large)[0] == 201
+    assert own_cluster.http("PUT", f"{new}/log.txt", b"other")[0] == 201
+    said = move("card")
+    assert "(1 in ./ with a space or special character) stay on node control" in said
+    assert ask(own_cluster, "notes") == ["xx"] and own_cluster.http("GET", f"{new}/a/large")[2] == large
+    replaced = re.search(r"kubectl get --raw (\S+/replaced)", said)[1]
+    (entry,) = json.loads(own_cluster.http("GET", replaced)[2])["entries"]
+    assert own_cluster.http("GET", f"{replaced}/{entry['name']}/log.txt")[2] == b"other"
+    assert "its files stay in the volume notes" in own_cluster.cli("remove", folder, "--yes")
+    said = move("control")
+    assert ask(own_cluster, "notes") == ["xxx"] and "special character) stay on node card" in said
+
+
 def test_a_failed_edit_leaves_a_working_version(house, tmp_path):
     cli, folder = house.cluster.cli, project(tmp_path / "slip", "node: control")
     with Newcomer(house.cluster, tmp_path / "slip").develops() as dev:

@@ -151,6 +151,7 @@ class StorageRequest {
         exchange_.body_in_pieces();
         std::string text = answer_.take() + ",\"entries\":[";
         const char *separator = "";
+        uint32_t omitted = 0;
         while (true) {
             const bool has_more = co_await entries.next();
             if (!has_more) {
@@ -163,10 +164,13 @@ class StorageRequest {
                 text += size < 0 ? "\",\"dir\":true}" : "\",\"size\":" + decimal(size) + "}";
                 co_await exchange_.write(as_bytes(text));
                 text.clear();
+            } else if (!storage::is_plain_path(entries.name) && !path_.empty()) { // the root has uploads
+                omitted++;
             }
         }
         if (entries.error == 0 || entries.error == abi::K32_ERR_NOENT) {
-            co_await exchange_.write(as_bytes(text.append("]}")));
+            text += omitted > 0 ? "],\"omitted\":" + decimal(omitted) + "}" : "]}";
+            co_await exchange_.write(as_bytes(text));
             co_await exchange_.end();
         }
     }

@@ -26,6 +26,7 @@ from kube32.formats.objects import Obj, annotation, name_of, namespace_of, node_
 _KIND = "PersistentVolumeClaim"
 _REPLACED = "replaced"
 _NAMED_FILES = 5
+_UNNAMED = " with a space or special character"
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,7 @@ class _Folder:
         return f"{resource_of('Node').object_path('', self.node, 'proxy')}/storage/{self.path}"
 
     def can_address(self, name: str) -> bool:
-        return len(f"{self.path}/{name}") <= ABI.limits["file_path_bytes"]
+        return len(f"{self.path}/{name}") <= ABI.limits["file_path_bytes"] and not name.endswith(_UNNAMED)
 
     async def request(self, method: str, name: str, body: bytes | None = None) -> bytes:
         headers = {} if body is None else {"Content-Length": str(len(body))}
@@ -51,15 +52,17 @@ class _Folder:
             return await response.read()
 
     async def sizes(self, prefix: str = "") -> dict[str, int]:
-        """Of all files, by their relative path."""
+        """Of all files, by their relative path. Those that the node only counts get a description instead."""
         try:
-            entries = orjson.loads(await self.request("GET", prefix))["entries"]
+            listing = orjson.loads(await self.request("GET", prefix))
         except ApiError as error:
             if not error.is_not_found:
                 raise
             return {}
         found: dict[str, int] = {}
-        for entry in entries:
+        if count := listing.get("omitted"):
+            found[f"{count} in ./{prefix}{_UNNAMED}"] = 0
+        for entry in listing["entries"]:
             name = prefix + entry["name"]
             if entry.get("dir") and self.can_address(name):
                 found |= await self.sizes(f"{name}/")
@@ -156,7 +159,8 @@ async def _add_copy(
     names = old.copyable(sizes)
     if rest := sorted(sizes.keys() - names):
         actions.warnings.append(
-            _staying(claim, old, rest, "their size or path exceeds the limit of an upload")
+            f"files of {subject} ({_listed(rest)}) stay on node {old.node}, because their name or size does not "
+            f"allow an upload; copy them from kube32/{old.path} on its card to the same folder on that of {new.node}"
         )
     if present:
         actions.warnings.append(

@@ -66,7 +66,10 @@ class StorageEndpoint:
         """A file's bytes, or what is in a folder."""
         if await asyncio.to_thread(place.is_dir):
             entries = await asyncio.to_thread(storage.entries, place)
-            return json_answer({"path": path, "entries": entries})
+            omitted = await asyncio.to_thread(storage.omitted, place)
+            return json_answer(
+                {"path": path, "entries": entries, **({"omitted": omitted} if omitted else {})}
+            )
         with await asyncio.to_thread(files.open_shared, place) as file:
             response = web.StreamResponse(headers={"Content-Type": "application/octet-stream"})
             response.content_length = left = os.fstat(file.fileno()).st_size

@@ -69,6 +69,11 @@ class NodeStorage:
                     found.append({"name": name, "size": entry.stat().st_size})
         return found
 
+    def omitted(self, place: Path) -> int:
+        """How many names of a folder below the root `entries` leaves out, because no path can address them."""
+        names = [] if place == self.root else [shown(entry.name) for entry in place.iterdir()]
+        return sum(not (_PART.fullmatch(name) or _LEFT.fullmatch(name)) for name in names)
+
     def beside(self, place: Path) -> Path:
         """A name for a file that will be moved to `place` when it is complete. Makes the folders on the way."""
         place.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
