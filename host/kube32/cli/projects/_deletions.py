@@ -67,17 +67,24 @@ def warn(plan: Plan) -> None:
         for user in _users_of(plan, obj):
             plan.warnings.append(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
     if plan.unlisted:
-        advice = "unlisted objects stay in the cluster until you add --prune"
-        if uses := uses_of_unlisted(plan):
-            advice = f"unlisted objects stay in the cluster, and {uses}"
-        plan.warnings.append(f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; {advice}")
+        hazards = _prune_hazards(plan)
+        advice = f"; pruning is not safe: {hazards}" if hazards else " until you add --prune"
+        plan.warnings.append(
+            f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; "
+            f"unlisted objects stay in the cluster{advice}"
+        )
 
 
-def uses_of_unlisted(plan: Plan) -> str:
-    """Says what --prune would break, or returns ""."""
+def prune_caveat(plan: Plan) -> str:
+    """Ends a refusal that mentions --prune."""
+    return f", but {hazards}" if (hazards := _prune_hazards(plan)) else ""
+
+
+def _prune_hazards(plan: Plan) -> str:
     unlisted = [obj for obj in plan.inventory.objects if title(obj) in plan.unlisted]
     doomed = [obj for obj in unlisted if not other_owners(obj, plan.project)]
-    return " and ".join(f"{user} still uses {title(obj)}" for obj in doomed for user in _users_of(plan, obj))
+    uses = [f"{user} still uses {title(obj)}" for obj in doomed for user in _users_of(plan, obj)]
+    return ", and ".join(filter(None, [*uses, plan.prune_hazard]))
 
 
 def _users_of(plan: Plan, used: Obj) -> list[str]:

@@ -52,6 +52,7 @@ async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> No
     if wanted.has_unusable_secrets:
         plan.warnings.append(f"{subject} is kept as it is, because {_secrets.FILE} is left out")
     elif readers:
+        plan.prune_hazard = f"{subject} would be deleted too, because there is no {_secrets.FILE}"
         plan.warnings.append(
             f"there is no {_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
         )

@@ -10,6 +10,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _objects, _program
 from kube32.cli.projects._change import Change
+from kube32.cli.projects._deletions import prune_caveat
 from kube32.cli.projects.inventory import project_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.client.api import ApiError
@@ -119,7 +120,7 @@ def _refusal(plan: Plan, cause: str) -> CliError:
     if plan.program and plan.main and "memory" in cause:
         parts.append(_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
-        parts.append(f"--prune removes {', '.join(plan.unlisted)}")
+        parts.append(f"--prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
     return CliError("; ".join(filter(None, parts)), 1)
 
 
@@ -202,7 +203,7 @@ def _check_shared_pins(plan: Plan, cluster: Cluster) -> None:
             if holder in listed:
                 advice = ""
             elif f"device/{holder}" in plan.unlisted:
-                advice = ", which the project no longer lists; add --prune to remove it"
+                advice = f", which the project no longer lists; add --prune to remove it{prune_caveat(plan)}"
             elif owner := project_of(found.devices[holder]):
                 advice = f" of project {owner}; choose another pin, or another node with --node"
             else:

@@ -96,7 +96,9 @@ class Plan:
     released: list[Obj] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     kept: set[str] = field(default_factory=set)
-    """Objects that stay even with --prune, as in "secret/NAME"."""
+    """Objects that the files do not list, but that this plan still uses, as in "secret/NAME"."""
+    prune_hazard: str = ""
+    """What --prune would do to them."""
 
     @property
     def main(self) -> Change | None:
