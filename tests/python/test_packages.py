@@ -117,3 +117,35 @@ def test_a_bad_package_installs_nothing(site, manifest, message):
     site.pages |= {"/package/py/bad/latest.json": manifest, "/file/00/0000": b"2"}
     assert message in site.refusal("good", "bad")
     assert not list(site.project.iterdir())
+
+
+def test_codeberg_gives_every_file_in_the_same_version(site, monkeypatch):
+    monkeypatch.setitem(
+        _packages._HOSTS, "codeberg", _packages._HOSTS["codeberg"].replace("https://codeberg.org", site.url)
+    )
+    site.pages["/api/v1/repos/me/part/raw/package.json?ref=v2"] = {"urls": [["a.py", "src/a.py"]]}
+    site.pages["/api/v1/repos/me/part/raw/src/a.py?ref=v2"] = b"2"
+    assert site.install("codeberg:me/part@v2") == {"a.py": b"2"}
+
+
+@pytest.mark.parametrize(
+    ("module", "code", "warning"),
+    [
+        ("time", b"from utime import *\ndef strftime(a, b): pass", None),
+        (
+            "a",
+            b"import os, other\nos.path.join, os.uname, other.os.x\ntry: import socket\nexcept: pass",
+            None,
+        ),
+        ("time", b"def strftime(): pass\ndef strptime(): pass", "the built-in time has no strptime\n"),
+        ("a", b"\nimport socket", "a.py:2: there is no module socket; a pod has no sockets"),
+        ("a", b"import uos\ndef f(): uos.mount()", "uses os.mount will fail"),
+        ("a", b"@micropython.viper\ndef f(): pass", "a.py:2: a call of f will fail"),
+        ("a", b"def f(:", "a.py:1: SyntaxError"),
+    ],
+)
+def test_what_a_package_lacks_is_named(site, module, code, warning):
+    site.publish("part", other=b"", **{module: code})
+    result = site.run("part")
+    assert result.exit_code == 0
+    assert warning in result.output if warning else "warning" not in result.output

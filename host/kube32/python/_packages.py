@@ -14,10 +14,11 @@ from kube32.sdk.errors import SdkError
 from kube32.system import files
 
 _HOSTS = {
+    "codeberg": "https://codeberg.org/api/v1/repos/{repository}/raw/{path}?ref={version}",
     "github": "https://raw.githubusercontent.com/{repository}/{version}/{path}",
     "gitlab": "https://gitlab.com/{repository}/-/raw/{version}/{path}",
 }
-_HOSTED = re.compile(r"(github|gitlab):([\w.-]+/[\w.-]+)/?(.*)")
+_HOSTED = re.compile(r"(github|gitlab|codeberg):([\w.-]+/[\w.-]+)/?(.*)")
 _NAME = re.compile(r"\w[\w.-]*", re.ASCII)
 _DEVICE_NAME = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)  # on Windows
 _SCHEMES = ("http://", "https://")
@@ -133,7 +134,9 @@ def _located(reference: str, version: str, manifest: Location | None) -> Locatio
         raise SdkError(f"{reference!r} is not a package name, a URL or github:OWNER/REPOSITORY")
     if isinstance(manifest, Path):
         return (manifest.parent / reference).resolve()
-    return urljoin(manifest, quote(reference))
+    is_on_codeberg = manifest.startswith(_HOSTS["codeberg"].partition("{")[0])  # its version is in the query
+    query = "".join(manifest.partition("?")[1:]) if is_on_codeberg else ""
+    return urljoin(manifest, quote(reference)) + query
 
 
 def _fetched(url: str) -> bytes:

@@ -23,15 +23,15 @@ _INDEX = "https://micropython.org/pi/v2"
 def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -> None:
     """Install MicroPython packages into a project's lib folder.
 
-    PACKAGE is a name in the index, github:OWNER/REPOSITORY[/PATH], the same with gitlab:, a URL, or a local path
-    such as ./driver. The first three may end with @VERSION. Dependencies are also installed, except for modules
-    that are built in.
+    PACKAGE is a name in the index, github:OWNER/REPOSITORY[/PATH], the same with gitlab: or codeberg:, a URL, or a
+    local path such as ./driver. The first three may end with @VERSION. Dependencies are also installed,
+    except for modules that are built in.
     """
     run_verb(lambda: _install(packages, project, index, force=force))
 
 
 def _install(packages: tuple[str, ...], project: Path, index: str, *, force: bool) -> int:
-    from kube32.python import _packages
+    from kube32.python import _package_gaps, _packages
 
     if not project.is_dir():
         raise CliError(f"{project}: no such folder")
@@ -39,7 +39,7 @@ def _install(packages: tuple[str, ...], project: Path, index: str, *, force: boo
     download = _packages.Download(index)
     try:
         for package in packages:
-            is_versioned = "/" not in package or package.startswith(("github:", "gitlab:"))
+            is_versioned = "/" not in package or package.startswith(("github:", "gitlab:", "codeberg:"))
             name, _, version = package.partition("@") if is_versioned else (package, "", "")
             download.add(name, version, Path())
         wanted = {
@@ -58,4 +58,14 @@ def _install(packages: tuple[str, ...], project: Path, index: str, *, force: boo
             if path in wanted
             else f"{path} skipped: the module is built in"
         )
+    for path, data in sorted(download.files.items()):
+        if path.endswith(".py"):
+            is_installed = path in wanted
+            gaps = (
+                _package_gaps.of_installed(project, path)
+                if is_installed
+                else _package_gaps.of_skipped(path, data)
+            )
+            for gap in gaps:
+                click.echo(f"warning: {gap}", err=True)
     return 0
