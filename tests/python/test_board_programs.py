@@ -101,3 +101,10 @@ def test_each_pod_has_its_own_mac_address():
 def test_an_oversized_mqtt_message_names_the_limit():
     source = "from umqtt.simple import MQTTClient\nMQTTClient('a').publish('t', bytes(1500))"
     assert "a board's limit is 1024" in Pod(source, k32_publish=lambda *_: AGAIN).run(6000).log[-1]
+
+
+def test_a_program_without_strftime_or_paths_does_not_carry_them(build):
+    assert not build("import os, time\ntime.sleep(1), os.listdir()").library.keys() & {
+        "_strftime.py",
+        "os/path.py",
+    }

@@ -11,7 +11,7 @@ def _field(code: str, fields: tuple[int, ...]) -> str:
         name = _DAYS.split()[fields[6]] if code in "aA" else _MONTHS.split()[fields[1] - 1]
         return name if code.isupper() else name[:3]
     if code in "FT":
-        return strftime("%Y-%m-%d" if code == "F" else "%H:%M:%S", fields)
+        return to_text("%Y-%m-%d" if code == "F" else "%H:%M:%S", fields)
     if code in "yI":
         return "%02d" % (fields[0] % 100 if code == "y" else fields[3] % 12 or 12)
     if code in "jw":
@@ -20,7 +20,7 @@ def _field(code: str, fields: tuple[int, ...]) -> str:
     return {"p": half, "P": half, "%": "%"}.get(code, "%" + code)
 
 
-def strftime(format: str, fields: tuple[int, ...]) -> str:
+def to_text(format: str, fields: tuple[int, ...]) -> str:
     text = ""
     while 0 <= (at := format.find("%")) < len(format) - 1:
         text += format[:at] + _field(format[at + 1], fields)

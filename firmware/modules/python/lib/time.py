@@ -49,6 +49,6 @@ def mktime(fields: tuple[int, ...]) -> int:
 
 
 def strftime(format: str, fields: tuple[int, ...] | None = None) -> str:
-    from _strftime import strftime
+    from _strftime import to_text
 
-    return strftime(format, fields or gmtime())
+    return to_text(format, fields or gmtime())
