@@ -96,6 +96,33 @@ def test_a_callback_is_held_back_and_not_lost(wait):
     assert Pod(program(f"once(1)\n{wait}\nmachine.idle()\nprint(seen)")).log == ["[9]"]
 
 
+@pytest.mark.parametrize("pause", [3, 30])
+def test_a_reading_gets_its_edges_and_holds_the_timers(pause):
+    source = f"""
+        from kube32 import driver
+        Pin(5, Pin.IN).irq(note, Pin.IRQ_RISING)
+        class Sensor:
+            @property
+            def count(self):
+                seen.clear(), once(1)
+                Pin(4, Pin.OUT, value=1).off()
+                time.sleep_ms(3)
+                return len(seen)
+        @driver.readings(count="")
+        def read():
+            first = Sensor().count
+            Pin(4, Pin.OUT, value=1).off()
+            time.sleep_ms({pause})
+            print(first, len(seen))
+            return {{"count": first}}
+        driver.action("again")(lambda: None)
+    """
+    variables = {"DEVICE_NAME": "a", "DEVICE_TOPIC": "device.a", "DEVICE_INTERVAL_MS": "5000"}
+    pod = BoardPod(program(source), inputs={"signals/5": "high 1 4 100"}, env=variables, memory=128 << 10)
+    assert pod.run(200).json("POST /", {"action": "again"})["ok"]
+    assert pod.log == ["1 2", "1 2"]
+
+
 def test_callbacks_do_not_nest():
     source = """
         def slow(pin):

@@ -7,6 +7,7 @@
 
 enum {
     EDGES_PER_TURN = 128, // further edges bring the next tick forward
+    LEAST_FREE_C_STACK_BYTES = 1280,
     LEAST_FREE_FRAME_BYTES = 512,
 };
 
@@ -21,7 +22,7 @@ bool has_callbacks(void) {
 // A callback waits rather than fail for lack of stack or heap. Directly below a tick, waiting would not help.
 static bool has_resources(void) {
     const bool is_below_tick = !MP_STATE_THREAD(nlr_top)->prev;
-    const bool has_c_stack = mp_cstack_usage() < MP_STATE_THREAD(stack_limit) / 2;
+    const bool has_c_stack = mp_cstack_usage() + LEAST_FREE_C_STACK_BYTES <= MP_STATE_THREAD(stack_limit);
     const bool has_frames = mp_pystack_usage() + LEAST_FREE_FRAME_BYTES <= mp_pystack_limit();
     return is_below_tick || (has_c_stack && has_frames && !gc_is_locked());
 }

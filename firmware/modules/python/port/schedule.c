@@ -290,19 +290,50 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
     return handler.ret_val;
 }
 
-static void delay(mp_int_t ms) {
+void block_without_callbacks(mp_int_t ms) {
+    request_check();
     const int64_t before = k32_time_ms();
     esp32_delay_ms(ms);
     checked_ms += k32_time_ms() - before;
+    if (running) {
+        computed_ms = 0;
+    }
+}
+
+// The timers of kube32 run only where a longer sleep would let them, and not within a short step.
+static bool run_callbacks_in_sleep(void) {
+    const bool is_about_to_suspend = running && running->is_sleeping;
+    return !is_about_to_suspend && run_callbacks(is_in_main() && can_suspend() && !is_in_short_step());
+}
+
+static void block_with_callbacks(mp_int_t ms, bool wakeable) {
+    const int64_t end_us = esp32_get_time_us() + ms * 1000ll;
+    for (;;) {
+        const bool polls = run_callbacks_in_sleep();
+        if (polls) {
+            const int64_t left_ms = (end_us - esp32_get_time_us() + 999) / 1000;
+            ms = MIN(ms, left_ms);
+        }
+        if (ms <= 0 || (wakeable && has_wake_up)) {
+            break;
+        }
+        const mp_int_t step = polls ? MIN(ms, CALLBACK_POLL_MS) : ms;
+        block_without_callbacks(step);
+        ms -= step; // the clock may have been paused
+    }
+    protected_until_ms = k32_time_ms() + SLICE_MS;
 }
 
 bool join_job(mp_int_t ms) {
     const Thread *job = &threads[THREAD_JOB];
     const int64_t deadline = k32_time_ms() + ms;
     while (is_alive(THREAD_JOB) && !job->handler && ms >= 0 && job->due_ms <= deadline) {
-        const int64_t wait = job->due_ms - k32_time_ms();
+        const int64_t due = job->due_ms, wait = due - k32_time_ms();
         if (wait > 0) {
-            delay(wait);
+            block_with_callbacks(wait, false);
+        }
+        if (due_ms(THREAD_JOB) != due) { // a callback has run the job or ended it
+            continue;
         }
         const mp_obj_t exception = run_thread(THREAD_JOB, MP_OBJ_NULL);
         if (exception) {
@@ -326,20 +357,6 @@ void cancel_job(void) {
     job->context.stack_top = job->context.stack_start;
 }
 
-void block_without_callbacks(mp_int_t ms) {
-    request_check();
-    delay(ms);
-    if (running) {
-        computed_ms = 0;
-    }
-}
-
-// The timers of kube32 run only where a longer sleep would let them, and not within a short step.
-static bool run_callbacks_in_sleep(void) {
-    const bool is_about_to_suspend = running && running->is_sleeping;
-    return !is_about_to_suspend && run_callbacks(is_in_main() && can_suspend() && !is_in_short_step());
-}
-
 static void block(mp_int_t ms, bool wakeable) {
     if (ms >= SHORTEST_SUSPENSION_MS && (uint32_t)ms / 4 >= reported_block_ms) {
         reported_block_ms = ms;
@@ -348,21 +365,7 @@ static void block(mp_int_t ms, bool wakeable) {
                   "so requests and migration wait for it\n",
                   (int)ms);
     }
-    const int64_t end = k32_time_ms() + ms;
-    for (;;) {
-        const bool polls = run_callbacks_in_sleep();
-        if (polls) {
-            const int64_t left = end - k32_time_ms();
-            ms = MIN(ms, left);
-        }
-        if (ms <= 0 || (wakeable && has_wake_up)) {
-            break;
-        }
-        const mp_int_t step = polls ? MIN(ms, CALLBACK_POLL_MS) : ms;
-        block_without_callbacks(step);
-        ms -= step; // the clock may have been paused
-    }
-    protected_until_ms = k32_time_ms() + SLICE_MS;
+    block_with_callbacks(ms, wakeable);
 }
 
 void pod_sleep(mp_int_t ms, bool wakeable) {

@@ -34,7 +34,7 @@ class Timer:
             self._excess_ns = self._carry_ns = int((ms * divisor - dividend) * 1000000 / divisor)
             _running[self._key] = self
             _k32.hook(7, _run)
-            _schedule()
+            _k32.set_timer(1, min(ms, 3600000))
 
     def deinit(self) -> None:
         """Stops it."""
@@ -62,12 +62,6 @@ def _expire(timer: Timer, now: int) -> None:
     _call(timer._callback, timer)
 
 
-def _schedule() -> None:
-    now = _k32.uptime_ms()
-    for timer in list(_running.values()):
-        _k32.set_timer(1, min(timer._due_ms - now, 3600000))
-
-
 def _run() -> None:
     now = _k32.uptime_ms()
     try:
@@ -79,4 +73,6 @@ def _run() -> None:
                 ):  # so slow that it cannot catch up
                     break
     finally:
-        _schedule()
+        now = _k32.uptime_ms()
+        for key in _running:  # this needs no heap, so the timers survive a MemoryError
+            _k32.set_timer(1, min(_running[key]._due_ms - now, 3600000))
