@@ -7,6 +7,7 @@
 #include "kube32/api/subresources/checkpoint_data.hpp"
 #include "kube32/api/subresources/eviction.hpp"
 #include "kube32/controllers/placer.hpp"
+#include "kube32/controllers/state_handover.hpp"
 
 namespace kube32::controllers {
 
@@ -36,6 +37,7 @@ void serve_scheduling(Cluster &cluster) {
     cluster.liveness = &cluster.add<NodeLiveness>(cluster);
     cluster.pool = &cluster.add<SnapshotPool>(cluster);
     cluster.placer = &cluster.add<Placer>(cluster);
+    cluster.handover = &cluster.add<StateHandover>(cluster);
     cluster.evictor = &cluster.add<Evictor>(find_eviction_obstacle);
     cluster.serve("bindings", serve_binding);
     cluster.serve("pods/binding", serve_binding);
@@ -49,8 +51,8 @@ void add_scheduling_controllers(Cluster &cluster) {
     for (const auto install :
          {install_checkpoints, install_restores, install_retention, install_scheduler, install_node_lifecycle,
           install_lost_pods, install_pod_gc, install_taint_eviction, install_evictions, install_disruption,
-          install_own_moves, install_full_nodes, install_periodic_saves, install_periodic_retention,
-          install_rescue}) {
+          install_own_moves, install_returns, install_full_nodes, install_periodic_saves,
+          install_periodic_retention, install_rescue}) {
         install(cluster);
     }
 }

@@ -7,6 +7,7 @@
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/placement_controller.hpp"
 #include "kube32/controllers/placer.hpp"
+#include "kube32/controllers/state_handover.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -122,9 +123,13 @@ class Scheduler final : public PlacementController {
     }
 
     Failure bind(const Value &pod, std::string_view node) {
+        Value annotations;
+        if (const uint32_t wait_ms = cluster.handover->prepare(pod, node, annotations)) {
+            return poll(key_of(pod), wait_ms);
+        }
         K32_TRY(claims::bind(cluster, pod, node));
         Call call(cluster, Kind::Pod, "create", namespace_of(pod), name_of(pod));
-        K32_TRY(bind_pod(call, make_json("{target:{name:$}}", node)));
+        K32_TRY(bind_pod(call, make_json("{metadata:{annotations:?},target:{name:$}}", annotations, node)));
         cluster.event(pod, names::event_component_scheduler, events::Scheduled, call.ns, call.name, node);
         return {};
     }

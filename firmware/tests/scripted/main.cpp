@@ -168,7 +168,9 @@ class Scripted final : net::Handler {
     // A request for a kubelet. A reply with a short body breaks the connection.
     async::Task<void> handle(net::Exchange &exchange) override {
         const std::string id = cat(++calls_);
-        print(make_json("{call:$,node:$,method:$,target:$}", id,
+        std::string sent;
+        co_await exchange.read_all(sent, size_t(1) << 20);
+        print(make_json("{call:$,body:$,node:$,method:$,target:$}", id, base64::encode(sent),
                         before_first(*exchange.request.headers.find("Host"), ':'), exchange.request.method,
                         exchange.request.target));
         while (!replies_.has(id)) {

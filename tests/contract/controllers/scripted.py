@@ -70,8 +70,11 @@ class Firmware(Transport):
         return result
 
     async def _reply(self, call):
+        async def sent():
+            yield b64decode(call["body"])
+
         try:
-            stream = await self.kubelets.request(call["node"], call["method"], call["target"])
+            stream = await self.kubelets.request(call["node"], call["method"], call["target"], body=sent())
         except ApiFailure as failure:
             stream = json_answer(failure.code, message=failure.message)
         body = b""

@@ -7,7 +7,7 @@ namespace kube32::controllers {
 
 // Both of the next two.
 void install_scheduling(api::Cluster &cluster);
-// Sets the cluster's kubelets, liveness, pool, placer and evictor, and serves their subresources.
+// Sets the cluster's kubelets, liveness, pool, placer, handover and evictor, and serves their subresources.
 void serve_scheduling(api::Cluster &cluster);
 // All of the following.
 void add_scheduling_controllers(api::Cluster &cluster);
@@ -25,6 +25,7 @@ void install_restores(api::Cluster &cluster);
 void install_retention(api::Cluster &cluster);
 
 void install_own_moves(api::Cluster &cluster);
+void install_returns(api::Cluster &cluster);
 void install_full_nodes(api::Cluster &cluster);
 void install_periodic_saves(api::Cluster &cluster);
 void install_periodic_retention(api::Cluster &cluster);

@@ -2,6 +2,7 @@
 
 #include "kube32/api/admission/metadata.hpp"
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/homes.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
 #include "kube32/api/kinds/strategy.hpp"
@@ -150,6 +151,10 @@ Value replacement_of(const Value &pod, std::string_view node, const Value &annot
     if (meta.erase("deletionTimestamp")) { // a restart: the new pod inherits nothing
         meta.erase("deletionGracePeriodSeconds");
         meta.edit("annotations").erase(names::ann_former_uids);
+    }
+    if (annotation(pod, names::ann_pinned_to) == node_of(pod) && node != node_of(pod)) {
+        // A move that a user requested changes this when it succeeds.
+        meta.edit("annotations").set(names::ann_away, away_displaced);
     }
     meta.set("uid", new_uid());
     meta.set_or_erase("creationTimestamp", metadata::now());

@@ -4,6 +4,7 @@
 #include "kube32/api/formats/blockers.hpp"
 #include "kube32/api/formats/budgets.hpp"
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/homes.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
 #include "kube32/api/nodes/drains.hpp"
@@ -53,6 +54,15 @@ Failure check_evicted_owner(const Call &call, const Value &pod, const Value &nod
     return (controller_of(pod) && !is_rules_pod(pod)) || !is_leaving(call, node)
                ? Failure()
                : about_pod(call, 409, say(text::answers::stays_with_node, call.name, why, node_of(pod)));
+}
+
+// 409 if a stopping worker evicts a program whose home it is: the worker saves that pod.
+Failure check_home(const Call &call, const Value &pod) {
+    const std::string_view home = home_of(call.cluster, pod);
+    const bool is_own_eviction = !home.empty() && home == node_of(pod) && home == call.user.node();
+    return is_own_eviction && !has_open_move(call.cluster, pod)
+               ? about_pod(call, 409, say(text::answers::stays_at_home, call.name))
+               : Failure();
 }
 
 bool was_evicted(const Cluster &cluster, const Value &pod) {
@@ -107,6 +117,7 @@ Failure try_eviction(Call &call, NodeQueries &queries, std::string &first_node) 
     K32_TRY(metadata::place(*call.resource, body.edit("metadata"), call.ns, call.name));
     K32_TRY(writes::delete_options_of(call, body.set_default("deleteOptions", Value::object()), options));
     K32_TRY(call.existing(pod));
+    K32_TRY(check_home(call, pod));
     if (first_node.empty()) {
         first_node = node_of(pod);
     } else if (options.uid.empty() && first_node != node_of(pod)) { // it has just left

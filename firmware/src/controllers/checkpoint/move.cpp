@@ -3,6 +3,7 @@
 // Each write wakes the operation, so a pass ends after one step.
 #include "kube32/api/formats/blockers.hpp"
 #include "kube32/api/formats/checkpoints.hpp"
+#include "kube32/api/formats/homes.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/nodes/kubelets.hpp"
 #include "kube32/controllers/checkpoint/operation.hpp"
@@ -200,6 +201,10 @@ Failure Operation::arrive() {
     if (has_target() && node != target()) { // the rollback has recorded its cause
         return end(make_json("{phase:'Failed',message:?}",
                              checkpoint_.at("status.message") ? "" : text::failures::resumed_rollback.text));
+    }
+    if (is_away(pod_) && trigger_of(checkpoint_).empty()) { // a user has chosen its node
+        K32_TRY(
+            cluster_.patch(pod_, make_json("{metadata:{annotations:{$:$}}}", names::ann_away, away_moved)));
     }
     const int64_t age_ms = std::max<int64_t>(0, millis_since(checkpoint_.str("status.takenAt")).value_or(0));
     const auto &event = has_target() ? events::Moved : events::Restored;

@@ -45,7 +45,7 @@ bool Rollout::stop_old() {
     return had_replicas;
 }
 
-void Rollout::step(bool has_old_pods) {
+void Rollout::step(bool has_old_pods, bool must_stop_first) {
     history_.renumber();
     Revisions active;
     bool was_scaled = false;
@@ -60,7 +60,7 @@ void Rollout::step(bool has_old_pods) {
     }
     if (is_paused || was_scaled) {
         scale(std::move(active));
-    } else if (is_rolling_) {
+    } else if (is_rolling_ && !must_stop_first) {
         history_.begin();
         if (!grow()) {
             shrink();

@@ -9,8 +9,8 @@ class Rollout {
   public:
     Rollout(const Value &deployment, DeploymentHistory &history);
 
-    // Changes the sizes of the revisions by one step.
-    void step(bool has_old_pods);
+    // Changes the sizes of the revisions by one step. With `must_stop_first`, it is a step of Recreate.
+    void step(bool has_old_pods, bool must_stop_first);
 
     const bool is_paused;
     const int64_t replicas;

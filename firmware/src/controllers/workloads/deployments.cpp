@@ -7,6 +7,7 @@
 #include "deployment_rollout.hpp"
 
 #include "kube32/api/template_hash.hpp"
+#include "kube32/controllers/state_handover.hpp"
 #include "kube32/controllers/workloads.hpp"
 #include "kube32/formats/quantity.hpp"
 #include "kube32/generated/events.hpp"
@@ -90,12 +91,22 @@ class DeploymentController final : public WorkloadController {
             }
         }
         pass.has_begun = !pass.history.has_current;
-        pass.rollout.step(pass.has_old_pods);
+        pass.rollout.step(pass.has_old_pods, must_stop_first(pass));
         pass.has_begun &= pass.history.has_current;
         K32_TRY(annotate_revision(pass.history));
         K32_TRY(write_status(status_of(pass, failure)));
         report_scaling(pass.history);
         return failure;
+    }
+
+    bool must_stop_first(const DeploymentPass &pass) const {
+        for (const OwnedPod *pod : pass.pods) {
+            if (pod->hash != pass.history.current->hash() &&
+                cluster.handover->must_stop_first(owner, pod->object())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     // Returns the back-offs by revision hash. Failures during a delay count as one.
@@ -155,13 +166,23 @@ class DeploymentController final : public WorkloadController {
                 !is_backing_off(backoffs[revision->hash()])) {
                 Value pod = new_pod(revision->row["template"], cat(replica_set_name(*revision), "-"));
                 pod.edit_at("metadata.labels").set(template_hash_label, revision->hash());
-                if (const Value node = pod.at("spec.nodeName")) {
-                    pod.edit_at("metadata.annotations").set(names::ann_pinned_to, node);
+                if (node_of(pod).empty()) {
+                    return create_pod(std::move(pod));
                 }
-                return create_pod(std::move(pod));
+                return must_stop_first(pass) ? Failure() : create_pinned_pod(std::move(pod));
             }
         }
         return {};
+    }
+
+    Failure create_pinned_pod(Value pod) {
+        Value annotations = make_json("{$:$}", names::ann_pinned_to, node_of(pod));
+        if (const uint32_t wait_ms = cluster.handover->prepare(pod, node_of(pod), annotations)) {
+            add_after(key_of(owner), wait_ms);
+            return {};
+        }
+        pod.edit_at("metadata.annotations").update(annotations);
+        return create_pod(std::move(pod));
     }
 
     std::string replica_set_name(const Revision &revision) const {

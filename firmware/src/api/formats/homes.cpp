@@ -1,0 +1,30 @@
+#include "kube32/api/formats/homes.hpp"
+
+#include "kube32/api/formats/policies.hpp"
+#include "kube32/generated/names.hpp"
+
+namespace kube32::api {
+
+Value deployment_of(const Cluster &cluster, const Value &pod) {
+    const Value &owner = controller_of(pod);
+    return owner.is("kind", "Deployment")
+               ? cluster.get(Kind::Deployment, namespace_of(pod), owner.str("name"))
+               : Value();
+}
+
+std::string_view home_of(const Cluster &cluster, const Value &pod) {
+    const bool is_program =
+        labels_of(pod)[names::label_project] || labels_of(deployment_of(cluster, pod))[names::label_project];
+    return is_program ? annotation(pod, names::ann_pinned_to).str() : std::string_view();
+}
+
+bool is_away(const Value &pod) {
+    const Value &pinned = annotation(pod, names::ann_pinned_to);
+    return pinned && pinned != node_of(pod);
+}
+
+bool returns_home(const Value &pod) {
+    return is_away(pod) && annotation(pod, names::ann_away) == away_displaced && !moves_by_itself(pod);
+}
+
+} // namespace kube32::api
