@@ -10,6 +10,7 @@ from kube32.conformance import pods
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.errors import Skipped
 from kube32.conformance.helpers import request
+from kube32.conformance.session import Session
 from kube32.contract import NAMES
 from kube32.formats._programs import as_upload
 from kube32.python import program, runtime
@@ -45,8 +46,7 @@ def _packed(source: str) -> str:
         return as_upload(program.read(file).packed())
 
 
-async def _start(b: Bench, source: str, **spec: Any) -> None:
-    s = b.s
+async def _runtime_image(s: Session) -> str:
     try:
         module = (await asyncio.to_thread(runtime.runtime)).data  # the first call may build it
     except SdkError as error:
@@ -56,6 +56,12 @@ async def _start(b: Bench, source: str, **spec: Any) -> None:
     name = image.removeprefix(NAMES.image_prefix)
     s.cleanup.callback(s.side.modules.discard, name)
     s.cleanup.push_async_callback(s.delete, "Module", name)
+    return image
+
+
+async def _start(b: Bench, source: str, **spec: Any) -> None:
+    s = b.s
+    image = await _runtime_image(s)
     spec |= {"image": image, "python": _packed(source), "memory": "64Ki", "intervalMs": 200}
     await s.create("Device", "own", spec={"driver": "own", "nodeName": b.node, **spec})
     await _await_health(b, "Unhealthy")
