@@ -50,7 +50,7 @@ def test_a_generator_needs_no_parentheses(build):
     source = (
         "from array import array\nprint('°€', sum(n for n in\n (1, 2), 4), array('i', n for n in range(2)))"
     )
-    assert log_of(build(source)) == ["°€ 7 array('i', [0, 1])"]
+    assert log_of(build(source)) == log_of(build(source.replace("\n", "\r"))) == ["°€ 7 array('i', [0, 1])"]
 
 
 def test_a_star_imports_and_grants_what_the_program_uses(build):

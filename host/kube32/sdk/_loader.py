@@ -156,7 +156,7 @@ def always_run(sources: Mapping[str, Source], first: Collection[str]) -> set[str
 def _read(file: Path) -> Source:
     source = Source(file)
     try:
-        source.text = _NATIVE.sub("", read_text(file, TEXT_BYTES).replace("\r\n", "\n"))
+        source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", read_text(file, TEXT_BYTES)))
     except OSError as error:
         source.read_error = SdkError(f"{file}: {error.strerror}")
     except TextError as error:
