@@ -61,6 +61,7 @@ void Devices::sync() {
 void Devices::follow(Tracked &device, const Value &object) {
     device.key = api::key_of(object);
     device.driver = object.str("spec.driver");
+    device.has_own_driver = !object.str("spec.image").empty();
     const Value pod = cluster_.get(Kind::Pod, cat(device.key, "-driver"));
     const bool is_running = api::controller_of(pod).is("uid", api::uid_of(object)) &&
                             !api::is_deleting(pod) &&
@@ -71,7 +72,7 @@ void Devices::follow(Tracked &device, const Value &object) {
     const std::string run = is_running ? cat(api::uid_of(pod), api::container_id(pod)) : "";
     if (std::exchange(device.run, run) != run && is_running) {
         device.state.clear();
-        device.is_ok = device.is_state_due = device.is_readable = false;
+        device.is_ok = device.responds = device.is_state_due = device.is_readable = false;
         postpone_poll(device);
         device.ask_again_ms = 0;
     }
@@ -101,7 +102,8 @@ void Devices::withdraw(const Tracked &device) {
 
 // The availability is published first and cleared last, so that it marks every Device that has a state.
 void Devices::clear_topics(std::string_view key) {
-    if (link_.publish(cat(link_.settings.base, key, "/state"), "", true)) {
+    if (link_.publish(cat(link_.settings.base, key, "/state"), "", true) &&
+        link_.publish(cat(link_.settings.base, key, "/responding"), "", true)) {
         link_.publish(cat(link_.settings.base, key, "/availability"), "", true);
     }
 }
@@ -121,12 +123,12 @@ void Devices::report(std::string_view key, std::string_view payload) {
     postpone_poll(*device);
     link_.wake();
     if (!is_valid) {
-        device->is_ok = false;
+        device->is_ok = device->responds = false;
         return link_.warn("InvalidReading", say(text::mqtt::bad_report, key, contract::report_bytes));
     }
     device->state = stripped(payload);
     device->is_ok = !reading.is("ok", false);
-    device->is_state_due = true;
+    device->is_state_due = device->responds = true;
     device->failures = 0;
 }
 
@@ -172,14 +174,15 @@ void Devices::reconcile(Tracked &device, const Value &found) {
     if (found && !found.is("error", text::devices::invalid_report)) {
         Value known;
         if (Value::parse(device.state, known) || known["ok"] != found["ok"] ||
-            known["readings"] != found["readings"] || known["error"] != found["error"]) {
+            known["readings"] != found["readings"] || known["output"] != found["output"] ||
+            known["error"] != found["error"]) {
             report(device.key, payload);
         }
         device.is_ok = bool(found["ok"]);
-        device.is_readable = true;
+        device.is_readable = device.responds = true;
         device.failures = 0;
     } else if (device.is_readable && ++device.failures >= contract::poll_failures) {
-        device.is_ok = false;
+        device.is_ok = device.responds = false;
     }
     if (device.failures == 0 || device.failures >= contract::poll_failures) {
         postpone_poll(device);
@@ -189,7 +192,7 @@ void Devices::reconcile(Tracked &device, const Value &found) {
 
 void Devices::repeat() {
     for (Tracked &device : tracked_) {
-        device.availability = {};
+        device.availability = device.responding = {};
         device.is_state_due = !device.state.empty();
         device.is_config_due = device.is_described;
         device.announced = 0;
@@ -202,7 +205,16 @@ bool Devices::publish_next() {
     for (auto at = tracked_.begin(); at != tracked_.end(); ++at) {
         Tracked &device = *at;
         const std::string_view now = device.is_ready && device.is_ok ? contract::online : contract::offline;
-        if (!device.is_config_due && !device.is_state_due && device.availability == now) {
+        const std::string_view responding =
+            device.is_ready && device.responds ? contract::online : contract::offline;
+        const auto is_responding_due = [&] {
+            return device.has_own_driver && device.responding != responding;
+        };
+        const auto is_due = [&] {
+            return device.is_config_due || device.is_state_due || device.availability != now ||
+                   is_responding_due();
+        };
+        if (!is_due()) {
             continue;
         }
         const std::string topic = cat(link_.settings.base, device.key, "/");
@@ -221,11 +233,14 @@ bool Devices::publish_next() {
             device.is_state_due = !link_.publish(cat(topic, "state"), device.state, true);
         }
         publish_availability();
+        if (is_responding_due() && link_.publish(cat(topic, "responding"), responding, true)) {
+            device.responding = responding;
+        }
         if (link_.has_unsent()) {
             tracked_.splice(tracked_.end(), tracked_, at); // so that a busy Device cannot starve the others
             return true;
         }
-        is_any_due |= device.is_config_due || device.is_state_due || device.availability != now;
+        is_any_due |= is_due();
     }
     return is_any_due;
 }
@@ -249,7 +264,10 @@ void Devices::announce(Tracked &device) {
             continue;
         }
         if (device.announced == end ||
-            !link_.publish(topic, config_payload(link_.settings, device.key, device.driver, entity), true)) {
+            !link_.publish(
+                topic,
+                config_payload(link_.settings, device.key, device.driver, entity, device.has_own_driver),
+                true)) {
             return;
         }
         device.announced++;

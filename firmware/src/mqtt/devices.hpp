@@ -43,6 +43,7 @@ class Devices {
         std::string description;
         Value topics;                       // discovery topics that the broker retains
         std::string_view availability = {}; // as last published
+        std::string_view responding = {};   // as last published
         uint64_t ask_again_ms = 0;          // for its description
         uint64_t poll_ms = 0;               // when its driver is read next
         uint32_t failures = 0;              // reads in a row without a report
@@ -50,6 +51,8 @@ class Devices {
         // Whether its driver has ever responded with a report. One that only publishes is not expected to.
         bool is_readable = false;
         bool is_ready = false, is_ok = false, is_described = false;
+        // Only a Device with its own driver has the topic "responding", which ignores the sensors' health.
+        bool has_own_driver = false, responds = false;
         bool is_state_due = false, is_config_due = false;
     };
 

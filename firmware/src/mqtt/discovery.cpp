@@ -118,14 +118,16 @@ std::string config_topic(const Settings &settings, std::string_view key, std::st
 }
 
 std::string config_payload(const Settings &settings, std::string_view key, std::string_view driver,
-                           const Member &entity) {
+                           const Member &entity, bool has_own_driver) {
     const std::string_view component = before_first(entity.key(), '/');
     const std::string id = cat(node_id(settings), "_", object_id(key)), topic = cat(settings.base, key);
+    const bool outlasts_sensors = has_own_driver && WordList(contract::output_types).has(component);
     Value config = make_json(
         "{unique_id:$,availability:[{topic:$},{topic:$}],availability_mode:'all',"
         "device:{identifiers:[$],name:$,model:$},origin:{name:'Kube32'},state_topic:?,command_topic:?}",
         cat(id, "_", after_last(entity.key(), '/')), cat(settings.base, "status"),
-        cat(topic, "/availability"), id, key.starts_with("default/") ? after_last(key, '/') : key, driver,
+        cat(topic, outlasts_sensors ? "/responding" : "/availability"), id,
+        key.starts_with("default/") ? after_last(key, '/') : key, driver,
         component == "button" ? "" : cat(topic, "/state"),
         component.ends_with("sensor") ? "" : cat(topic, "/set"));
     for (const Member &field : entity) {

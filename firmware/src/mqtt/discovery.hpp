@@ -15,6 +15,6 @@ Value entities_of(const Value &description, bool &is_complete);
 // `key` is the Device's "NAMESPACE/NAME", and `entity` a key of entities_of().
 std::string config_topic(const Settings &settings, std::string_view key, std::string_view entity);
 std::string config_payload(const Settings &settings, std::string_view key, std::string_view driver,
-                           const Member &entity);
+                           const Member &entity, bool has_own_driver = false);
 
 } // namespace kube32::mqtt

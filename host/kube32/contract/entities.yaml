@@ -3,11 +3,12 @@
 #
 #   main: the reading that makes it stand for the whole Device. Only then does it take `features`.
 #   only_main: it cannot have another reading        is_bool: its reading has the unit bool
+#   is_output: a user can turn it on, so it stays available while the Device's sensors fail
 #   needs: the actions that operate it. Otherwise its reading must be a member of `set`, unless it is `read_only`.
 #   members: the discovery field for each member of its declaration. `options` is required where it appears.
 #   fields: its other discovery fields. $ is the reading's name, @ its value, and a topic is below the Device's.
 #   features: further readings that become part of it, or with `is_action` further actions
-value: "value_json.get('readings', {}).get('$')"
+value: "value_json.get('readings', value_json.get('output', {})).get('$')"
 members: {class: device_class, category: entity_category}  # of all types
 numeric_members: [min, max, step, decimals]
 
@@ -36,6 +37,7 @@ types:
   switch:
     main: "on"
     is_bool: true
+    is_output: true
     fields:
       value_template: *value
       state_on: "True"
@@ -45,13 +47,15 @@ types:
   valve:
     main: "on"
     is_bool: true
+    is_output: true
     fields: {value_template: *value, state_open: "True", state_closed: "False", payload_open: *set_true, payload_close: *set_false}
   light:
     main: "on"
     is_bool: true
+    is_output: true
     fields:
       schema: template
-      state_template: "{{ 'on' if @ else 'off' }}"
+      state_template: "{{ {True: 'on', False: 'off'}.get(@) }}"
       # Home Assistant's brightness is 0 to 255.
       command_on_template: "{\"action\":\"set\",\"$\":true\
         {% if brightness is defined %},\"brightness_pct\":{{ [1, (brightness * 100 / 255) | round | int] | max }}{% endif %}\
@@ -72,6 +76,7 @@ types:
   fan:
     main: "on"
     is_bool: true
+    is_output: true
     fields:
       state_value_template: *value
       payload_on: "True"
@@ -94,14 +99,21 @@ types:
   cover:
     main: state
     only_main: true
+    is_output: true
     needs: [open, close]
-    fields: {value_template: *value, payload_open: '{"action":"open"}', payload_close: '{"action":"close"}', payload_stop: null}
+    fields:
+      # Without a position, Home Assistant would take a stop for the end of the travel.
+      value_template: "{{ @ | replace('stopped', 'open') }}"
+      payload_open: '{"action":"open"}'
+      payload_close: '{"action":"close"}'
+      payload_stop: null
     features:
       stop:
         is_action: true
         fields: {payload_stop: '{"action":"$"}'}
       position_pct:
         fields:
+          value_template: *value
           position_topic: state
           position_template: "{{ @ | int('') }}"
           set_position_topic: set
@@ -109,6 +121,7 @@ types:
   climate:
     main: mode
     only_main: true
+    is_output: true
     members: {options: modes}
     fields:
       temperature_unit: C

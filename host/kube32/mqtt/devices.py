@@ -55,6 +55,10 @@ class _Tracked:
     """The discovery topics that the broker retains."""
     availability: str = ""
     """As last published."""
+    responding: str = ""
+    """The same for the topic that ignores the sensors' health. Only a Device with its own driver has it."""
+    has_own_driver: bool = False
+    responds: bool = False
     ask_again_s: float = 0
     poll_s: float = math.inf
     """When its driver is read next."""
@@ -74,7 +78,7 @@ def _postpone_poll(device: _Tracked) -> None:
 
 def _outcome(report: Obj | None) -> list[object]:
     """What a report says apart from its time."""
-    return [(report or {}).get(member) for member in ("ok", "readings", "error")]
+    return [(report or {}).get(member) for member in ("ok", "readings", "output", "error")]
 
 
 class Devices:
@@ -114,12 +118,13 @@ class Devices:
         is_own = (controller_of(pod) or {}).get("uid") == uid_of(obj) and not is_deleting(pod)
         is_running = is_own and bool(first_container(pod)) and self._courier.is_ready(node_of(pod))
         device.driver = spec_of(obj)["driver"]
+        device.has_own_driver = bool(spec_of(obj).get("image"))
         device.node = node_of(pod) if is_running else ""
         device.is_ready = is_running and is_true(pod, "Ready")
         before, device.run = device.run, uid_of(pod) + container_id(pod) if is_running else ""
         if is_running and device.run != before:
             device.state, device.ask_again_s = b"", 0
-            device.is_ok = device.is_state_due = device.is_readable = False
+            device.is_ok = device.responds = device.is_state_due = device.is_readable = False
             _postpone_poll(device)
         if is_running and time.monotonic() >= device.ask_again_s:
             device.ask_again_s = time.monotonic() + BOUNDS["deliver_ms"] / 1000
@@ -144,7 +149,7 @@ class Devices:
 
     def _clear_topics(self, key: str) -> None:
         """The availability is published first and cleared last, so that it marks every Device that has a state."""
-        for leaf in ("state", "availability"):
+        for leaf in ("state", "responding", "availability"):
             self._retain(f"{self._link.settings.base}{key}/{leaf}")
 
     def report(self, key: str, payload: bytes) -> None:
@@ -158,10 +163,10 @@ class Devices:
         _postpone_poll(device)
         if reading is None:
             self._link.warn("InvalidReading", text.mqtt.bad_report(device=key, limit=BOUNDS["report_bytes"]))
-            device.is_ok = False
+            device.is_ok = device.responds = False
         else:
             device.state, device.is_ok = payload.strip(), reading.get("ok") is not False
-            device.is_state_due, device.failures = True, 0
+            device.is_state_due, device.responds, device.failures = True, True, 0
         self._link.wake()
 
     def poll(self) -> None:
@@ -192,9 +197,11 @@ class Devices:
             if _outcome(reply.body) != _outcome(json_object(device.state)):
                 self.report(device.key, report)
             device.is_ok, device.is_readable, device.failures = reply.get("ok"), True, 0
+            device.responds = True
         elif device.is_readable:
             device.failures += 1
-            device.is_ok = device.is_ok and device.failures < BOUNDS["poll_failures"]
+            if device.failures >= BOUNDS["poll_failures"]:
+                device.is_ok = device.responds = False
             if reply.status == HTTPStatus.OK:
                 self._courier.tell_health_checks(device.key, orjson.dumps(invalid_report()))
         if not 0 < device.failures < BOUNDS["poll_failures"]:
@@ -204,7 +211,7 @@ class Devices:
     def repeat(self) -> None:
         """Makes everything due again."""
         for device in self._tracked.values():
-            device.availability = ""
+            device.availability = device.responding = ""
             device.is_state_due, device.is_config_due = bool(device.state), device.description is not None
         self._link.wake()
 
@@ -219,7 +226,14 @@ class Devices:
             if device.is_state_due:
                 self._retain(f"{self._link.settings.base}{device.key}/state", device.state)
             self._publish_availability(device, now)
+            self._publish_responding(device)
             device.is_config_due = device.is_state_due = False
+
+    def _publish_responding(self, device: _Tracked) -> None:
+        now = WORDS["online" if device.is_ready and device.responds else "offline"]
+        if device.has_own_driver and device.responding != now:
+            device.responding = now
+            self._retain(f"{self._link.settings.base}{device.key}/responding", now)
 
     def _publish_availability(self, device: _Tracked, now: str) -> None:
         if device.availability != now:
@@ -228,7 +242,9 @@ class Devices:
 
     def _announce(self, device: _Tracked) -> None:
         entities, is_complete = discovery.entities_of(device.description or {})
-        messages = discovery.messages_of(self._link.settings, device.key, device.driver, entities)
+        messages = discovery.messages_of(
+            self._link.settings, device.key, device.driver, entities, device.has_own_driver
+        )
         for topic, payload in messages.items():
             self._retain(topic, payload)
         for topic in device.topics - messages.keys():

@@ -76,15 +76,19 @@ def entities_of(description: Obj) -> tuple[dict[str, Obj], bool]:
     return found, not left_out
 
 
-def messages_of(settings: Settings, key: str, driver: str, entities: dict[str, Obj]) -> dict[str, bytes]:
+def messages_of(
+    settings: Settings, key: str, driver: str, entities: dict[str, Obj], has_own_driver: bool = False
+) -> dict[str, bytes]:
     """The payloads by topic, for the Device with this "NAMESPACE/NAME"."""
     node, object_id, base = node_id(settings), key.replace("/", "_"), settings.base + key
     found = {}
     for entity, fields in entities.items():
         component, name = entity.split("/")
+        outlasts_sensors = has_own_driver and TYPES.get(component, {}).get("is_output")
+        availability = "responding" if outlasts_sensors else "availability"
         config = {
             "unique_id": f"{node}_{object_id}_{name}",
-            "availability": [{"topic": f"{settings.base}status"}, {"topic": f"{base}/availability"}],
+            "availability": [{"topic": f"{settings.base}status"}, {"topic": f"{base}/{availability}"}],
             "availability_mode": "all",
             "device": {
                 "identifiers": [f"{node}_{object_id}"],
