@@ -8,6 +8,7 @@ import textwrap
 from functools import cache
 from pathlib import Path
 
+from kube32.contract.mqtt import ENTITIES, OUTPUT_TYPES
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.new import new_project
 
@@ -101,6 +102,50 @@ PYTHON = {
 OWN = (*_C_LEVELS, *PYTHON)
 OUTPUTS = ("switch", "light", *OWN)
 
+# An output of each type in the contract, as LANGUAGE-TYPE-FORM-WIRING. It is the `first`, a `later` one with the
+# name zone, or only `declared` as an entity.
+_SWITCHED_FORMS = {
+    "first": _WITH_OUTPUT + '    driver.entity("on", "TYPE")',
+    "later": """
+    driver.outputs("other", "zone", type="TYPE")(lambda index, on: index and switch(on))
+    driver.readings(temperature_c="C")(measure)
+    """,
+    "declared": """
+    values = {"zone": False}
+    driver.entity("zone", "TYPE")
+    driver.readings(zone="bool", temperature_c="C")(lambda: values | measure())
+    driver.action("set", zone=bool)(lambda zone: (switch(zone), values.update(zone=zone)))
+    """,
+}
+_WHOLE_DEVICES = {
+    "climate": """
+    values = {"mode": "off", "target_c": 20}
+    driver.entity("mode", "climate", options=["off", "heat", "cool"])
+    driver.entity("target_c", "number", min=16, max=30, step=1)
+    driver.readings(mode="text", target_c="C", temperature_c="C")(lambda: values | measure())
+    driver.action("set", mode=str, target_c=int)(lambda **new: (values.update(new), switch(values["mode"] != "off")))
+    """,
+    "cover": """
+    values = {"state": "stopped"}
+    driver.entity("state", "cover", "awning")
+    driver.readings(state="text", temperature_c="C")(lambda: values | measure())
+    for name, state in (("open", "opening"), ("close", "closing"), ("stop", "stopped")):
+        driver.action(name)(lambda state=state: (switch(state != "stopped"), values.update(state=state)))
+    """,
+}
+_TYPED_PYTHON = {
+    f"python-{kind}-{form}-{wiring}": textwrap.dedent(
+        _PYTHON_THERMOMETER + part + source.replace("TYPE", kind)
+    )
+    for kind in OUTPUT_TYPES
+    for form, source in (
+        _SWITCHED_FORMS if ENTITIES["types"][kind].get("is_bool") else {"declared": _WHOLE_DEVICES[kind]}
+    ).items()
+    for wiring, part in (("pin", _PYTHON_PIN), ("bus", _PYTHON_BUS))
+}
+PYTHON |= _TYPED_PYTHON
+TYPED = (*_TYPED_PYTHON, *(kind.replace("python", "c") for kind in _TYPED_PYTHON if "-later-" in kind))
+
 
 def compile_c(edit):
     """The module of the C template, after `edit` has changed the text of its main.c."""
@@ -115,6 +160,12 @@ def compile_c(edit):
 
 @cache
 def c_module(kind):
+    def name_outputs(text):
+        _, entity_type, _, wiring = kind.split("-")
+        head = f'#define OUTPUT_NAMES "other", "zone"\n#define OUTPUT_TYPE "{entity_type}"\n'
+        body = f'return index && ({_C_LEVELS[f"c-{wiring}"]}) ? "failed" : 0;'
+        return f"{head}{text}static const char *set_output(uint32_t index, int percent) {{ {body} }}"
+
     def edit(text):
         head = f"#define HAS_OUTPUT\n#define IS_DIMMABLE {int(kind == 'c-light')}\n"
         level = (
@@ -122,7 +173,7 @@ def c_module(kind):
         )
         return head + text.replace("    celsius = ", _C_REGISTER + "    celsius = ") + level
 
-    return compile_c(edit)
+    return compile_c(name_outputs if kind in TYPED else edit)
 
 
 def serial_level(sent):

@@ -26,7 +26,7 @@ class Driver:
         wiring = (
             {"uart": {"tx": 17, "rx": 18}} if self.kind.endswith("-bus") else {"pins": {"pin": drivers.PIN}}
         )
-        if self.kind not in drivers.OWN:
+        if self.kind not in (*drivers.OWN, *drivers.TYPED):
             return {"driver": self.kind, **wiring}
         spec = {"driver": "own", "i2c": {"address": drivers.ADDRESS}, **wiring}
         if self.kind not in drivers.PYTHON:

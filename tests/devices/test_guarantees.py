@@ -17,6 +17,7 @@ ON, OFF, TOGGLE = {"action": "set", "on": True}, {"action": "set", "on": False},
 BLOCK, RELEASE = {"action": "block", "rule": "dry run"}, {"action": "release", "rule": "dry run"}
 HOLD = {"action": "hold", "on": True, "for_s": 600, "rule": "frost"}
 ON_NODES = ("switch", "sht4x", "c-pin", "python-0.4.0-pin", "python-bus")
+ON_NODES += ("c-valve-later-pin", "python-valve-later-bus", "python-climate-declared-pin")
 
 
 def everywhere(*kinds):
@@ -128,7 +129,58 @@ def test_a_slow_reading_keeps_the_last_one_and_disturbs_no_output(start):
         assert (device.request("GET /")["readings"]["temperature_c"], device.is_on) == (21, True)
 
 
+def commands_of(kind):
+    """The name of the output of one of drivers.TYPED, and Home Assistant's commands for on and off."""
+    _, entity_type, form, _ = kind.split("-")
+    if entity_type == "cover":
+        return "state", {"action": "open"}, {"action": "stop"}
+    name, *levels = ("mode", "heat", "off") if entity_type == "climate" else ("zone", True, False)
+    name = "on" if form == "first" else name
+    return name, *({"action": "set", name: level} for level in levels)
+
+
+@everywhere(*drivers.TYPED)
+def test_each_type_of_output_is_blocked_and_turned_off_while_the_readings_fail(start):
+    device = start()
+    name, on, off = commands_of(device.kind)
+    post = "POST /" if name == "on" else f"POST /outputs/{name}"
+    assert device.request("GET /describe")["entities"][name]["type"] == device.kind.split("-")[1]
+    assert device.is_on is False
+    assert device.send(on)["ok"] and device.is_on
+    assert (device.request(post, BLOCK)["blocked_by"], device.is_on) == ("dry run", False)
+    assert (device.send(on)["error"], device.is_on) == ("blocked by dry run", False)
+    device.request(post, RELEASE)
+    device.sense("absent")
+    device.until(lambda: not is_healthy(device))
+    for line, action, status in (("POST /", off, 200), (post, TOGGLE, 200), (post, OFF | {"other": 1}, 400)):
+        device.send(on)
+        assert device.is_on
+        device.request(line, action)
+        assert (device.status, device.is_on) == (status, False)
+
+
+@everywhere(*drivers.TYPED)
+def test_each_type_of_output_is_limited(start):
+    device = start(all_max_on_s=0.4)
+    device.expect_pulse(commands_of(device.kind)[1], 0.4)
+
+
+@everywhere(*drivers.TYPED)
+def test_each_type_of_output_is_restored_except_for_a_motor(start):
+    device = start(all_restore="true")
+    device.send(commands_of(device.kind)[1])
+    assert device.restarted(all_restore="true").is_on == ("cover" not in device.kind)
+
+
 # --- only on the fake clock
+
+
+@pytest.mark.parametrize("kind", drivers.OUTPUTS)
+def test_off_arrives_whatever_its_other_members_are(kind):
+    device = rig.Driver(kind, max_on_s=30)
+    for members in ({"for_s": 60}, {"for_s": 0}, {"other": 1}, {"brightness_pct": 101}, {"rule": 1}):
+        device.send(ON)
+        assert (device.send(members | OFF)["ok"], device.is_on) == ("for_s" in members, False)
 
 
 @pytest.mark.parametrize("kind", [kind for kind in drivers.OUTPUTS if not kind.endswith("-bus")])

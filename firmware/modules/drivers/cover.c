@@ -5,14 +5,16 @@
 #undef CONTRACT_DESCRIPTION
 #include "peers.h"
 
-enum { STABLE_SAMPLES = 3, REPORT_MS = 60000 };
+enum { STABLE_SAMPLES = 3, REPORT_MS = 60000, FOLLOW_MS = 1000, CLOCK_ERROR_MS = 50 };
 enum { CLOSED, OPEN, CLOSING, OPENING };
 
 static char opener_name[PEER_NAME_BYTES + 1];
 static Text opener = {opener_name, 0};
 static uint32_t pin, closed_level, pulse_ms, travel_ms, class_index;
 static uint32_t state, is_open, differing_samples;
-static uint64_t arrival_ms, publish_at_ms;
+static uint64_t arrival_ms, publish_at_ms, follow_at_ms;
+// The state accounts for each pulse before this time.
+static int64_t settled_ms;
 
 static void put_readings(void) {
     static const char names[][8] = {"closed", "open", "closing", "opening"};
@@ -32,8 +34,32 @@ static void put_description(void) {
 
 NOINLINE static void enter(uint32_t next) {
     state = next;
-    arrival_ms = k32_time_ms() + travel_ms;
+    settled_ms = k32_time_ms();
+    arrival_ms = settled_ms + travel_ms;
     publish_at_ms = 0;
+}
+
+// A time in the opener's report, or 0.
+NOINLINE static int64_t reported_ms(Text name) {
+    Text digits = response;
+    uint64_t value = 0;
+    select_member(&digits, name);
+    while (digits.length--)
+        value = value * 10 + (*digits.at++ - '0');
+    return value;
+}
+
+// Takes a pulse that a button, a rule or a user has given the opener.
+NOINLINE static void follow_opener(void) {
+    const int64_t start_ms = k32_time_ms();
+    out_length = 0;
+    call_peer(opener, TEXT("on"));
+    const int64_t on_at_ms = reported_ms(TEXT("on_at"));
+    const int64_t age_ms = reported_ms(TEXT("uptime_ms")) - on_at_ms;
+    if (on_at_ms && age_ms < travel_ms && start_ms - age_ms > settled_ms + CLOCK_ERROR_MS)
+        enter(is_open ? CLOSING : OPENING);
+    // A call delays the contact's samples, so an opener that times out gets at most a tenth of the time.
+    follow_at_ms = start_ms + 10 * (k32_time_ms() - start_ms) + FOLLOW_MS;
 }
 
 static const char *act(Text body) {
@@ -43,6 +69,7 @@ static const char *act(Text body) {
         return "send the action open or close";
     if (failure)
         return failure;
+    follow_opener();
     if (opens == (state == OPEN || state == OPENING))
         return 0;
     if (state >= CLOSING || differing_samples) // a pulse would stop or reverse it, depending on the opener
@@ -92,6 +119,9 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         is_open = sample;
         enter(is_open ? OPENING : CLOSED);
     }
+    const int has_arrived = state >= CLOSING && now_ms >= arrival_ms;
+    if (is_open && (has_arrived || now_ms >= follow_at_ms)) // the contact shows when a closed door moves
+        follow_opener();
     if (state >= CLOSING && now_ms >= arrival_ms)
         enter(is_open ? OPEN : CLOSED);
     if (now_ms >= publish_at_ms)

@@ -6,6 +6,10 @@
 #include "answer.h"
 #include "request.h"
 
+#if defined(HAS_OUTPUT) || defined(OUTPUT_NAMES)
+#define HAS_ANY_OUTPUT
+#endif
+
 // A driver defines these, k32_init, and a k32_tick that measures and then calls publish().
 static void put_readings(void);
 // Writes the members of GET /describe, "readings" first. If they are constant, define DESCRIPTION instead.
@@ -13,13 +17,15 @@ static void put_readings(void);
 static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
 // own_output.h defines these.
 #define HAS_CONTROL
 static void start_output(void), put_output_state(void), put_all_readings(void), put_whole_description(void);
 static const char *output_failure(void);
 // As `act`. For a command to the output it sets the status, which does not depend on the sensors.
 static const char *act_on_output(Text body, int32_t *status);
+// Responds if the path is that of one output, and returns whether it is.
+static int serve_output(const Request *request);
 #define DEVICE_FAILURE (output_failure() ? output_failure() : failure)
 #else
 #define put_all_readings put_calibrated_readings
@@ -246,7 +252,7 @@ static void put_report(const char *error, uint32_t detail) {
         put(error);
         if (detail >= WITH_WIRING)
             put_wiring("\",\"wiring\":\"");
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
         put("\"");
         if (detail >= WITH_UPTIME)
             put_number(",\"uptime_ms\":", k32_time_ms());
@@ -357,7 +363,7 @@ static void answer_metrics(void) {
 
 // Without this response, the node would report a failure of the pod.
 K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
     start_output(); // now, because it overwrites `out`
 #endif
 #ifdef CONTRACT_ACTIONS
@@ -383,6 +389,10 @@ K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
 
 K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
     Request request = read_request(block, length);
+#ifdef HAS_ANY_OUTPUT
+    if (serve_output(&request))
+        return 0;
+#endif
     Text path = request.path;
     int32_t status = 200;
     cut(&path, '/');
@@ -402,7 +412,7 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
         put("}\n");
     } else if (path.length) {
         return answer_not_found();
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
     } else if (text_is(request.method, "POST")) {
         status = 0;
         const char *refusal = act_on_output(request.body, &status);
@@ -431,11 +441,12 @@ NOINLINE static void trim(Text *text) {
 
 #ifdef HAS_ACTIONS
 // Stores the values of a JSON object in the order of `keys`, which are quoted and end with 0. Returns 0 if it
-// has any other member. No action takes a nested value, so a flat split is enough.
+// also has another member. No action takes a nested value, so a flat split is enough.
 __attribute__((unused)) static int read_members(Text body, const char *const *keys, Text *values) {
     trim(&body);
     if (body.length < 2 || body.at[0] != '{' || body.at[body.length - 1] != '}')
         return 0;
+    int is_valid = 1;
     for (Text rest = {body.at + 1, body.length - 2}; rest.length;) {
         Text value = cut(&rest, ','), key = cut(&value, ':');
         trim(&key);
@@ -444,15 +455,16 @@ __attribute__((unused)) static int read_members(Text body, const char *const *ke
         while (*known && !text_is(key, *known))
             known++;
         if (!*known || !value.length)
-            return 0;
-        values[known - keys] = value;
+            is_valid = 0;
+        else
+            values[known - keys] = value;
     }
-    return 1;
+    return is_valid;
 }
 #else
 static const char *act(Text body) {
     (void)body;
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
     return "the actions are: set, toggle";
 #else
     return "this driver has no actions";

@@ -10,7 +10,8 @@ static uint8_t is_linear;
 
 // The square of the brightness gives steps that look even.
 static void drive(void) {
-    uint32_t duty = is_on * brightness * (is_linear ? 100 : brightness) * FULL_DUTY / 10000;
+    const uint32_t brightness = main_output.brightness;
+    uint32_t duty = main_output.is_on * brightness * (is_linear ? 100 : brightness) * FULL_DUTY / 10000;
     int32_t error = k32_pwm_set(pin, hz, is_active_low ? FULL_DUTY - duty : duty);
     failure = error == K32_ERR_BUSY ? "all PWM outputs of the board are in use"
               : error               ? "the pin cannot be written"
@@ -19,7 +20,7 @@ static void drive(void) {
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     is_linear = choice_setting(SETTING_CURVE);
-    brightness = number_setting(SETTING_BRIGHTNESS_PCT);
+    main_output.brightness = number_setting(SETTING_BRIGHTNESS_PCT);
     hz = number_setting(SETTING_FREQUENCY_HZ);
     if (hz < LEAST_HZ && !is_misconfigured) {
         out_length = 0;

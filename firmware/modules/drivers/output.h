@@ -13,13 +13,18 @@
 // A driver defines IS_DIMMABLE, its USAGE, and this function, which sets the pin and `failure`.
 static void drive(void);
 
+static OutputState main_output;
 static uint32_t interval_ms;
 static uint8_t pin, is_active_low, has_timeout;
+
+static void put_control(void) {
+    put_control_of(&main_output);
+}
 
 // With HAS_OWN_MEMBERS, the driver defines put_readings and act.
 #ifndef HAS_OWN_MEMBERS
 static void put_readings(void) {
-    put_level();
+    put_level(&main_output);
 }
 #endif
 
@@ -37,15 +42,22 @@ static void put_description(void) {
 #endif
 
 // A tick repeats whatever has failed.
-static uint32_t carry_out(uint64_t now_ms) {
+static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     if (has_timeout) // the node then ends the time limit even if this pod no longer runs
-        k32_gpio_timeout(pin, is_active_low, off_at_ms ? off_at_ms - now_ms : 0);
+        k32_gpio_timeout(pin, is_active_low, output->off_at_ms ? output->off_at_ms - now_ms : 0);
     drive();
-    if (is_unsaved)
-        is_unsaved = k32_gpio_save(pin, state_to_save()) < 0;
-    if (is_unsaved)
+    if (output->is_unsaved)
+        output->is_unsaved = k32_gpio_save(pin, state_to_save(output)) < 0;
+    if (output->is_unsaved)
         failure = "the state cannot be saved";
     return publish() ? RETRY_MS : failure ? FAILURE_RETRY_MS : interval_ms;
+}
+
+// Sets the level after take_command, or turns the output off if a refused command has asked for that.
+static const char *conclude(Text *members, const char *refusal) {
+    if (!refusal || (reduce_to_off(members) && !take_command(&main_output, members)))
+        finish_command(&main_output);
+    return refusal;
 }
 
 #ifndef HAS_OWN_MEMBERS
@@ -53,10 +65,7 @@ static const char *act(Text body) {
     static const char *const keys[] = {
         "\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", IS_DIMMABLE ? "\"brightness_pct\"" : 0, 0};
     Text members[MEMBER_COUNT] = {0};
-    const char *refusal = read_members(body, keys, members) ? take_command(members) : USAGE;
-    if (!refusal)
-        finish_command();
-    return refusal;
+    return conclude(members, read_members(body, keys, members) ? take_command(&main_output, members) : USAGE);
 }
 #endif
 
@@ -71,16 +80,16 @@ static void start_output(void) {
 #ifdef SETTING_ACTIVE
     is_active_low = choice_setting(SETTING_ACTIVE);
 #endif
-    read_output_settings();
+    read_output_settings(&main_output, IS_DIMMABLE, "CONFIG_INITIAL", "CONFIG_RESTORE", "CONFIG_MAX_ON_S");
     // Nodes that set no DEVICE_WIRING cannot save either, and would trap.
-    if (!is_misconfigured && (restores || variable("DEVICE_WIRING", &first, 1)))
-        restore_state(k32_gpio_load(pin));
+    if (!is_misconfigured && (main_output.restores || variable("DEVICE_WIRING", &first, 1)))
+        restore_state(&main_output, k32_gpio_load(pin));
 }
 #endif
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
-    return tick_output();
+    return tick_output(&main_output);
 }
 
 #endif

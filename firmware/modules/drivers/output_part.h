@@ -3,174 +3,259 @@
 #ifndef OUTPUT_PART_H
 #define OUTPUT_PART_H
 
+#define TAKES_BARE_SET 1
 #include "output_logic.h"
 #include "pin_levels.h"
 
-enum { WRITE_DONE, WRITE_FAILED, WRITE_REFUSED };
+// WRITE_SHARED is a success that has also set other outputs, so it does not show which pins belong to this
+// one.
+enum { WRITE_DONE, WRITE_FAILED, WRITE_REFUSED, WRITE_SHARED };
+
+typedef struct OutputPart {
+    OutputState state;
+    // The pins that "on" has changed, by their level while the output is off.
+    uint64_t idle_low, idle_high;
+    struct OutputPart *next;
+    // Identifies its saved number: 0 for the main output, and otherwise a hash of its name.
+    uint32_t key;
+    uint8_t written, result, cannot_save;
+    // Whether a reading has shown the level since it was changed.
+    uint8_t is_confirmed;
+} OutputPart;
 
 // The including file defines these four functions.
 // Sets the level, from 0 to 100. After WRITE_REFUSED, the part is as it was.
-static uint32_t write_level(uint32_t percent);
+static uint32_t write_level(OutputPart *part, uint32_t percent);
 // Waits until write_level may use the bus. It may return 0 instead if the part already has the level.
-static int claim_bus(int is_repetition);
+static int claim_bus(OutputPart *part, int is_repetition);
 // Returns whether it must be called again soon.
-static int publish_output(void);
+static int publish_output(OutputPart *part);
 // Memory for the saved state, until the next call of another function.
 static char *state_buffer(uint32_t bytes);
 
 enum { UNKNOWN_LEVEL = 255, SOON_MS = 50, REPORT_MS = 30000 };
 
-// The driver may have a saved state of its own. The output's number follows that, and this mark.
-static const char trailer_mark[4] = {0, 'o', 'u', 't'};
-enum { TRAILER_BYTES = sizeof trailer_mark + 1 };
+// The outputs that have started.
+static OutputPart *first_part;
+// The levels of the pins when all outputs were last off.
+static PinLevels resting_levels;
+static uint8_t node_has_timers;
 
+// The output whose command is in progress, and what a failed "on" returns to.
 static struct {
-    // The pins that "on" has changed, by their level while the output is off.
-    uint64_t idle_low, idle_high;
-    uint8_t written, result, is_commanded, has_timers, cannot_save;
-    // Whether a reading has shown the level since it was changed.
-    uint8_t is_confirmed;
-} part;
-
-// What a failed "on" returns to.
-static struct {
-    uint64_t off_at_ms, manual_at_ms;
+    uint64_t off_at_ms, manual_at_ms, on_at_ms;
+    OutputPart *part;
     uint8_t is_on, brightness, control;
 } before_command;
 
-static uint32_t wanted_level(void) {
-    return !is_on ? 0 : IS_DIMMABLE ? brightness : 100;
+// The driver may have a saved state of its own. A record for each restored output follows that: this mark,
+// the key and the number. The record of the main output comes last, and has no key.
+#define RECORD_MARK 0x74756F00u // "\0out"
+enum { MAIN_RECORD_BYTES = 5, KEYED_RECORD_BYTES = 9 };
+
+static uint32_t saved_word_at(const char *at) {
+    uint32_t word;
+    __builtin_memcpy(&word, at, sizeof word);
+    return word;
 }
 
-// Loads the saved state. Returns the length of the driver's own part, or an error.
-NOINLINE static int32_t load_state(char **loaded, uint32_t *number) {
+// Loads the saved state, and takes the record with this key out of it. Returns the remaining length, or an
+// error.
+NOINLINE static int32_t load_state(uint32_t key, char **loaded, uint32_t *number) {
     char first;
     int32_t length = k32_state_load(&first, 1);
-    char *state = *loaded = state_buffer((length > 0 ? length : 0) + TRAILER_BYTES);
+    char *state = *loaded = state_buffer((length > 0 ? length : 0) + KEYED_RECORD_BYTES);
     if (length > 0)
         length = k32_state_load(state, length);
     *number = NO_STATE;
-    if (length < TRAILER_BYTES)
-        return length == K32_ERR_NOENT ? 0 : length;
-    for (uint32_t i = 0; i < sizeof trailer_mark; i++)
-        if (state[length - TRAILER_BYTES + i] != trailer_mark[i])
-            return length;
-    *number = (uint8_t)state[length - 1];
-    return length - TRAILER_BYTES;
+    const int32_t size = key ? KEYED_RECORD_BYTES : MAIN_RECORD_BYTES;
+    for (int32_t at = length - size; at >= 0; at--) {
+        const int has_key = key ? saved_word_at(state + at + 4) == key : at == length - size;
+        if (!has_key || saved_word_at(state + at) != RECORD_MARK)
+            continue;
+        *number = (uint8_t)state[at + size - 1];
+        for (; at + size < length; at++)
+            state[at] = state[at + size];
+        return at;
+    }
+    return length == K32_ERR_NOENT ? 0 : length;
 }
 
-static int32_t save_state(void) {
+static int32_t save_state(const OutputPart *part) {
     char *state;
     uint32_t saved;
-    const int32_t length = load_state(&state, &saved);
-    if (length < 0)
+    int32_t length = load_state(part->key, &state, &saved);
+    const uint32_t number = state_to_save(&part->state), head[] = {RECORD_MARK, part->key};
+    if (length < 0 || number == saved)
         return length;
-    __builtin_memcpy(state + length, trailer_mark, sizeof trailer_mark);
-    state[length + sizeof trailer_mark] = state_to_save();
-    return k32_state_save(state, length + (restores ? TRAILER_BYTES : 0));
+    if (part->state.restores) {
+        const int32_t size = part->key ? KEYED_RECORD_BYTES : MAIN_RECORD_BYTES;
+        char *record = state + length;
+        if (length >= MAIN_RECORD_BYTES && saved_word_at(record - MAIN_RECORD_BYTES) == RECORD_MARK &&
+            part->key) {
+            record -= MAIN_RECORD_BYTES;
+            __builtin_memcpy(record + size, record, MAIN_RECORD_BYTES);
+        }
+        __builtin_memcpy(record, head, sizeof head);
+        record[size - 1] = number;
+        length += size;
+    }
+    return k32_state_save(state, length);
 }
 
-// Call it after start_state. The first update then writes the level, because a part on a bus outlives its
-// driver.
-static void start_part(void) {
+static uint32_t wanted_level(const OutputPart *part) {
+    return !part->state.is_on ? 0 : can_dim(&part->state) ? part->state.brightness : 100;
+}
+
+// Call it after start_state. The main output has an empty name. The first update then writes the level,
+// because a part on a bus outlives its driver. Returns whether it has restored a level.
+static int start_part(OutputPart *part, Text name) {
     char first, *state;
-    part.written = UNKNOWN_LEVEL;
-    part.has_timers = variable("DEVICE_ABI", &first, 1); // older nodes would trap
+    OutputState *output = &part->state;
+    for (uint32_t i = 0; i < name.length; i++)
+        part->key = (part->key ^ (uint8_t)name.at[i]) * 16777619u;
+    part->written = UNKNOWN_LEVEL;
+    if (!first_part)
+        resting_levels = pin_levels;
+    part->next = first_part;
+    first_part = part;
+    node_has_timers = variable("DEVICE_ABI", &first, 1); // older nodes would trap
     uint32_t saved = NO_STATE;
-    if ((restores || part.has_timers) && load_state(&state, &saved) < 0 && restores)
-        is_on = 0; // `initial` could be the wrong state
-    restore_state(saved);
+    if ((output->restores || node_has_timers) && load_state(part->key, &state, &saved) < 0 &&
+        output->restores)
+        output->is_on = 0; // `initial` could be the wrong state
+    restore_state(output, saved);
+    return output->restores && saved < NO_STATE;
 }
 
 // The node then ends a time limit even if this pod no longer runs. A time of 0 cancels that.
-NOINLINE static void set_timers(uint32_t ms) {
-    for (uint32_t pin = 0; pin < 64 && part.has_timers; pin++)
-        if ((part.idle_low | part.idle_high) >> pin & 1)
-            k32_gpio_timeout(pin, part.idle_high >> pin & 1, ms);
+NOINLINE static void set_timers(const OutputPart *part, uint32_t ms) {
+    for (uint32_t pin = 0; pin < 64 && node_has_timers; pin++)
+        if ((part->idle_low | part->idle_high) >> pin & 1)
+            k32_gpio_timeout(pin, part->idle_high >> pin & 1, ms);
 }
 
-static void undo_command(void) {
-    off_at_ms = before_command.off_at_ms;
-    manual_at_ms = before_command.manual_at_ms;
-    is_on = before_command.is_on;
-    brightness = before_command.brightness;
-    control = before_command.control;
+static void undo_command(OutputState *output) {
+    output->off_at_ms = before_command.off_at_ms;
+    output->manual_at_ms = before_command.manual_at_ms;
+    output->on_at_ms = before_command.on_at_ms;
+    output->is_on = before_command.is_on;
+    output->brightness = before_command.brightness;
+    output->control = before_command.control;
 }
 
-static void write_part(uint32_t level) {
-    const uint32_t previous = part.written;
-    const PinLevels pins = pin_levels;
-    part.written = UNKNOWN_LEVEL;
-    part.is_confirmed &= level == previous;
-    part.result = write_level(level);
-    if (part.result == WRITE_DONE)
-        part.written = level;
-    else if (part.result == WRITE_REFUSED && level)
-        part.written = previous;
-    if (level && (!previous || !(part.idle_low | part.idle_high))) {
-        part.idle_low = ~pins.not_low & pin_levels.not_low;
-        part.idle_high = pins.high & ~pin_levels.high;
+// Gives an output the pins that its write has taken from their resting level. A pin that has returned to that
+// level, such as the relay of the previous speed, must not be set again at the time limit.
+static void adopt_pins(OutputPart *part, const PinLevels *before) {
+    const uint64_t raised = ~resting_levels.not_low & ~before->not_low & pin_levels.not_low;
+    const uint64_t lowered = resting_levels.high & before->high & ~pin_levels.high;
+    for (OutputPart *other = first_part; other; other = other->next) {
+        other->idle_low &= ~(raised | lowered);
+        other->idle_high &= ~(raised | lowered);
     }
+    part->idle_low |= raised;
+    part->idle_high |= lowered;
+}
+
+static void write_part(OutputPart *part, uint32_t level) {
+    const uint32_t previous = part->written;
+    const PinLevels pins = pin_levels;
+    const OutputPart *active = first_part;
+    while (active && !active->written)
+        active = active->next;
+    if (!active)
+        resting_levels = pins;
+    part->written = UNKNOWN_LEVEL;
+    part->is_confirmed &= level == previous;
+    part->result = write_level(part, level);
+    if (part->result == WRITE_SHARED) {
+        part->result = WRITE_DONE;
+    } else if (level) {
+        if (!previous)
+            part->idle_low = part->idle_high = 0;
+        adopt_pins(part, &pins);
+    } else { // another output may never be off, so "off" also shows a resting level
+        resting_levels.not_low &= ~(pins.not_low & ~pin_levels.not_low);
+        resting_levels.high &= ~(pins.high & ~pin_levels.high);
+        resting_levels.not_low |= ~pins.not_low & pin_levels.not_low;
+        resting_levels.high |= ~pins.high & pin_levels.high;
+    }
+    if (part->result == WRITE_DONE)
+        part->written = level;
+    else if (part->result == WRITE_REFUSED && level)
+        part->written = previous;
 }
 
 // A failed "off" is repeated. A failed "on" is undone, because it would otherwise come later than its cause.
-static uint32_t carry_out(uint64_t now_ms) {
-    const uint32_t level = wanted_level(), is_commanded = part.is_commanded;
-    part.is_commanded = 0;
-    update_at_ms = now_ms + FAILURE_RETRY_MS; // in case that Python raises an exception
-    if ((is_commanded || level != part.written) && claim_bus(level == part.written)) {
-        if (off_at_ms && !part.written) // the wait must not shorten a pulse
-            off_at_ms += k32_time_ms() - now_ms;
-        write_part(level);
+static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
+    OutputPart *part = (OutputPart *)output;
+    const uint32_t level = wanted_level(part), is_commanded = before_command.part == part;
+    before_command.part = 0;
+    output->update_at_ms = now_ms + FAILURE_RETRY_MS; // in case that Python raises an exception
+    if ((is_commanded || level != part->written) && claim_bus(part, level == part->written)) {
+        if (output->off_at_ms && !part->written) // the wait must not shorten a pulse
+            output->off_at_ms += k32_time_ms() - now_ms;
+        write_part(part, level);
     }
-    const int is_undone = is_commanded && level && part.result != WRITE_DONE;
+    const int is_undone = is_commanded && level && part->result != WRITE_DONE;
     if (is_undone)
-        undo_command();
-    const int32_t left_ms = off_at_ms ? off_at_ms - k32_time_ms() : 0;
-    const int is_overdue = is_on ? off_at_ms && left_ms <= 0 : part.written != 0;
-    set_timers(is_overdue ? 1 : left_ms);
-    if (is_unsaved) {
-        const int32_t error = save_state();
-        is_unsaved = error < 0;
-        part.cannot_save = is_unsaved && error != K32_ERR_AGAIN; // the node limits how often it writes
+        undo_command(output);
+    const int32_t left_ms = output->off_at_ms ? output->off_at_ms - k32_time_ms() : 0;
+    const int is_overdue = output->is_on ? output->off_at_ms && left_ms <= 0 : part->written != 0;
+    set_timers(part, is_overdue ? 1 : left_ms);
+    if (output->is_unsaved) {
+        const int32_t error = save_state(part);
+        output->is_unsaved = error < 0;
+        part->cannot_save = error < 0 && error != K32_ERR_AGAIN; // the node limits how often it writes
     }
-    if (publish_output() || is_undone)
+    if (publish_output(part) || is_undone)
         return SOON_MS;
-    return part.written != level || is_unsaved ? FAILURE_RETRY_MS : REPORT_MS;
+    return part->written != level || output->is_unsaved ? FAILURE_RETRY_MS : REPORT_MS;
 }
 
-// Returns why the command is refused, or 0. Then `part.result` tells whether the part has taken it.
-static const char *command_part(const Text *members) {
-    before_command.off_at_ms = off_at_ms;
-    before_command.manual_at_ms = manual_at_ms;
-    before_command.is_on = is_on;
-    before_command.brightness = brightness;
-    before_command.control = control;
-    const char *refusal = take_command(members);
+// Returns why the command is refused, or 0. Then `part->result` tells whether the part has taken it.
+static const char *command_part(OutputPart *part, const Text *members) {
+    OutputState *output = &part->state;
+    before_command.off_at_ms = output->off_at_ms;
+    before_command.manual_at_ms = output->manual_at_ms;
+    before_command.on_at_ms = output->on_at_ms;
+    before_command.is_on = output->is_on;
+    before_command.brightness = output->brightness;
+    before_command.control = output->control;
+    const char *refusal = take_command(output, members);
     if (refusal)
         return refusal;
-    part.is_commanded = !text_is(members[MEMBER_ACTION], "\"release\"");
-    part.result = WRITE_DONE;
-    finish_command();
+    before_command.part = text_is(members[MEMBER_ACTION], "\"release\"") ? 0 : part;
+    part->result = WRITE_DONE;
+    finish_command(output);
     return 0;
+}
+
+// As tick_output, for all outputs.
+static int tick_parts(void) {
+    int is_soon = 0;
+    for (OutputPart *part = first_part; part; part = part->next)
+        is_soon |= tick_output(&part->state);
+    return is_soon;
 }
 
 // Takes the level that the part itself reports. A change, as by its own button, counts as a manual command,
 // so max-on-s and a block apply to it. A part that ignores an "off" gets it again.
-NOINLINE static void observe_output(int is_seen_on) {
-    expire(k32_time_ms());
-    if (part.written != wanted_level())
+NOINLINE static void observe_part(OutputPart *part, int is_seen_on) {
+    OutputState *output = &part->state;
+    expire(output, k32_time_ms());
+    if (part->written != wanted_level(part))
         return;
-    if (!is_seen_on == !is_on) {
-        part.is_confirmed = 1;
+    if (!is_seen_on == !output->is_on) {
+        part->is_confirmed = 1;
         return;
     }
     Text toggle[MEMBER_COUNT] = {{"\"toggle\"", 8}};
-    if (part.is_confirmed && !take_command(toggle))
-        part.written = wanted_level();
+    if (part->is_confirmed && !take_command(output, toggle))
+        part->written = wanted_level(part);
     else if (is_seen_on)
-        part.written = 100;
-    update_at_ms = 0;
+        part->written = 100;
+    output->update_at_ms = 0;
 }
 
 #endif

@@ -5,33 +5,36 @@
 #include "driver.h"
 #include "output_logic.h"
 
-// Reads initial, restore and max-on-s. A light sets its brightness first.
-static inline void read_output_settings(void) {
+// Reads the variables of the settings initial, restore and max-on-s. A light sets its brightness first.
+static inline void read_output_settings(OutputState *output, int is_dimmable, const char *initial,
+                                        const char *restore, const char *max_on_s) {
     char digits[25];
-    is_on = bool_setting("CONFIG_INITIAL", 0);
-    restores = bool_setting("CONFIG_RESTORE", 0);
-    if (!start_state((Text){digits, variable("CONFIG_MAX_ON_S", digits, sizeof digits)})) {
+    output->is_on = bool_setting(initial, 0);
+    output->restores = bool_setting(restore, 0);
+    if (!start_state(output, is_dimmable, (Text){digits, variable(max_on_s, digits, sizeof digits)})) {
         out_length = 0;
-        put("CONFIG_MAX_ON_S");
+        put(max_on_s);
         put(" must be from 0.001 to 604800, with initial false");
         refuse_setting();
     }
 }
 
-static void put_level(void) {
+static void put_level(const OutputState *output) {
     put("\"on\":");
-    put(is_on ? "true" : "false");
-    if (IS_DIMMABLE)
-        put_number(",\"brightness_pct\":", brightness);
+    put(output->is_on ? "true" : "false");
+    if (can_dim(output))
+        put_number(",\"brightness_pct\":", output->brightness);
 }
 
-static void put_control(void) {
-    put_number(",\"manual_at\":", manual_at_ms);
-    if (!control)
+static void put_control_of(const OutputState *output) {
+    put_number(",\"manual_at\":", output->manual_at_ms);
+    if (output->on_at_ms)
+        put_number(",\"on_at\":", output->on_at_ms);
+    if (!output->control)
         return;
-    put(control == BY_BLOCK ? ",\"blocked" : control == BY_HOLD ? ",\"held" : ",\"set");
+    put(output->control == BY_BLOCK ? ",\"blocked" : output->control == BY_HOLD ? ",\"held" : ",\"set");
     put("_by\":\"");
-    put(block_refusal + NAME_AT);
+    put(output->block_refusal + NAME_AT);
     put("\"");
 }
 

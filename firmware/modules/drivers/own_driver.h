@@ -1,10 +1,10 @@
-// The tick of a user's driver, whose part may fall silent and may have an output. sensor.h includes this
+// The tick of a user's driver, whose part may fall silent and may have outputs. sensor.h includes this
 // file.
 #ifndef OWN_DRIVER_H
 #define OWN_DRIVER_H
 
 #include "expiry.h"
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
 #include "own_output.h"
 #endif
 
@@ -51,9 +51,9 @@ static void start_sensing(int64_t now_ms) {
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     int32_t next = DONE;
-#ifdef HAS_OUTPUT
+#ifdef HAS_ANY_OUTPUT
     start_output();
-    next = tick_output();
+    next = tick_parts();
 #endif
     const int64_t now_ms = k32_time_ms();
     if (!sensing.interval_ms)

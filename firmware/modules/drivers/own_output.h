@@ -1,39 +1,82 @@
-// Makes a user's driver an output. own_driver.h includes this file if the driver defines HAS_OUTPUT
-// (docs/guide/own-driver.md).
+// Gives a user's driver its outputs. own_driver.h includes this file if the driver defines HAS_OUTPUT or
+// OUTPUT_NAMES (docs/reference/own-drivers.md).
 #ifndef OWN_OUTPUT_H
 #define OWN_OUTPUT_H
 
+#ifdef HAS_OUTPUT
 // The driver defines this. It sets the level, which is 0 or 100 unless IS_DIMMABLE is 1, and returns 0 or why
 // it has failed.
 static const char *set_level(uint32_t percent);
+#endif
+#ifdef OUTPUT_NAMES
+// The same for the output with this index in OUTPUT_NAMES.
+static const char *set_output(uint32_t index, int is_on);
+#endif
 
 #ifndef IS_DIMMABLE
 #define IS_DIMMABLE 0
+#endif
+#ifndef OUTPUT_TYPE
+#define OUTPUT_TYPE "switch"
 #endif
 #define USAGE "send the action toggle, or set with on true or false"
 #include "json.h"
 #include "output_part.h"
 #include "output_text.h"
 
-static const char *write_failure;
+// The main output, if there is one, has the index 0.
+static const char *const output_names[] = {
+#ifdef HAS_OUTPUT
+#define FIRST_NAMED 1
+    "on",
+#else
+#define FIRST_NAMED 0
+#endif
+#ifdef OUTPUT_NAMES
+    OUTPUT_NAMES
+#endif
+};
+enum { OUTPUT_PARTS = sizeof output_names / sizeof *output_names, OUTPUT_VARIABLE_BYTES = 80 };
+_Static_assert(OUTPUT_PARTS <= 16, "a Device has at most 16 outputs");
+
+static OutputPart output_parts[OUTPUT_PARTS];
+static const char *write_failures[OUTPUT_PARTS];
 // A command that also has members for the driver's own `act`, until the level is written.
 static Text mixed_command;
 
-static uint32_t write_level(uint32_t percent) {
-    const Text body = mixed_command;
-    mixed_command.length = 0;
-    if (body.length && (write_failure = act(body)))
-        return WRITE_REFUSED;
-    write_failure = set_level(percent);
-    return write_failure ? WRITE_FAILED : WRITE_DONE;
+static Text text_from(const char *string) {
+    return (Text){string, text_length(string)};
 }
 
-static int claim_bus(int is_repetition) {
+static const char *set_part(int32_t index, uint32_t percent) {
+#if defined(HAS_OUTPUT) && defined(OUTPUT_NAMES)
+    return index ? set_output(index - 1, percent > 0) : set_level(percent);
+#elif defined(OUTPUT_NAMES)
+    return set_output(index, percent > 0);
+#else
+    (void)index;
+    return set_level(percent);
+#endif
+}
+
+static uint32_t write_level(OutputPart *part, uint32_t percent) {
+    const int32_t index = part - output_parts;
+    const Text body = mixed_command;
+    mixed_command.length = 0;
+    if (body.length && (write_failures[index] = act(body)))
+        return WRITE_REFUSED;
+    write_failures[index] = set_part(index, percent);
+    return write_failures[index] ? WRITE_FAILED : WRITE_DONE;
+}
+
+static int claim_bus(OutputPart *part, int is_repetition) {
+    (void)part;
     (void)is_repetition;
     return 1;
 }
 
-static int publish_output(void) {
+static int publish_output(OutputPart *part) {
+    (void)part;
     return publish();
 }
 
@@ -42,38 +85,114 @@ static char *state_buffer(uint32_t bytes) {
     return out;
 }
 
-// The driver has its own k32_init, so the first tick or request starts the output.
+// Report the level that the part really has: of the main output, and of one in OUTPUT_NAMES.
+NOINLINE static void observe_output(int is_seen_on) {
+    observe_part(output_parts, is_seen_on);
+}
+
+NOINLINE static void observe_named_output(uint32_t index, int is_seen_on) {
+    observe_part(&output_parts[FIRST_NAMED + index], is_seen_on);
+}
+
+// Writes the variable of the setting OWNER.KEY, given that of KEY.
+NOINLINE static void name_variable(char *into, const char *owner, const char *bare) {
+    out_length = 0;
+    put("CONFIG_");
+    put(owner);
+    put(bare + sizeof "CONFIG" - 1);
+    for (uint32_t i = 0; i < out_length && i < OUTPUT_VARIABLE_BYTES - 1; i++)
+        *into++ = out[i] == '-' ? '_' : out[i] >= 'a' ? out[i] - 'a' + 'A' : out[i];
+    *into = 0;
+}
+
+// The variable that applies to an output: its own, the bare one for the main output, or that for all.
+NOINLINE static const char *variable_of_output(int32_t index, const char *bare, char *buffer) {
+    char first;
+    name_variable(buffer, output_names[index], bare);
+    if (variable(buffer, &first, 1))
+        return buffer;
+    if (index < FIRST_NAMED && variable(bare, &first, 1))
+        return bare;
+    name_variable(buffer, "all", bare);
+    return buffer;
+}
+
+NOINLINE static void configure_output(int32_t index) {
+    char names[3][OUTPUT_VARIABLE_BYTES];
+    OutputState *output = &output_parts[index].state;
+    const int is_dimmable = index < FIRST_NAMED ? IS_DIMMABLE : 0;
+    if (is_dimmable)
+        output->brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
+    read_output_settings(output, is_dimmable, variable_of_output(index, "CONFIG_INITIAL", names[0]),
+                         variable_of_output(index, "CONFIG_RESTORE", names[1]),
+                         variable_of_output(index, "CONFIG_MAX_ON_S", names[2]));
+}
+
+// The driver has its own k32_init, so the first tick or request starts the outputs.
 static void start_output(void) {
-    static uint8_t has_started;
-    if (has_started)
+    if (first_part)
         return;
-    has_started = 1;
-    if (IS_DIMMABLE)
-        brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
-    read_output_settings();
-    if (is_misconfigured) {
-        set_level(0);
+    for (int32_t i = 0; i < OUTPUT_PARTS; i++)
+        configure_output(i);
+    for (int32_t i = 0; i < OUTPUT_PARTS; i++)
+        if (is_misconfigured)
+            set_part(i, 0);
+        else
+            start_part(&output_parts[i], text_from(i < FIRST_NAMED ? "" : output_names[i]));
+    if (is_misconfigured)
         k32_exit(1);
-    }
-    start_part();
-    update();
+    tick_parts();
+}
+
+static const char *failure_of_output(int32_t index) {
+    const OutputPart *part = &output_parts[index];
+    return part->written == UNKNOWN_LEVEL ? write_failures[index]
+           : part->cannot_save            ? "the state cannot be saved"
+                                          : 0;
 }
 
 static const char *output_failure(void) {
-    return part.written == UNKNOWN_LEVEL ? write_failure : part.cannot_save ? "the state cannot be saved" : 0;
+    const char *found = 0;
+    for (int32_t i = 0; i < OUTPUT_PARTS && !found; i++)
+        found = failure_of_output(i);
+    return found;
+}
+
+static void put_control(void) {
+    if (FIRST_NAMED)
+        put_control_of(&output_parts->state);
+}
+
+// Each known level, followed by a comma. Returns their number.
+static uint32_t put_levels(void) {
+    uint32_t count = 0;
+    for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
+        if (output_parts[i].written == UNKNOWN_LEVEL && write_failures[i])
+            continue;
+        if (i < FIRST_NAMED) {
+            put_level(&output_parts[i].state);
+        } else {
+            put("\"");
+            put(output_names[i]);
+            put(output_parts[i].state.is_on ? "\":true" : "\":false");
+        }
+        put(",");
+        count++;
+    }
+    return count;
 }
 
 static void put_output_state(void) {
-    if (part.written == UNKNOWN_LEVEL)
-        return;
+    const uint32_t start = out_length;
     put(",\"output\":{");
-    put_level();
-    put("}");
+    if (put_levels())
+        out[out_length - 1] = '}';
+    else
+        out_length = start;
 }
 
 static void put_all_readings(void) {
-    put_level();
-    put(",");
+    put_levels();
     const uint32_t start = out_length;
     put_calibrated_readings();
     out_length -= out_length == start;
@@ -98,47 +217,186 @@ static int insert_after(const char *mark, const char *text) {
 }
 
 #define SET_ACTION "{\"action\":\"set\","
-#define SET_MEMBERS "\"on\":\"bool\",\"for_s\":\"s\""
+#define TIME_MEMBER "\"for_s\":\"s\""
+
+// As insert_after, for an output's name in quotes and the text that follows it.
+static void insert_output(const char *mark, int32_t index, const char *rest) {
+    const char *const pieces[] = {"\"", output_names[index], "\"", rest};
+    char text[OUTPUT_VARIABLE_BYTES + 16];
+    uint32_t length = 0;
+    for (uint32_t i = 0; i < 4; i++)
+        for (const char *at = pieces[i]; *at && length < sizeof text - 1; at++)
+            text[length++] = *at;
+    text[length] = 0;
+    insert_after(mark, text);
+}
+
+// A member of a JSON object. One that is absent has no address.
+static Text member_named(Text object, const char *name) {
+    select_member(&object, text_from(name));
+    return object.length ? object : (Text){0};
+}
+
+// The declarations in the unfinished description that `out` holds.
+static Text described_entities(void) {
+    put("}");
+    return member_named((Text){out, out_length--}, "entities");
+}
 
 static void put_whole_description(void) {
     put_calibrated_description();
-    insert_after("\"actions\":[", "{\"action\":\"toggle\"}");
-    if (!insert_after(SET_ACTION, SET_MEMBERS))
-        insert_after("\"actions\":[", SET_ACTION SET_MEMBERS "}");
+    if (FIRST_NAMED)
+        insert_after("\"actions\":[", "{\"action\":\"toggle\"}");
+    if (!insert_after(SET_ACTION, TIME_MEMBER))
+        insert_after("\"actions\":[", SET_ACTION TIME_MEMBER "}");
     if (IS_DIMMABLE) {
         insert_after(SET_ACTION, "\"brightness_pct\":\"0-100\"");
         insert_after("\"readings\":{", "\"brightness_pct\":\"%\"");
     }
-    insert_after("\"readings\":{", "\"on\":\"bool\"");
+    if (OUTPUT_PARTS > FIRST_NAMED)
+        put(described_entities().at ? ",\"outputs\":[]" : ",\"entities\":{},\"outputs\":[]");
+    for (int32_t i = OUTPUT_PARTS; i--;) {
+        insert_output(SET_ACTION, i, ":\"bool\"");
+        insert_output("\"readings\":{", i, ":\"bool\"");
+        if (i < FIRST_NAMED)
+            continue;
+        insert_output("\"outputs\":[", i, "");
+        if (!member_named(described_entities(), output_names[i]).at)
+            insert_output("\"entities\":{", i, ":{\"type\":\"" OUTPUT_TYPE "\"}");
+    }
+}
+
+// Finds the members of a command for one output. Returns the number of other members.
+static uint32_t read_output_members(Text body, int32_t index, Text *members) {
+    static const char *const names[MEMBER_COUNT] = {"action", "on", "for_s", "rule", "brightness_pct"};
+    Text counted = body;
+    uint32_t others = select_member(&counted, (Text){0});
+    for (uint32_t i = 0; i < MEMBER_BRIGHTNESS + can_dim(&output_parts[index].state); i++) {
+        members[i] = member_named(body, names[i]);
+        others -= members[i].at != 0;
+    }
+    return others;
+}
+
+// Sends a command to one output, unless there already is a refusal. "Off" is carried out even then.
+static const char *send_to_output(int32_t index, const Text *members, const char *refusal, int32_t *status) {
+    static const Text off[MEMBER_COUNT] = {{"\"set\"", 5}, {"false", 5}};
+    OutputPart *part = &output_parts[index];
+    const int is_off = text_is(members[MEMBER_ACTION], "\"set\"") && text_is(members[MEMBER_ON], "false");
+    if (!refusal)
+        refusal = command_part(part, members);
+    mixed_command.length = 0;
+    if (!refusal && part->result == WRITE_REFUSED)
+        refusal = write_failures[index];
+    if (refusal && is_off)
+        command_part(part, off);
+    if (*status != 503)
+        *status = refusal ? 400 : part->result == WRITE_DONE ? 200 : 503;
+    return refusal;
+}
+
+#ifdef OUTPUT_NAMES
+// For a `set` that names outputs: turns them off, and then on. It sets no status if the command names none.
+static const char *set_named_outputs(Text body, Text *members, uint32_t others, int32_t *status) {
+    uint32_t by_level[2] = {0}; // a bit for each output
+    for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
+        const Text value = member_named(body, output_names[i]);
+        if (text_is(value, "true") || text_is(value, "false")) {
+            by_level[text_is(value, "true")] |= 1u << i;
+            others -= i >= FIRST_NAMED;
+        }
+    }
+    if (!((by_level[0] | by_level[1]) >> FIRST_NAMED))
+        return 0;
+    const int has_main = FIRST_NAMED & (by_level[0] | by_level[1]);
+    const char *refusal = !has_main && (members[MEMBER_ON].at || members[MEMBER_BRIGHTNESS].at) ? USAGE : 0;
+    char copies[128], *end = copies; // each report overwrites the request
+    for (Text *member = members; member < members + MEMBER_COUNT; member++) {
+        if (end + member->length > copies + sizeof copies) {
+            refusal = USAGE;
+        } else if (member->at) {
+            for (uint32_t i = 0; i < member->length; i++)
+                *end++ = member->at[i];
+            member->at = end - member->length;
+        }
+    }
+    if (others && !refusal)
+        refusal = act(body);
+    const Text seconds = members[MEMBER_FOR_S];
+    for (uint32_t level = 0; level <= 1; level++)
+        for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
+            members[MEMBER_ON] = text_from(level ? "true" : "false");
+            members[MEMBER_FOR_S] = has_main && i ? (Text){0} : seconds;
+            if (by_level[level] >> i & 1 && !(level && *status == 503))
+                refusal = send_to_output(i, members, refusal, status);
+        }
+    return refusal;
+}
+#endif
+
+// Whether a `set` changes how the main output runs, so that its level must be written again.
+static int sets_feature(Text body) {
+    return member_named(body, "speed_pct").at || member_named(body, "preset").at ||
+           member_named(body, "color").at || member_named(body, "effect").at;
 }
 
 static const char *act_on_output(Text body, int32_t *status) {
-    static const char *const names[MEMBER_COUNT] = {"action", "on", "for_s", "rule", "brightness_pct"};
     Text members[MEMBER_COUNT] = {0};
-    uint32_t count = 0, known = 0;
-    for (uint32_t i = 0; i < MEMBER_BRIGHTNESS + IS_DIMMABLE; i++) {
-        Text value = body;
-        count = select_member(&value, (Text){names[i], text_length(names[i])});
-        if (value.length) {
-            members[i] = value;
-            known++;
-        }
-    }
-    const Text action = members[MEMBER_ACTION];
-    if (!members[MEMBER_RULE].at && !text_is(action, "\"toggle\"") &&
-        !(text_is(action, "\"set\"") && known > 1))
+    const uint32_t others = read_output_members(body, 0, members);
+    const int sets = text_is(members[MEMBER_ACTION], "\"set\"");
+    const char *refusal = 0;
+#ifdef OUTPUT_NAMES
+    refusal = sets ? set_named_outputs(body, members, others, status) : 0;
+    if (*status)
+        return refusal;
+#endif
+    const int has_level = members[MEMBER_ON].at || members[MEMBER_FOR_S].at || members[MEMBER_BRIGHTNESS].at;
+    const int changes_level = sets && (has_level || (output_parts->state.is_on && sets_feature(body)));
+    const int is_for_main =
+        changes_level || members[MEMBER_RULE].at || text_is(members[MEMBER_ACTION], "\"toggle\"");
+    if (!is_for_main || FIRST_NAMED == 0)
         return act(body);
 #ifndef HAS_ACTIONS
-    if (count > known)
-        return USAGE;
+    if (others)
+        refusal = USAGE;
 #endif
-    mixed_command = count > known ? body : (Text){0};
-    const char *refusal = command_part(members);
-    mixed_command.length = 0;
-    if (refusal || part.result == WRITE_REFUSED)
-        return refusal ? refusal : write_failure;
-    *status = part.result == WRITE_DONE ? 200 : 503;
-    return 0;
+    mixed_command = others ? body : (Text){0};
+    return send_to_output(0, members, refusal, status);
+}
+
+// Under /outputs/NAME, a named output responds like a Device that has nothing else.
+static int serve_output(const Request *request) {
+    Text path = request->path, members[MEMBER_COUNT] = {0};
+    cut(&path, '/');
+    const int is_below = text_is(cut(&path, '/'), "outputs");
+    int32_t index = FIRST_NAMED, status = 0;
+    while (index < OUTPUT_PARTS && !text_is(path, output_names[index]))
+        index++;
+    if (!is_below || index == OUTPUT_PARTS)
+        return 0;
+    const char *error = 0;
+    if (text_is(request->method, "POST"))
+        error = send_to_output(index, members, read_output_members(request->body, index, members) ? USAGE : 0,
+                               &status);
+    else if (!text_is(request->method, "GET"))
+        error = "use GET or POST";
+    status = error ? 400 : output_parts[index].written == UNKNOWN_LEVEL ? 503 : 200;
+    out_length = 0;
+    if (status == 200) {
+        put("{\"ok\":true,\"readings\":{");
+        put_level(&output_parts[index].state);
+        put("}");
+    } else {
+        put("{\"ok\":false,\"error\":\"");
+        put(error ? error : write_failures[index]);
+        put("\"");
+    }
+    put_number(",\"uptime_ms\":", k32_time_ms());
+    put_control_of(&output_parts[index].state);
+    put("}\n");
+    answer_begin(status, "application/json");
+    k32_resp_write(out, out_length);
+    return 1;
 }
 
 #endif

@@ -29,6 +29,16 @@ static inline int32_t noted_pwm_set(int32_t pin, uint32_t hz, uint32_t duty) {
     return note_duty(pin, duty, k32_pwm_set(pin, hz, duty));
 }
 
+// A strip counts as low while all its LEDs are dark.
+static inline int32_t noted_strip_write(int32_t pin, const void *data, uint32_t length, uint32_t flags) {
+    const int32_t result = k32_strip_write(pin, data, length, flags);
+    uint32_t lit = 0;
+    for (uint32_t i = 0; result >= 0 && i < length && !lit; i++)
+        lit = ((const uint8_t *)data)[i];
+    return note_duty(pin, lit, result);
+}
+
+#define k32_strip_write noted_strip_write
 #define esp32_gpio_write noted_gpio_write
 #define k32_pwm_set noted_pwm_set
 

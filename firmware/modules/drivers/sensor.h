@@ -2,7 +2,7 @@
 #ifndef SENSOR_H
 #define SENSOR_H
 
-#if defined(HAS_OUTPUT) && !defined(DESCRIPTION)
+#if (defined(HAS_OUTPUT) || defined(OUTPUT_NAMES)) && !defined(DESCRIPTION)
 #define HAS_NO_SENSOR
 #define DESCRIPTION "\"readings\":{},\"actions\":[]"
 #endif

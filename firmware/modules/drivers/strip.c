@@ -16,7 +16,7 @@ static void put_readings(void) {
     char text[] = ",\"color\":\"#000000\"";
     for (uint32_t i = 0; i < 6; i++)
         text[sizeof text - 3 - i] = "0123456789abcdef"[color >> 4 * i & 15];
-    put_level();
+    put_level(&main_output);
     put(text);
 }
 
@@ -34,16 +34,21 @@ static uint32_t color_of(Text text) {
     return value;
 }
 
-// A white LED takes over what the three colors have in common. Rounding up keeps 1% visible.
+// A white LED takes over what the three colors have in common. Only the strongest LED is rounded up, which
+// keeps 1% visible, and the others keep their ratio to it.
 static uint32_t level_of(char channel) {
-    uint32_t white = pixel_bytes == 4 ? 255 : 0, value = 0;
+    uint32_t white = pixel_bytes == 4 ? 255 : 0, value = 0, strongest = 1;
     for (uint32_t i = 0; i < COLOR_BYTES; i++) {
         const uint32_t part = color >> 8 * i & 255;
         white = part < white ? part : white;
+        strongest = part > strongest ? part : strongest;
         value = channel == "bgr"[i] ? part : value;
     }
     value = channel == 'w' ? white : value - white;
-    return (value * is_on * brightness * (is_linear ? 100 : brightness) + 9999) / 10000;
+    strongest = strongest - white > white ? strongest - white : white;
+    const uint32_t brightness = main_output.is_on * main_output.brightness;
+    const uint32_t peak = (strongest * brightness * (is_linear ? 100 : brightness) + 9999) / 10000;
+    return (value * peak + strongest / 2) / strongest;
 }
 
 static void drive(void) {
@@ -58,7 +63,8 @@ static void drive(void) {
                                       : 0;
     // The number that is saved with the pin has no space for the color. A later update repeats a refused
     // write.
-    if (restores && color != saved_color && k32_state_save((const uint8_t *)&color, COLOR_BYTES) >= 0)
+    if (main_output.restores && color != saved_color &&
+        k32_state_save((const uint8_t *)&color, COLOR_BYTES) >= 0)
         saved_color = color;
 }
 
@@ -66,21 +72,26 @@ static const char *act(Text body) {
     static const char *const keys[] = {"\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", "\"brightness_pct\"",
                                        "\"color\"",  0};
     Text members[MEMBER_COUNT + 1] = {0};
-    if (!read_members(body, keys, members))
-        return USAGE;
+    const int is_known = read_members(body, keys, members);
     const uint32_t wanted = members[MEMBER_COUNT].at ? color_of(members[MEMBER_COUNT]) : color;
-    const char *refusal = wanted == NO_COLOR ? USAGE : take_command(members);
-    if (!refusal) {
+    const char *refusal = !is_known || wanted == NO_COLOR ? USAGE : take_command(&main_output, members);
+    if (!refusal)
         color = wanted;
-        finish_command();
-    }
-    return refusal;
+    return conclude(members, refusal);
+}
+
+// The setting is "#rrggbb", as in a command, or a number.
+static uint32_t color_setting(void) {
+    const uint32_t length = variable("CONFIG_COLOR", out + 1, 8);
+    out[0] = out[length + 1] = '"';
+    const uint32_t found = color_of((Text){out, length + 2});
+    return found == NO_COLOR ? number_setting(SETTING_COLOR) : found;
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     is_linear = choice_setting(SETTING_CURVE);
-    brightness = number_setting(SETTING_BRIGHTNESS_PCT);
-    color = number_setting(SETTING_COLOR);
+    main_output.brightness = number_setting(SETTING_BRIGHTNESS_PCT);
+    color = color_setting();
     if (choice_setting(SETTING_ORDER))
         variable("CONFIG_ORDER", order, sizeof order - 1);
     pixel_bytes = order[3] ? 4 : 3;
@@ -94,7 +105,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
         refuse_setting();
     }
     start_output();
-    if (restores && k32_state_load((uint8_t *)&saved_color, COLOR_BYTES) == COLOR_BYTES)
+    if (main_output.restores && k32_state_load((uint8_t *)&saved_color, COLOR_BYTES) == COLOR_BYTES)
         color = saved_color;
     saved_color = color;
     return is_misconfigured;

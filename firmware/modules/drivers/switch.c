@@ -4,7 +4,7 @@
 #include "output.h"
 
 static void drive(void) {
-    failure = esp32_gpio_write(pin, is_on != is_active_low) < 0 ? "the pin cannot be written" : 0;
+    failure = esp32_gpio_write(pin, main_output.is_on != is_active_low) < 0 ? "the pin cannot be written" : 0;
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {

@@ -1,5 +1,6 @@
 // Shows the Devices of a thermostat as one climate entity, and passes commands on to them. The rules switch
-// the output. A reading whose Device fails is null, so that the others can still be set.
+// the output, except that a change of mode turns it off. A reading whose Device fails is null, so that the
+// others can still be set.
 #define HAS_ACTIONS
 #define NO_CALIBRATION
 #undef CONTRACT_DESCRIPTION
@@ -19,6 +20,8 @@ static Source sources[SOURCES];
 static int32_t least, most, step;
 static uint32_t interval_ms, is_unpublished;
 static const char *mode;
+// When the output is next sent the "off" that it has not confirmed, or 0.
+static uint64_t stop_at_ms;
 
 NOINLINE static void put_temperature(const char *before, int32_t value) {
     put(before);
@@ -66,21 +69,55 @@ NOINLINE static void read_source(Source *source) {
     const uint64_t start_ms = k32_time_ms();
     out_length = 0;
     call_peer(source->device, source->reading);
+    const Text report = response;
     select_member(&response, TEXT("readings"));
+    if (!response.length) { // an output reports its level also while its sensors fail
+        response = report;
+        select_member(&response, TEXT("output"));
+    }
     select_member(&response, source->reading);
     const int32_t value = value_of(response);
     is_unpublished |= value != source->value;
+    if (source == &sources[ENABLED] && value == 1)
+        stop_at_ms = 0;
+    else if (source == &sources[ENABLED] && value == 0 && source->value == 1)
+        stop_at_ms = 1;
     source->value = value;
     // A call delays commands, so a Device that times out gets at most a tenth of the time.
     const uint64_t taken_ms = k32_time_ms() - start_ms;
     source->read_at_ms = start_ms + 10 * taken_ms + (value == UNKNOWN ? FAILURE_RETRY_MS : interval_ms);
 }
 
-NOINLINE static const char *set_source(Source *source, int32_t value) {
+NOINLINE static void begin_set(const Source *source) {
     out_length = 0;
     put("{\"action\":\"set\",\"");
     put_text(source->reading);
     put("\":");
+}
+
+NOINLINE static int32_t send_off(const char *end) {
+    begin_set(&sources[OUTPUT]);
+    put("false");
+    put(end);
+    return call_peer(sources[OUTPUT].device, TEXT(""));
+}
+
+// Ends a manual or timed command. It names a rule, because a manual "off" would start an override.
+NOINLINE static void stop_output(void) {
+    Source *output = &sources[OUTPUT];
+    stop_at_ms = 0;
+    if (!output->device.length)
+        return;
+    int32_t status = send_off(",\"rule\":\"change of mode\"}");
+    if (status == 400) // not every driver knows rules
+        status = send_off("}");
+    output->read_at_ms = 0;
+    if (status != 200 && status != 400)
+        stop_at_ms = k32_time_ms() + FAILURE_RETRY_MS;
+}
+
+NOINLINE static const char *set_source(Source *source, int32_t value) {
+    begin_set(source);
     if (source == &sources[ENABLED])
         put(value ? "true" : "false");
     else
@@ -95,17 +132,30 @@ NOINLINE static const char *set_source(Source *source, int32_t value) {
 static const char *act(Text body) {
     static const char *const keys[] = {"\"action\"", "\"mode\"", "\"target_c\"", 0};
     Text members[3] = {0};
-    if (!read_members(body, keys, members) || !text_is(members[0], "\"set\""))
-        return "send the action set, with mode or target_c";
-    const int has_flag = sources[ENABLED].device.length != 0;
+    const int is_known = read_members(body, keys, members), sets = text_is(members[0], "\"set\"");
+    Source *flag = &sources[ENABLED];
     const int enables = text_is(members[1], mode);
+    const int disables = sets && flag->device.length && text_is(members[1], "\"off\"");
     const double target = real_of(members[2]);
-    if (members[1].at && !enables && !(has_flag && text_is(members[1], "\"off\"")))
+    const char *refusal = 0;
+    if (disables) { // whatever the other members are
+        refusal = set_source(flag, 0);
+        stop_output();
+    }
+    if (!is_known || !sets)
+        return "send the action set, with mode or target_c";
+    if (members[1].at && !enables && !disables)
         return "it has no such mode";
-    if (members[2].at && !(target >= least / 1000.0 && target <= most / 1000.0))
+    // A limit that was converted from Fahrenheit may be slightly outside the range.
+    if (members[2].at && !(target * 1000 > least - 0.5 && target * 1000 < most + 0.5))
         return "target_c must be from min to max";
-    const char *refusal = members[2].at ? set_source(&sources[TARGET], thousandths(target)) : 0;
-    return !refusal && members[1].at && has_flag ? set_source(&sources[ENABLED], enables) : refusal;
+    if (!refusal && members[2].at)
+        refusal = set_source(&sources[TARGET], thousandths(target));
+    if (refusal || !enables || !flag->device.length)
+        return refusal;
+    if (flag->value == 0)
+        stop_output();
+    return set_source(flag, 1);
 }
 
 NOINLINE static void read_setting(Source *source, const char *name) {
@@ -157,6 +207,8 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     for (Source *source = sources; source < sources + SOURCES; source++)
         if (source->device.length && (uint64_t)k32_time_ms() >= source->read_at_ms)
             read_source(source);
+    if (stop_at_ms && (uint64_t)k32_time_ms() >= stop_at_ms)
+        stop_output();
     if (is_unpublished || failure) {
         failure = 0;
         is_unpublished = publish();

@@ -100,7 +100,7 @@ class Site:
         found = {
             topic: orjson.loads(text) if text.startswith("{") else text for topic, text in messages.items()
         }
-        self.s.observe(step, sorted(without(found, "at", "uptime_ms", "manual_at", "node").items()))
+        self.s.observe(step, sorted(without(found, "at", "uptime_ms", "manual_at", "on_at", "node").items()))
 
     @property
     def board(self) -> str:

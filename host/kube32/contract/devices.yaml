@@ -278,7 +278,7 @@ drivers:
       toggle: {}
     config:
       brightness-pct: {type: int, default: 100, max: 100, doc: Its brightness at the start}
-      color: {type: int, default: 0xFFFFFF, max: 0xFFFFFF, doc: "Its color at the start, such as 0xff8000"}
+      color: {type: int, default: 0xFFFFFF, max: 0xFFFFFF, doc: "Its color at the start, such as `\"#ff8000\"` or 0xff8000"}
       curve: {type: choice, of: [square, linear], doc: How the LEDs follow the brightness}
       initial: *output_initial
       max-on-s: *max_on
@@ -364,7 +364,9 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "fe1568e2c4b54c1f",
                    "03e40510bd2de722", "510e418d1e36add2", "5d7a2e8c071b5490", "5f608c06a3c48040", "63f1bb35c70607fe",
                    "710d750d12264593", "97ac8a35e4daf4d9", "9e69ac8be17b9842", "a5bc487a5c31abed", "cadaf444a02aeb28",
-                   "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e"]
+                   "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e",
+                   "516a32f5987ebe28", "609a26566e9bf4e8", "24982e59dc5dd8b1", "75d20c596ac0b4b3", "917fcf5650bb9065",
+                   "2e0eec15a1ed3fc4", "2d6e102f9572fc37", "c48ff108d3de9c26", "4b0b4e156cc624d8"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

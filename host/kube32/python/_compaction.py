@@ -15,13 +15,17 @@ def library_for(
     paths: Iterable[str], trees: Collection[ast.Module], own: Iterable[bytes], *, is_tight: bool
 ) -> dict[str, bytes]:
     """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled."""
-    sources = {path: _library._shortened(_library.sources()[path]) for path in paths}
+    sources = {path: _library.sources()[path] for path in paths}
+    has_reflection = any(map(_pruning.uses_reflection, trees))
+    if not has_reflection:
+        sources = _pruning.specialized(sources, trees)
+    sources = {path: _library._shortened(text) for path, text in sources.items()}
     if _memory._OUTPUT in sources and _memory.is_output(trees):
         # At the end of the driver's set-up, the heap may have no free block of this module's size.
         sources[DRIVER] += f"__import__({_library.module_name(_memory._OUTPUT)!r})\n"
     if is_tight:  # frequent collections keep the free heap in one piece
         sources[DRIVER] += f"__import__('gc').threshold({_COLLECTION_BYTES})\n"
-    if any(map(_pruning.uses_reflection, trees)):
+    if has_reflection:
         return {path: _compiled(path, text) for path, text in sources.items()}
     sources = _pruning.pruned(sources, trees)
     modules = {path: _mpy.Module(_compiled(path, text)) for path, text in sources.items()}

@@ -16,7 +16,7 @@ _HEAP_PER_CODE_BYTE, _HEAP_PER_MODULE = 1.5, 300
 _COMPACT_PER_CODE_BYTE, _COMPACT_PER_MODULE, _COMPACT_FIXED_BYTES = 1.25, 270, 1200
 REQUEST_BYTES = 3 << 10
 """The least free heap with which a driver can respond."""
-_TIGHT_BYTES = 5 << 10
+_TIGHT_BYTES = 6 << 10
 # A driver's data is a few readings, whereas nothing is known about an app's.
 _DRIVER_MARGIN_BYTES, _APP_MARGIN_BYTES = 4 << 10, 7 << 10
 # Longer programs also keep more data.
@@ -34,6 +34,14 @@ _RARE = {
     "kube32/_driver_simulation.py",
 }
 _OUTPUT = "kube32/_driver_switch.py"
+_OUTPUT_BYTES, _MOST_OUTPUTS = 600, 16  # the heap for each, and how many a Device can have
+# What each type of entity loads, beside _OUTPUT and _driver_group.py. The key "on" is for a main fan or light.
+_PARTS_BY_TYPE = {
+    **dict.fromkeys(("switch", "valve", "light", "fan"), ("outputs",)),
+    "on": ("features",),
+    "climate": ("outputs", "climate", "features"),
+    "cover": ("outputs", "cover"),
+}
 
 
 def other_heap_bytes(
@@ -44,23 +52,50 @@ def other_heap_bytes(
     `compact` is its library, if that is from _compaction.py.
     """
     words = {word for file in files.values() for word in file.words | file.strings}
-    loaded = _library.reached(files, without=_RARE if is_output(trees) else {*_RARE, _OUTPUT})
+    loaded = _library.reached(files, without=_RARE | _unused_parts(trees))
     buffers = [_size(node) for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call)]
     largest_buffer = max((size for size in buffers if size <= _PAGE_BYTES), default=0)
+    output_count = min(len(_output_types(trees)), _MOST_OUTPUTS) + (_OUTPUT in loaded)
+    data_bytes = largest_buffer + _OUTPUT_BYTES * output_count
     if compact:
-        if not words & {"gmtime", "localtime", "mktime"}:
+        if not words & {"gmtime", "localtime", "mktime", "strftime"}:
             loaded = [path for path in loaded if path != "_calendar.py"]
+        if "strftime" not in words:
+            loaded = [path for path in loaded if path != "_strftime.py"]
         code_heap = int(sum(len(compact[path]) for path in loaded) * _COMPACT_PER_CODE_BYTE)
         return (
-            _COMPACT_FIXED_BYTES
-            + code_heap
-            + _COMPACT_PER_MODULE * (len(loaded) + len(files))
-            + largest_buffer
+            _COMPACT_FIXED_BYTES + code_heap + _COMPACT_PER_MODULE * (len(loaded) + len(files)) + data_bytes
         )
     code_bytes = sum(len(_library.compiled(path)) for path in loaded)
-    return (
-        int(code_bytes * _HEAP_PER_CODE_BYTE) + _HEAP_PER_MODULE * (len(loaded) + len(files)) + largest_buffer
-    )
+    return int(code_bytes * _HEAP_PER_CODE_BYTE) + _HEAP_PER_MODULE * (len(loaded) + len(files)) + data_bytes
+
+
+def _output_types(trees: Collection[ast.Module]) -> list[str]:
+    """The key of _PARTS_BY_TYPE for each output that a driver may declare. A computed name may stand for many."""
+    found: list[str] = []
+    for node in (node for tree in trees for node in ast.walk(tree)):
+        match node:
+            case ast.Call(ast.Attribute(_, "outputs") | ast.Name("outputs"), names):
+                is_literal = all(isinstance(each, ast.Constant) for each in names)
+                found += ["switch"] * (len(names) if is_literal else _MOST_OUTPUTS)
+            case ast.Call(ast.Attribute(_, "entity") | ast.Name("entity"), arguments, keywords):
+                given = dict(zip(("name", "type"), arguments, strict=False))
+                given |= {str(each.arg): each.value for each in keywords}
+                name = getattr(given.get("name"), "value", "")
+                kind = given.get("type", ast.Constant("sensor"))
+                type_name = str(kind.value) if isinstance(kind, ast.Constant) else "switch"
+                if name == "on":
+                    found.append("on" if type_name in ("fan", "light") else "")
+                elif "category" not in given:
+                    found += [type_name] * (1 if name else _MOST_OUTPUTS)
+    return [kind for kind in found if kind in _PARTS_BY_TYPE]
+
+
+def _unused_parts(trees: Collection[ast.Module]) -> set[str]:
+    """The modules for outputs that a driver does not load."""
+    parts = {"group"}.union(*_PARTS_BY_TYPE.values())
+    used = {part for kind in _output_types(trees) for part in ("group", *_PARTS_BY_TYPE[kind])}
+    return {f"kube32/_driver_{part}.py" for part in parts - used} | (set() if is_output(trees) else {_OUTPUT})
 
 
 def is_output(trees: Collection[ast.Module]) -> bool:
@@ -75,7 +110,7 @@ def is_output(trees: Collection[ast.Module]) -> bool:
                 each.arg in ("on", None) for each in members
             ):
                 return True
-    return False
+    return bool(_output_types(trees))
 
 
 def _size(call: ast.Call) -> int:

@@ -1,6 +1,7 @@
 """Removes the library's functions that a program never names."""
 
 import ast
+import re
 from collections.abc import Iterable, Iterator, Mapping
 
 # C code calls into the other modules by name.
@@ -85,6 +86,17 @@ def unused_in(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict
             members.update(_members_in(node))
             variables[unused.pop(node)].update(_variables_in(node))
     return unused
+
+
+def specialized(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[str, str]:
+    """Clears each constant _USES_WORD of the library whose word is in no name or string of the program."""
+    values = (value for tree in program for node in ast.walk(tree) for _, value in ast.iter_fields(node))
+    words = " ".join(value for value in values if isinstance(value, str)).upper()
+
+    def definition(found: re.Match[str]) -> str:
+        return f"_USES_{found[1]} = const({int(found[1] in words)})"
+
+    return {path: re.sub(r"_USES_(\w+) = const\(1\)", definition, text) for path, text in sources.items()}
 
 
 def pruned(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[str, str]:

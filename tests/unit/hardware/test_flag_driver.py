@@ -34,7 +34,7 @@ def test_a_time_limit_ends_and_no_restart_extends_it():
 
 @pytest.mark.parametrize(
     "wrong",
-    [{"on": 1}, {"for_s": 0}, {"for_s": 604801}, {"on": False, "for_s": 1}, {"action": "toggle"}, {"x": 1}],
+    [{"on": 1}, {"for_s": 0}, {"for_s": 604801}, {"action": "toggle"}, {"x": 1}],
 )
 def test_an_invalid_command_changes_nothing(wrong):
     rig = flag()

@@ -61,7 +61,7 @@ def test_max_on_s_counts_from_the_last_on(driver):
 @outputs
 def test_an_invalid_time_is_refused(driver):
     rig = Running(driver)
-    for action in (*(ON | {"for_s": s} for s in (0, -1, "5", None, 604801)), OFF | {"for_s": 1}):
+    for action in (ON | {"for_s": s} for s in (0, -1, "5", None, 604801)):
         assert rig.send(action)["error"].startswith("for_s must be")
     assert not rig.send(TOGGLE, for_s=1)["ok"]
     assert (rig.status, rig.is_high) == (400, False)
@@ -178,3 +178,10 @@ def test_a_contact_that_is_closed_at_the_start_is_no_press():
     for level, presses in ((True, 0), (False, 1)):
         rig.apply(level)
         assert rig.tick() == {"pressed": not level, "presses": presses}
+
+
+def test_a_dim_strip_keeps_its_color():
+    rig = Running("strip", color="#ff800a", pixels=1, order="rgb")
+    for percent, pixel in ((100, "ff800a"), (10, "030200"), (1, "010100")):
+        rig.send(ON, brightness_pct=percent)
+        assert bytes(rig.board.pins[1].strip.data).hex() == pixel

@@ -5,11 +5,9 @@
 
 #include "port.h"
 
-static bool is_dimmable;
-
 #define ROOM_BYTES 0
 #define NOINLINE __attribute__((noinline, unused))
-#define IS_DIMMABLE is_dimmable
+#define IS_DIMMABLE 1
 #define USAGE "send toggle, or set with valid members"
 #include "include/answer.h"
 #include "include/request.h"
@@ -17,24 +15,71 @@ static bool is_dimmable;
 #include "drivers/expiry.h"
 #include "drivers/output_part.h"
 
-// The functions of the library. Those of the output are set when it starts.
+// The functions of the library.
 enum { CALL_TICK, CALL_WRITE, CALL_CLAIM, CALL_PUBLISH };
 MP_REGISTER_ROOT_POINTER(mp_obj_t driver_calls[4]);
 #define CALLS MP_STATE_VM(driver_calls)
 
+// `owner` is its object in the library. `older` links the outputs on the heap, for the garbage collector.
+typedef struct {
+    OutputPart part;
+    mp_obj_t owner;
+    void *older;
+    uint8_t level;
+} PythonOutput;
+MP_REGISTER_ROOT_POINTER(void *newest_output);
+
+// It is not on the heap, so that its block outlasts a reload.
+static PythonOutput main_output;
 static int64_t library_due_ms;
+static uint32_t write_count;
 
-static uint32_t write_level(uint32_t percent) {
-    return mp_obj_get_int(mp_call_function_1(CALLS[CALL_WRITE], MP_OBJ_NEW_SMALL_INT(percent)));
+static mp_obj_t owner_of(const OutputPart *part) {
+    return ((const PythonOutput *)part)->owner;
 }
 
-static int claim_bus(int is_repetition) {
-    const mp_obj_t is_on_pins = mp_obj_new_bool((part.idle_low | part.idle_high) != 0);
-    return mp_obj_is_true(mp_call_function_2(CALLS[CALL_CLAIM], mp_obj_new_bool(is_repetition), is_on_pins));
+// None stands for the main output. The result is NULL if the output has not started.
+NOINLINE static OutputPart *find_part(mp_obj_t owner) {
+    OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL;
+    while (part && (owner == mp_const_none ? part != &main_output.part : owner_of(part) != owner)) {
+        part = part->next;
+    }
+    return part;
 }
 
-static int publish_output(void) {
-    mp_call_function_0(CALLS[CALL_PUBLISH]);
+// An output that has not started is off.
+NOINLINE static OutputPart *part_of(mp_obj_t owner) {
+    OutputPart *part = find_part(owner);
+    return part ? part : &(m_new0(PythonOutput, 1))->part;
+}
+
+// Calls `write` or `claim`. A timer or a pin's handler must not enter the output logic from a sleep in there.
+NOINLINE static mp_obj_t call_library(uint32_t function, const mp_obj_t arguments[3]) {
+    const bool was_in_callback = is_in_callback;
+    is_in_callback = true;
+    const mp_obj_t result = mp_call_function_n_kw(CALLS[function], 3, 0, arguments);
+    is_in_callback = was_in_callback;
+    return result;
+}
+
+// A part that has ignored an "off" gets it again. That is a repetition, so its reading stays valid.
+static uint32_t write_level(OutputPart *part, uint32_t percent) {
+    PythonOutput *output = (PythonOutput *)part;
+    const mp_obj_t arguments[] = {output->owner, MP_OBJ_NEW_SMALL_INT(percent),
+                                  mp_obj_new_bool(percent == output->level)};
+    output->level = percent;
+    write_count++;
+    return mp_obj_get_int(call_library(CALL_WRITE, arguments));
+}
+
+static int claim_bus(OutputPart *part, int is_repetition) {
+    const mp_obj_t is_on_pins = mp_obj_new_bool((part->idle_low | part->idle_high) != 0);
+    const mp_obj_t arguments[] = {owner_of(part), mp_obj_new_bool(is_repetition), is_on_pins};
+    return mp_obj_is_true(call_library(CALL_CLAIM, arguments));
+}
+
+static int publish_output(OutputPart *part) {
+    mp_call_function_1(CALLS[CALL_PUBLISH], owner_of(part));
     return 0;
 }
 
@@ -48,17 +93,20 @@ static int64_t library_due(void) {
 }
 
 int64_t driver_due_ms(void) {
-    if (!CALLS[CALL_WRITE]) {
-        return library_due();
+    int64_t due_ms = library_due();
+    for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
+        due_ms = MIN(due_ms, (int64_t)part->state.update_at_ms);
+        if (part->state.off_at_ms) {
+            due_ms = MIN(due_ms, (int64_t)part->state.off_at_ms);
+        }
     }
-    const int64_t output_due_ms = off_at_ms ? MIN(off_at_ms, update_at_ms) : update_at_ms;
-    return MIN(library_due(), output_due_ms);
+    return due_ms;
 }
 
 void tick_driver(const void *unused) {
     (void)unused;
     if (CALLS[CALL_WRITE]) {
-        tick_output();
+        tick_parts();
     }
     const int64_t now_ms = k32_time_ms();
     if (now_ms >= library_due()) {
@@ -88,70 +136,180 @@ static mp_obj_t max_age(mp_obj_t unit, mp_obj_t interval_ms) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_2(max_age_obj, max_age);
 
-// start(write, claim, publish, brightness or None, initial, restore, max_on_s, keeps_level) returns whether
-// max_on_s is valid. With `keeps_level`, the first reading tells the level.
-static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
-    (void)count;
-    is_dimmable = arguments[3] != mp_const_none;
-    brightness = is_dimmable ? mp_obj_get_int(arguments[3]) : 0;
-    is_on = mp_obj_is_true(arguments[4]) && control != BY_BLOCK; // a block outlasts a reload
-    restores = mp_obj_is_true(arguments[5]);
-    off_at_ms = 0;
+// bind(write, claim, publish) also forgets the outputs of the program before a reload.
+static mp_obj_t bind_outputs(size_t count, const mp_obj_t *arguments) {
+    memcpy(&CALLS[CALL_WRITE], arguments, count * sizeof *arguments);
+    first_part = NULL;
+    write_count = 0;
     tick_ms = TICK_MS;
-    if (!start_state(text_of(arguments[6]))) {
-        return mp_const_false;
-    }
-    start_part();
-    if (mp_obj_is_true(arguments[7])) {
-        part.written = 0;
-        part.is_confirmed = 1;
-    }
-    memcpy(&CALLS[CALL_WRITE], arguments, 3 * sizeof *arguments);
-    update();
-    return mp_const_true;
-}
-static MP_DEFINE_CONST_FUN_OBJ_VAR(start_output_obj, 8, start_output);
-
-// send(*members) takes each as JSON or None. It returns why the command is refused, or the result of the
-// write.
-static mp_obj_t send_command(size_t count, const mp_obj_t *arguments) {
-    (void)count;
-    Text members[MEMBER_COUNT];
-    for (size_t i = 0; i < MEMBER_COUNT; i++) {
-        members[i] = text_of(arguments[i]);
-    }
-    const char *refusal = command_part(members);
-    return refusal ? mp_obj_new_str_from_cstr(refusal) : MP_OBJ_NEW_SMALL_INT(part.result);
-}
-static MP_DEFINE_CONST_FUN_OBJ_VAR(send_command_obj, MEMBER_COUNT, send_command);
-
-static mp_obj_t observe(mp_obj_t is_seen_on) {
-    observe_output(mp_obj_is_true(is_seen_on));
     return mp_const_none;
 }
-static MP_DEFINE_CONST_FUN_OBJ_1(observe_obj, observe);
+static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(bind_outputs_obj, 3, 3, bind_outputs);
 
-// state() is (is_on, brightness, ms until the limit or 0, manual_at, control, rule, cannot_save).
-static mp_obj_t output_state(void) {
-    const uint64_t now_ms = k32_time_ms();
-    const int32_t left_ms = off_at_ms - now_ms;
+// The arguments of `start`. The brightness is None for a switch. With KEEPS_LEVEL, the first reading tells
+// the level, unless one is restored.
+enum { OWNER, NAME, KEEPS_LEVEL, BRIGHTNESS, INITIAL, RESTORE, MAX_ON_S, START_ARGUMENTS };
+
+// Raises ValueError for an invalid setting.
+static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
+    (void)count;
+    PythonOutput *created = &main_output;
+    Text name = text_of(arguments[NAME]);
+    if (text_is(name, "on")) {
+        name.length = 0;
+    } else {
+        created = m_new0(PythonOutput, 1);
+        created->older = MP_STATE_VM(newest_output);
+        MP_STATE_VM(newest_output) = created;
+    }
+    created->owner = arguments[OWNER];
+    OutputState *output = &created->part.state;
+    const bool is_dimmable = arguments[BRIGHTNESS] != mp_const_none;
+    const mp_uint_t brightness = is_dimmable ? mp_obj_get_int(arguments[BRIGHTNESS]) : 0;
+    if (brightness > 100) {
+        mp_raise_ValueError(MP_ERROR_TEXT("brightness-pct must be from 0 to 100"));
+    }
+    output->brightness = brightness;
+    output->is_on = mp_obj_is_true(arguments[INITIAL]) && output->control != BY_BLOCK;
+    output->restores = mp_obj_is_true(arguments[RESTORE]);
+    output->off_at_ms = 0;
+    if (!start_state(output, is_dimmable, text_of(arguments[MAX_ON_S]))) {
+        mp_raise_ValueError(MP_ERROR_TEXT("max-on-s must be from 0.001 to 604800, with initial false"));
+    }
+    if (!start_part(&created->part, name) && mp_obj_is_true(arguments[KEEPS_LEVEL])) {
+        created->part.written = 0;
+        created->part.is_confirmed = 1;
+    }
+    update(output);
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_VAR(start_output_obj, START_ARGUMENTS, start_output);
+
+static mp_obj_t json_of(mp_obj_t value) {
+    vstr_t text;
+    mp_print_t print;
+    vstr_init_print(&text, 8, &print);
+    mp_print_ext_t extended = {print, ",", ":"};
+    mp_obj_print_helper(&extended.base, value, PRINT_JSON);
+    return mp_obj_new_str_from_vstr(&text);
+}
+
+// split(action, members, keeps_for_s, is_dimmable) takes the members for `send` out of a dict, and returns
+// them.
+static mp_obj_t split_command(size_t count, const mp_obj_t *arguments) {
+    (void)count;
+    const qstr keys[MEMBER_COUNT] = {0, MP_QSTR_on, mp_obj_is_true(arguments[2]) ? 0 : MP_QSTR_for_s,
+                                     MP_QSTR_rule, mp_obj_is_true(arguments[3]) ? MP_QSTR_brightness_pct : 0};
+    mp_obj_t texts[MEMBER_COUNT] = {json_of(arguments[0])};
+    mp_map_t *members = mp_obj_dict_get_map(arguments[1]);
+    for (size_t i = MEMBER_ON; i < MEMBER_COUNT; i++) {
+        const mp_map_elem_t *found =
+            keys[i] ? mp_map_lookup(members, MP_OBJ_NEW_QSTR(keys[i]), MP_MAP_LOOKUP_REMOVE_IF_FOUND) : NULL;
+        texts[i] = found ? json_of(found->value) : mp_const_none;
+    }
+    return mp_obj_new_tuple(MEMBER_COUNT, texts);
+}
+static MP_DEFINE_CONST_FUN_OBJ_VAR(split_command_obj, 4, split_command);
+
+// send(output, *members) takes each member as JSON or None. It returns why the command is refused, or the
+// result of the write.
+static mp_obj_t send_command(size_t count, const mp_obj_t *arguments) {
+    (void)count;
+    OutputPart *part = part_of(arguments[0]);
+    Text members[MEMBER_COUNT];
+    for (size_t i = 0; i < MEMBER_COUNT; i++) {
+        members[i] = text_of(arguments[1 + i]);
+    }
+    const char *refusal = command_part(part, members);
+    return refusal ? mp_obj_new_str_from_cstr(refusal) : MP_OBJ_NEW_SMALL_INT(part->result);
+}
+static MP_DEFINE_CONST_FUN_OBJ_VAR(send_command_obj, 1 + MEMBER_COUNT, send_command);
+
+static mp_obj_t observe(mp_obj_t owner, mp_obj_t is_seen_on) {
+    PythonOutput *output = (PythonOutput *)part_of(owner);
+    observe_part(&output->part, mp_obj_is_true(is_seen_on));
+    if (output->part.state.is_on) {
+        output->level = wanted_level(&output->part);
+    }
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_2(observe_obj, observe);
+
+// The name of the rule that decides an output, or None.
+NOINLINE static mp_obj_t rule_of(const OutputState *output) {
+    const bool has_lapsed =
+        output->control != BY_COMMAND && (uint64_t)k32_time_ms() >= output->control_until_ms;
+    return !output->control || has_lapsed ? mp_const_none
+                                          : mp_obj_new_str_from_cstr(output->block_refusal + NAME_AT);
+}
+
+// Until the time limit, or 0 without one.
+NOINLINE static int32_t left_ms_of(const OutputState *output) {
+    const int32_t left_ms = output->off_at_ms - k32_time_ms();
+    return output->off_at_ms ? MAX(left_ms, 1) : 0;
+}
+
+// state(output) is (is_on, brightness, ms until the limit or 0, rule or None, cannot_save).
+static mp_obj_t output_state(mp_obj_t owner) {
+    const OutputPart *part = part_of(owner);
+    const OutputState *output = &part->state;
     const mp_obj_t fields[] = {
-        mp_obj_new_bool(is_on),
-        MP_OBJ_NEW_SMALL_INT(brightness),
-        MP_OBJ_NEW_SMALL_INT(off_at_ms ? MAX(left_ms, 1) : 0),
-        mp_obj_new_int_from_ll(manual_at_ms),
-        MP_OBJ_NEW_SMALL_INT(control == BY_COMMAND || now_ms < control_until_ms ? control : BY_NO_RULE),
-        mp_obj_new_str_from_cstr(block_refusal + NAME_AT),
-        mp_obj_new_bool(part.cannot_save),
+        mp_obj_new_bool(output->is_on),           MP_OBJ_NEW_SMALL_INT(output->brightness),
+        MP_OBJ_NEW_SMALL_INT(left_ms_of(output)), rule_of(output),
+        mp_obj_new_bool(part->cannot_save),
     };
     return mp_obj_new_tuple(MP_ARRAY_SIZE(fields), fields);
 }
-static MP_DEFINE_CONST_FUN_OBJ_0(output_state_obj, output_state);
+static MP_DEFINE_CONST_FUN_OBJ_1(output_state_obj, output_state);
+
+// add_control(output, report) stores who decides the output, and the driver's clock.
+static mp_obj_t add_control(mp_obj_t owner, mp_obj_t report) {
+    static const qstr_short_t keys[] = {MP_QSTR_set_by, MP_QSTR_held_by, MP_QSTR_blocked_by};
+    const OutputPart *part = find_part(owner);
+    mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_uptime_ms), mp_obj_new_int_from_ll(k32_time_ms()));
+    if (part) {
+        const OutputState *output = &part->state;
+        const mp_obj_t rule = rule_of(output);
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_manual_at),
+                          mp_obj_new_int_from_ll(output->manual_at_ms));
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_on_at), mp_obj_new_int_from_ll(output->on_at_ms));
+        if (rule != mp_const_none) {
+            mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(keys[output->control - BY_COMMAND]), rule);
+        }
+    }
+    return mp_const_none;
+}
+static MP_DEFINE_CONST_FUN_OBJ_2(add_control_obj, add_control);
+
+// wait_ms(most) is how long a request may block without delaying the end of a time limit, which needs a tick.
+static mp_obj_t longest_wait(mp_obj_t most) {
+    enum { MARGIN_MS = 150 };
+    mp_int_t ms = mp_obj_get_int(most);
+    for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
+        const int32_t left_ms = left_ms_of(&part->state);
+        if (left_ms) {
+            ms = MIN(ms, left_ms - MARGIN_MS);
+        }
+    }
+    return MP_OBJ_NEW_SMALL_INT(MAX(ms, 0));
+}
+static MP_DEFINE_CONST_FUN_OBJ_1(longest_wait_obj, longest_wait);
+
+// writes() counts those of all outputs. A reading during which it has changed may show an old level.
+static mp_obj_t count_writes(void) {
+    return MP_OBJ_NEW_SMALL_INT(write_count);
+}
+static MP_DEFINE_CONST_FUN_OBJ_0(count_writes_obj, count_writes);
 
 static const mp_rom_map_elem_t driver_members[] = {
     {MP_ROM_QSTR(MP_QSTR_set_timer), MP_ROM_PTR(&set_library_timer_obj)},
     {MP_ROM_QSTR(MP_QSTR_max_age), MP_ROM_PTR(&max_age_obj)},
+    {MP_ROM_QSTR(MP_QSTR_bind), MP_ROM_PTR(&bind_outputs_obj)},
     {MP_ROM_QSTR(MP_QSTR_start), MP_ROM_PTR(&start_output_obj)},
+    {MP_ROM_QSTR(MP_QSTR_split), MP_ROM_PTR(&split_command_obj)},
+    {MP_ROM_QSTR(MP_QSTR_add_control), MP_ROM_PTR(&add_control_obj)},
+    {MP_ROM_QSTR(MP_QSTR_wait_ms), MP_ROM_PTR(&longest_wait_obj)},
+    {MP_ROM_QSTR(MP_QSTR_writes), MP_ROM_PTR(&count_writes_obj)},
     {MP_ROM_QSTR(MP_QSTR_send), MP_ROM_PTR(&send_command_obj)},
     {MP_ROM_QSTR(MP_QSTR_observe), MP_ROM_PTR(&observe_obj)},
     {MP_ROM_QSTR(MP_QSTR_state), MP_ROM_PTR(&output_state_obj)},

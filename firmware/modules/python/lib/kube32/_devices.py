@@ -21,6 +21,8 @@ class Device:
         except (OSError, ValueError) as error:
             report = {"error": error}
         if not report.get("ok"):
+            if action and "output" in report and response.status_code == 200:  # only its sensors fail
+                return report["output"]
             raise OSError(f"device {self.name}: {report.get('error')}")
         return report["readings"]
 
@@ -34,7 +36,7 @@ class Device:
         return self._send(members)
 
     def set(self, **members: object) -> dict[str, object]:
-        """Sends the action `set`, such as set(on=True, for_s=60) or set(value=21.5)."""
+        """Sends the action `set`, such as set(on=True, for_s=60), set(lawn=False) or set(value=21.5)."""
         return self.act("set", **members)
 
     def on_reading(self, handler: Callable[[dict[str, object]], object]) -> Callable:

@@ -4,6 +4,7 @@ import json
 import sys
 
 import _k32
+import _k32driver
 from micropython import const
 
 from kube32 import driver
@@ -14,8 +15,10 @@ if False:  # for editors
 # How long an action waits for the reading before it, and for that after it. Rules give up after 2 s.
 _BEFORE_MS = const(250)
 _AFTER_MS = const(1000)
+_AFTER_OUTPUT_MS = const(250)
 # A part is taken to have finished its reply after a pause of this length.
 _QUIET_MS = const(50)
+_USES_ENTITY = const(1)  # as in _driver_switch.py
 
 
 def declare(name: str, function: Callable, members: dict) -> Callable:
@@ -25,11 +28,13 @@ def declare(name: str, function: Callable, members: dict) -> Callable:
 
 
 def find_switch() -> None:
-    """A driver with the reading `on`, and with `on` in its action `set`, is an output."""
-    if not driver._output and "on" in driver._units and members_of("set").get("on") is bool:
-        from kube32._driver_switch import declare
+    """A driver with the reading `on`, and with `on` in its action `set`, is an output. So are some entities."""
+    if "on" in driver._units and members_of("set").get("on") is bool:
+        from kube32._driver_switch import Output
 
-        declare(None, False)
+        Output.get("on")
+    if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):
+        entities.find_outputs(members_of("set"))
 
 
 def members_of(name: str) -> dict:
@@ -39,6 +44,8 @@ def members_of(name: str) -> dict:
 def check(name: str, members: dict) -> None:
     """Converts the numbers in place. Raises ValueError."""
     kinds = members_of(name)
+    if _USES_ENTITY and name == "set" and (entities := sys.modules.get("kube32._driver_entities")):
+        entities.check(members, kinds)
     for key, value in members.items():
         if key not in kinds:
             raise ValueError(f"{name} has no member {key}")
@@ -46,8 +53,6 @@ def check(name: str, members: dict) -> None:
             members[key] = kinds[key](value)
         if type(members[key]) is not kinds[key] or members[key] != value:
             raise ValueError(f"{key} must be of type {kinds[key].__name__}")
-        if name == "set" and key in driver._entities:
-            sys.modules["kube32._driver_entities"].check(key, value)
 
 
 def call(function: Callable, *arguments: object, **members: object) -> None:
@@ -79,6 +84,7 @@ def act(body: bytes) -> tuple[int, str]:
         members = json.loads(body)
         name = members.pop("action", None) if isinstance(members, dict) else None
         if name and driver._output and (result := driver._output.command(name, members)):
+            driver._tick(0 if result[1] else _k32driver.wait_ms(_AFTER_OUTPUT_MS))
             return result
         if name not in driver._actions:
             names = set(driver._actions) | set(("set", "toggle") if driver._output else ())
@@ -89,5 +95,5 @@ def act(body: bytes) -> tuple[int, str]:
     except (ValueError, TypeError, OSError) as error:
         return 503 if isinstance(error, OSError) else 400, driver._message(error)
     driver._due_ms = 0
-    driver._tick(driver._output.wait_ms(_AFTER_MS) if driver._output else _AFTER_MS)
-    return 0, ""
+    driver._tick(_k32driver.wait_ms(_AFTER_MS))
+    return 200 if name == "set" else 0, ""

@@ -16,13 +16,7 @@ def describe() -> None:
         actions[name] = members = {"action": name}
         for key, kind in kinds.items():
             members[key] = "bool" if kind is bool else "string" if kind is str else "number"
-    if driver._output:
-        actions.setdefault("toggle", {"action": "toggle"})
-        actions.setdefault("set", {}).update(action="set", on="bool", for_s="s")
-        units["on"] = "bool"
-        if driver._output.is_dimmable:
-            units["brightness_pct"] = "%"
-            actions["set"]["brightness_pct"] = "0-100"
+    further = driver._output.describe(units, actions) if driver._output else ""
     units.update(levels)
     _k32.resp_begin(200, "application/json")
     resp_write('{"driver":' + driver._json(_k32.getenv("DEVICE_DRIVER")) + ',"actions":')
@@ -37,4 +31,4 @@ def describe() -> None:
                     value.pop("scaled", None)
                 resp_write(("," if index else "") + driver._json({name: value})[1:-1])
             resp_write("}")
-    resp_write("}")
+    resp_write(further + "}")

@@ -1,5 +1,7 @@
 """Stores the entities that a driver declares, and checks values against them."""
 
+import sys
+
 from kube32 import driver
 
 
@@ -8,11 +10,43 @@ def declare(name: str, type: str, device_class: str | None, members: dict) -> No
     if device_class:
         members["class"] = device_class
     driver._entities[name] = members
+    if driver._actions:
+        sys.modules["kube32._driver_actions"].find_switch()
 
 
-def check(key: str, value: object) -> None:
-    """Raises ValueError."""
-    limits = driver._entities[key]
+def find_outputs(settable: dict) -> None:
+    """Makes an output of each entity that a user can turn on. `settable` has the members of `set`."""
+    for name, declared in driver._entities.items():
+        kind, options = declared["type"], declared.get("options", ())
+        if (name, kind) in (("on", "fan"), ("on", "light"), ("mode", "climate")):
+            import kube32._driver_features  # noqa: F401
+        if name == "on" or name not in driver._units or "category" in declared:
+            continue
+        if kind in ("switch", "valve", "light", "fan") and settable.get(name) is bool:
+            from kube32._driver_outputs import Named as Kind
+        elif (name, kind) == ("mode", "climate") and name in settable and "off" in options and options[1:]:
+            from kube32._driver_climate import Climate as Kind
+        elif (name, kind) == ("state", "cover") and not driver._actions.get("stop", (0, 1))[1]:
+            from kube32._driver_cover import Cover as Kind
+        else:
+            continue
+        if sys.modules["kube32._driver_outputs"].is_free(name):
+            Kind.get(name)
+
+
+def check(members: dict, kinds: dict) -> None:
+    """For `set`. Raises ValueError. Home Assistant does not round a temperature that it has converted, so this does."""
+    for key, value in members.items():
+        kind, limits = kinds.get(key), driver._entities.get(key, {})
+        is_temperature = driver._units.get(key) in ("C", "F", "°C", "°F")
+        if is_temperature and kind is int and type(value) is float and value % 1 > 0:
+            least, step = limits.get("min", 0), max(1, limits.get("step", 1))
+            members[key] = round(least + round((value - least) / step) * step)
+        if type(value) is kind or {type(value), kind} == {int, float}:  # the caller refuses any other
+            _check_limits(key, members[key], limits)
+
+
+def _check_limits(key: str, value: object, limits: dict) -> None:
     size = len(value) if type(value) is str else value
     if value not in limits.get("options", (value,)):
         raise ValueError(f"{key} must be one of: {', '.join(limits['options'])}")

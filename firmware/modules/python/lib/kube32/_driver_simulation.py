@@ -1,6 +1,7 @@
 """Stands in for the part of a driver on a simulated board, for `kube32-cli board set`, `unplug` and `plug`."""
 
 import json
+import sys
 
 from kube32 import driver
 
@@ -18,7 +19,7 @@ def apply(change: str) -> None:
         for name, text in change.items():
             _values[name] = _value(text, driver._entities.get(name, {}))
     if driver._output:
-        driver._output.excused = (OSError,) if _values and _is_plugged else ()
+        sys.modules["kube32._driver_switch"].excused = (OSError,) if _values and _is_plugged else ()
     driver._read, driver._due_ms = _read, 0
     driver._is_async = lambda: _is_async
     driver._tick()

@@ -1,6 +1,5 @@
-"""Connects a driver's function to the output logic, which is that of the drivers in C (port/driver.c)."""
+"""An output. It connects a driver's function to the output logic, which is that of the drivers in C (port/driver.c)."""
 
-import json
 import sys
 
 import _k32
@@ -17,178 +16,202 @@ if False:  # for editors
 _DONE = const(0)
 _FAILED = const(1)
 _REFUSED = const(2)
-_AFTER_MS = const(250)  # how long a command waits for the next reading
+# A compact library has 0 for each word that the driver's code lacks, so the compiler omits what depends on it.
+_USES_BRIGHTNESS_PCT = const(1)
+_USES_DIMMABLE = const(1)
+_USES_FOR_S = const(1)
+_USES_OUTPUT = const(1)
+_USES_STATE = const(1)
+_USES_TOGGLE = const(1)
 
-is_dimmable = _has_started = _has_failed = _is_renewal = False
-writes = 0
+outputs = {}  # by name
 excused = ()  # the exceptions of a part that is only simulated
-_set_level = None  # without one, the driver's action `set` takes `on`
-_others = None  # during a command, its members that are for the action `set`
-_earlier = {}  # the latest value of each of those
-_seen = None  # the reading `on` since the last change
-_level, _error = 0, ""
+earlier = {}  # the latest value of each member that an output has given the action `set`
 
 
-def declare(function: Callable | None, dimmable: bool) -> Callable | None:
-    global _set_level, is_dimmable
-    if _set_level:
-        raise ValueError("a Device has one output: make the others members of set")
-    _set_level, is_dimmable = function, dimmable
-    driver._output = sys.modules[__name__]
-    _k32driver.set_timer(driver._tick, 0)
-    return function
+class Output:
+    """The main output has the name `on`. Without a function, the driver's action `set` takes the name."""
 
+    function = None
+    dimmable = _has_started = _has_failed = _is_renewal = False
+    _others = None  # for the next write: further members of `set`, or a function that replaces the write
+    _seen = None  # its reading since the last change
+    _error = ""
 
-def _flag(key: str) -> bool:
-    """A driver without @output may give this setting a meaning of its own."""
-    return (_set_level or key not in driver._own_settings) and driver.setting(key, False)
+    @classmethod
+    def get(cls, name: str) -> "Output":
+        """The output with this name. It is created if there is none."""
+        if name not in outputs:
+            outputs[name] = output = cls()
+            output.name, driver._output = name, driver._output or output
+            _k32driver.set_timer(driver._tick, 0)
+        return outputs[name]
 
+    def attach(self, function: Callable, dimmable: bool = False) -> Callable:
+        if self.function:
+            raise ValueError(f"{self.name} is declared twice: use @outputs")
+        self.function, self.dimmable = function, dimmable
+        return function
 
-def start() -> None:
-    global _has_started
-    if _has_started:
-        return
-    try:
-        initial, restore = _flag("initial"), _flag("restore")
-        brightness = driver.setting("brightness-pct", 100) if is_dimmable else None
-        if not 0 <= (brightness or 0) <= 100:
-            raise ValueError("brightness-pct must be from 0 to 100")
-        # Without @output, a driver gives its pins their first level itself.
-        keeps_level = not (_set_level or initial or restore or has_bus())
-        limit = _k32.getenv("CONFIG_MAX_ON_S")
-        if not _k32driver.start(_write, _claim, _publish, brightness, initial, restore, limit, keeps_level):
-            raise ValueError("max-on-s must be from 0.001 to 604800, with initial false")
-    except ValueError as error:
-        _write(0)
-        raise SystemExit(str(error))
-    _has_started = True
+    def key(self, key: str) -> str:
+        """The setting that applies. A driver without @output may give `initial` and `restore` its own meaning."""
+        is_own = not self.function and key != "max-on-s" and key in driver._own_settings
+        for found in ("on." + key, "" if is_own else key, "all." + key):
+            if driver._variable("CONFIG_", found):
+                break
+        return found
 
+    def start(self, keeps_level: bool = False) -> None:
+        """An invalid setting turns all outputs off, and ends the driver."""
+        if self._has_started:
+            return
+        self._has_started = True
+        try:
+            initial = driver.setting(self.key("initial"), False)
+            restore = driver.setting(self.key("restore"), False)
+            brightness = None
+            if _USES_DIMMABLE and self.dimmable:
+                brightness = driver.setting("brightness-pct", 100)
+            # Without a function, a driver sets the first level itself: that of its pins, or one that it has saved.
+            has_loaded = _USES_STATE and hasattr(sys.modules.get("kube32.state"), "_was_loaded")
+            keeps_level = keeps_level or has_loaded or not (restore or has_bus())
+            if self.function or initial:
+                keeps_level = False
+            limit = driver._variable("CONFIG_", self.key("max-on-s"))
+            _k32driver.start(self, self.name, keeps_level, brightness, initial, restore, limit)
+        except ValueError as error:
+            for output in outputs.values():
+                output.write(0)
+            raise SystemExit(str(error))
 
-def _claim(is_repetition: bool, is_on_pins: bool) -> bool:
-    """A rule's renewal does not cancel a reading, or a slow one might never end."""
-    if is_repetition and _is_renewal and not (_others or driver._failures):
-        return _k32.join(-1)
-    if _others or not is_on_pins:
-        free_bus()
-    return True
+    def claim(self, is_repetition: bool, is_on_pins: bool) -> bool:
+        """A rule's renewal does not cancel a reading, or a slow one might never end."""
+        if is_repetition and self._is_renewal and not (self._others or driver._failures):
+            return _k32.join(-1)
+        if self._others or not is_on_pins:
+            free_bus()
+        return True
 
-
-def _call_set(is_on: bool, members: dict) -> None:
-    function, kinds = driver._actions["set"]
-    members["on"] = is_on
-    if "for_s" in kinds and (ms := _k32driver.state()[2]):
-        members["for_s"] = -(-ms // 1000) if kinds["for_s"] is int else ms / 1000
-    try:
-        call(function, **members)
-    except TypeError as error:  # it may require members that only a user knows
-        if is_on or "argument" not in str(error):
-            raise
-        if _earlier:
-            function(**(_earlier | members))
-        elif writes > 1 or driver._readings.get("on"):  # the start goes ahead without its "off"
-            raise
-        return
-    _earlier.update(members)
-    if "for_s" in _earlier:
-        _earlier["for_s"] = 0
-
-
-def _write(percent: int) -> int:
-    global writes, _others, _seen, _level, _error, _has_failed
-    if _others is not None or percent != _level:
-        _seen = None
-        driver._due_ms = 0
-    members, _others = _others or {}, None
-    writes += 1
-    _level = percent
-    try:
-        if not _set_level:
-            _call_set(percent > 0, members)
-        else:
+    def set(self, percent: int, members: dict) -> None:
+        function, kinds = driver._actions.get("set", (None, ()))
+        if _USES_OUTPUT and self.function:
             if members:
-                call(driver._actions["set"][0], **members)
-            call(_set_level, percent if is_dimmable else percent > 0)
-    except excused:
-        pass
-    except Exception as error:
-        _error = driver._message(error)
-        is_refused = isinstance(error, (ValueError, TypeError))
-        if not (_has_failed or (is_refused and percent)):
-            _has_failed = True
-            sys.print_exception(error)
-        return _REFUSED if is_refused else _FAILED
-    _has_failed = False
-    return _DONE
+                call(function, **members)
+            call(self.function, percent if self.dimmable else percent > 0)
+            return
+        members.setdefault(self.name, percent > 0)
+        if _USES_FOR_S and "for_s" in kinds and (ms := _k32driver.state(self)[2]):
+            members["for_s"] = -(-ms // 1000) if kinds["for_s"] is int else ms / 1000
+        try:
+            call(function, **members)
+        except TypeError as error:  # it may require members that only a user knows
+            if percent or "argument" not in str(error):
+                raise
+            if not earlier:
+                if _k32driver.writes() > len(outputs) or driver._readings.get(self.name) is True:
+                    raise
+                return  # the start goes ahead without its "off"
+            function(**(earlier | members))
+        earlier.update(members)
+        if _USES_FOR_S and "for_s" in earlier:
+            earlier["for_s"] = 0
+
+    def write(self, percent: int, is_repetition: bool = False) -> int:
+        others, self._others = self._others, None
+        if not is_repetition or (others is not None and not self._is_renewal):
+            self._seen = None
+            driver._due_ms = 0
+        result = None
+        try:
+            result = others() if callable(others) else self.set(percent, others or {})
+        except excused:
+            pass
+        except Exception as error:
+            self._error = driver._message(error)
+            is_refused = isinstance(error, (ValueError, TypeError))
+            if not (self._has_failed or (is_refused and percent)):
+                self._has_failed = True
+                sys.print_exception(error)
+            return _REFUSED if is_refused else _FAILED
+        self._has_failed = False
+        return result or _DONE
+
+    def publish(self) -> None:
+        driver._has_news = True
+        _k32driver.set_timer(driver._tick, 0)
+
+    def observe(self, values: dict) -> None:
+        if (value := values.get(self.name)) is not None:
+            self._seen = bool(value)
+            _k32driver.observe(self, self._seen)
+
+    def command(self, name: str, members: dict) -> tuple[int, str] | None:
+        """Takes an action of the Device. As `send`, or None if it is not for this output."""
+        kinds = members_of(name)
+        if name == "set":
+            is_ours = (
+                "on" in members
+                or not kinds
+                or (_USES_DIMMABLE and self.dimmable and "brightness_pct" in members)
+            )
+        elif name == "toggle":
+            is_ours = not kinds
+            if _USES_TOGGLE and is_ours and name in driver._actions and not self.function:
+                return self.send(name, members, lambda: call(driver._actions[name][0]))
+        else:
+            is_ours = "rule" in members and "rule" not in kinds
+        return self.send(name, members) if is_ours else None
+
+    def send(self, name: str, members: dict, function: Callable | None = None) -> tuple[int, str]:
+        """Returns the status, and why it has failed. A refused command still turns the output off, if it asks to."""
+        members, is_off = members.copy(), name == "set" and members.get("on") is False and len(members) > 1
+        self._is_renewal = members.get("rule", 0) == _k32driver.state(self)[3]
+        keeps_time = False
+        if _USES_FOR_S and "for_s" in members_of(name):
+            keeps_time = not (members.get("on") is True and members.get("for_s"))
+        texts = _k32driver.split(name, members, keeps_time, self.dimmable)
+        try:
+            check("set", members)
+            if _USES_FOR_S and texts[2] and not self.function and "for_s" in members_of("set"):
+                members["for_s"] = 0  # the driver's own timer needs each renewal
+            self._others = function or members
+            result = _k32driver.send(self, *texts)
+        except ValueError as error:
+            result = str(error)
+        finally:
+            self._others = None
+        if result == _DONE:
+            return 200, ""
+        if result == _FAILED:
+            return 503, self._error
+        error = self._error if result == _REFUSED else result
+        if is_off:
+            self.send(name, {"on": False})
+        return 400, error
+
+    def failure(self) -> str:
+        return self._error if self._has_failed else "the state cannot be saved" * _k32driver.state(self)[4]
+
+    def add_level(self, report: dict) -> None:
+        """It is reported also while the readings fail, unless it is unknown."""
+        if not self._has_failed:
+            is_on, brightness = _k32driver.state(self)[:2]
+            level = report["readings"] if report["ok"] else report.setdefault("output", {})
+            level[self.name] = is_on if self._seen is None else self._seen
+            if (_USES_DIMMABLE and self.dimmable) or (
+                _USES_BRIGHTNESS_PCT and "brightness_pct" in driver._readings
+            ):
+                level["brightness_pct"] = brightness or driver._readings["brightness_pct"]
+
+    def describe(self, units: dict, actions: dict) -> str:
+        """Adds its readings and actions. Returns further members of the description."""
+        actions.setdefault("toggle", {"action": "toggle"})
+        actions.setdefault("set", {}).update(action="set", on="bool", for_s="s")
+        units["on"] = "bool"
+        if _USES_DIMMABLE and self.dimmable:
+            units["brightness_pct"] = "%"
+            actions["set"]["brightness_pct"] = "0-100"
+        return ""
 
 
-def _publish() -> None:
-    driver._has_news = True
-    _k32driver.set_timer(driver._tick, 0)
-
-
-def observe(is_on: object) -> None:
-    global _seen, _level
-    if is_on is not None:
-        _seen = bool(is_on)
-        _k32driver.observe(_seen)
-        if _seen and _k32driver.state()[0]:
-            _level = _level or 100
-
-
-def wait_ms(most: int) -> int:
-    """How long a request may block without delaying the end of a time limit, which needs a tick."""
-    left = _k32driver.state()[2]
-    return max(0, min(most, left - 150)) if left else most
-
-
-def command(name: str, members: dict) -> tuple[int, str] | None:
-    """As `act`, or None for an action that is the driver's own."""
-    global _others, _is_renewal
-    kinds = members_of(name)
-    if name == "set":
-        is_ours = "on" in members or not kinds or (is_dimmable and "brightness_pct" in members)
-    elif name == "toggle":
-        is_ours = not kinds
-    else:
-        is_ours = "rule" in members and "rule" not in kinds
-    if not is_ours:
-        return None
-    control, rule = _k32driver.state()[4:6]
-    _is_renewal = control and members.get("rule") == rule
-    texts = [json.dumps(name)]
-    for key in ("on", "for_s", "rule", "brightness_pct" if is_dimmable else None):
-        is_own = key == "for_s" and key in kinds and not (texts[1] == "true" and members.get(key))
-        texts.append(json.dumps(members.pop(key)) if key in members and not is_own else None)
-    check("set", members)
-    if texts[2] and not _set_level and "for_s" in members_of("set"):
-        members["for_s"] = 0  # the driver's own timer needs each renewal
-    _others = members
-    try:
-        result = _k32driver.send(*texts)
-    finally:
-        _others = None
-    if type(result) is str:
-        return 400, result
-    driver._tick(0 if result else wait_ms(_AFTER_MS))
-    return ((200, ""), (503, _error), (400, _error))[result]
-
-
-def failure() -> str:
-    return _error if _has_failed else "the state cannot be saved" if _k32driver.state()[6] else ""
-
-
-def add_level(report: dict) -> None:
-    """It is reported also while the readings fail, unless it is unknown."""
-    if not _has_failed:
-        is_on, brightness = _k32driver.state()[:2]
-        level = report["readings"] if report["ok"] else report.setdefault("output", {})
-        level["on"] = is_on if _seen is None else _seen
-        if is_dimmable or "brightness_pct" in driver._readings:
-            level["brightness_pct"] = brightness or driver._readings["brightness_pct"]
-
-
-def add_control(report: dict) -> None:
-    report["manual_at"], control, rule = _k32driver.state()[3:6]
-    report["uptime_ms"] = _k32.uptime_ms()
-    if control:
-        report[("set_by", "held_by", "blocked_by")[control - 1]] = rule
+_k32driver.bind(Output.write, Output.claim, lambda output: output.publish())

@@ -126,9 +126,22 @@ def output(function: Callable | None = None, *, dimmable: bool = False) -> Calla
 
     The Device then has the reading `on`, and the actions and settings of a built-in switch or light.
     """
-    from kube32._driver_switch import declare
+    from kube32._driver_switch import Output
 
-    return declare(function, dimmable) if function else lambda function: declare(function, dimmable)
+    def register(function: Callable) -> Callable:
+        return Output.get("on").attach(function, dimmable)
+
+    return register(function) if function else register
+
+
+def outputs(*names: str, type: str = "switch") -> Callable:
+    """Decorates the function that sets several outputs. It gets the index of a name, and True or False.
+
+    Each is a `type` of entity: switch, valve, light or fan. Rules and commands call it DEVICE.NAME.
+    """
+    from kube32._driver_outputs import declare
+
+    return lambda function: declare(names, type, function)
 
 
 def entity(name: str, type: str = "sensor", device_class: str | None = None, **members: object) -> None:
@@ -173,7 +186,7 @@ def _measure() -> None:
     """Runs as a thread, so that requests are served while it sleeps."""
     global _readings, _error, _failures, _read_at, _read_ms, _due_ms, _has_news
     try:
-        writes = _output and _output.writes
+        writes = _k32driver.writes()
         if hasattr(values := _read(), "send"):
             from kube32._driver_async import result_of
 
@@ -184,8 +197,8 @@ def _measure() -> None:
                 print("the driver has a reading again")
             _error, _failures, _has_news = "", 0, True
             _read_at, _read_ms = _k32.unix_time_ms(), _k32.uptime_ms()
-            if _output and _output.writes == writes:
-                _output.observe(values.get("on"))
+            if _output and _k32driver.writes() == writes:
+                _output.observe(values)
     except Exception as error:
         _failures += 1
         if _failures < _ATTEMPTS:
@@ -283,10 +296,12 @@ def _handle(head: bytes, body: bytes) -> None:
         status, refusal = 400, "the actions are: none" if method == b"POST" else "use GET or POST"
     report = _report(refusal)
     if not (report["ok"] or refusal):
+        if status:  # it has carried a command out
+            report.setdefault("output", {})
         status, report["wiring"] = status or 503, _getenv("DEVICE_WIRING", "")
     report["driver"], report["node"] = _getenv("DEVICE_DRIVER"), _getenv("NODE_NAME")
     if _output:
-        _output.add_control(report)
+        _k32driver.add_control(None, report)
     if (names := target.partition(b"?only=")[2]) and report["ok"]:  # for the rules, whose buffer is small
         report["readings"] = {
             name: _readings[name] for name in names.decode().split(",") if name in _readings

@@ -9,12 +9,14 @@ _unsaved = None
 
 def load(default: object = None) -> object:
     """The last value that was saved, or the default."""
+    global _was_loaded
+    _was_loaded = True  # a driver that has this variable restores its outputs itself
     data = _unsaved or _stored()[0]
     return json.loads(data) if data else default
 
 
 def _stored() -> tuple[bytes, bytes, bytes]:
-    """The JSON, and then the mark and the number that a Device's output appends for `restore`."""
+    """The JSON, and then the mark and the rest of what a Device's outputs append for `restore`."""
     try:
         data = bytearray(_k32.state_load(bytearray(1)))
         _k32.state_load(data)
@@ -38,7 +40,7 @@ def save(value: object) -> bool:
 def _write() -> bool:
     global _unsaved
     data, _unsaved = _unsaved, None
-    trailer = b"".join(_stored()[1:]) if _k32.getenv("CONFIG_RESTORE") else b""
+    trailer = b"".join(_stored()[1:]) if _k32.getenv("DEVICE_NAME") else b""
     if _k32.state_save(data + trailer if trailer else data) is None:
         from kube32 import after
 

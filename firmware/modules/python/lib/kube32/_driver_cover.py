@@ -1,0 +1,51 @@
+"""A cover as an output. It is on while it moves, and `stop` is its "off"."""
+
+from kube32 import driver
+from kube32._driver_actions import call, check, has_bus
+from kube32._driver_outputs import Named
+
+# The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
+_DOORS = ("door", "garage", "gate", None)
+
+
+class Cover(Named):
+    _may_move = _was_moving = False
+
+    def key(self, key: str) -> str:
+        """No setting can start the motor."""
+        return super().key(key) if key == "max-on-s" else "state.no-" + key
+
+    def start(self) -> None:
+        if not self._has_started:
+            self._may_move = driver._entities["state"].get("class") not in _DOORS and has_bus()
+            super().start(not self._may_move)
+
+    def level_in(self, members: dict) -> bool | None:
+        return "position_pct" in members or None
+
+    def command(self, name: str, members: dict) -> tuple[int, str] | None:
+        if name not in ("open", "close", "stop") or name not in driver._actions:
+            return None
+        check(name, members)
+        return self.send("set", {"on": name != "stop"}, lambda: self._act(name, members))
+
+    def set(self, percent: int, members: dict) -> None:
+        if members:
+            self._act("set", members)
+        elif percent:
+            raise ValueError("send open or close")
+        elif self._may_move:
+            self._act("stop", members)
+
+    def _act(self, name: str, members: dict) -> None:
+        call(driver._actions[name][0], **members)
+        self._may_move = name != "stop"
+
+    def observe(self, values: dict) -> None:
+        """Only a change counts, so that a late reading does not repeat a `stop`."""
+        if (is_moving := values.get("state") in ("opening", "closing")) != self._was_moving:
+            self._may_move = self._was_moving = is_moving
+            super().observe({"state": is_moving})
+
+    def add_level(self, report: dict) -> None:
+        """Only the driver knows the reading."""

@@ -1,0 +1,203 @@
+"""The outputs that have a name of their own, and the commands that name them."""
+
+import json
+
+import _k32
+import _k32driver
+from micropython import const
+
+import kube32._driver_group as group
+from kube32 import driver
+from kube32._driver_actions import check
+from kube32._driver_switch import Output, earlier, outputs
+
+if False:  # for editors
+    from collections.abc import Callable
+
+_MOST = const(16)
+_SHARED = const(3)  # WRITE_SHARED in output_part.h
+_RESERVED = ("action", "all", "for_s", "on", "rule")
+
+
+class Named(Output):
+    """A switch, valve, light or fan."""
+
+    _published = None
+
+    def key(self, key: str) -> str:
+        own = f"{self.name}.{key}"
+        return own if driver._variable("CONFIG_", own) else "all." + key
+
+    def start(self, keeps_level: bool = False) -> None:
+        """A Device whose main output is restored expects the rest of its part to stay as it is."""
+        if not self._has_started:
+            super().start(keeps_level or driver._variable("CONFIG_", "restore") in ("true", "on", "1"))
+
+    def value(self, is_on: bool) -> object:
+        """A level as its reading, and as its member of `set`."""
+        return is_on
+
+    def is_on(self) -> bool:
+        return _k32driver.state(self)[0] if self._seen is None else self._seen
+
+    def publish(self) -> None:
+        """Only a change, because the rules read each output after an event."""
+        control = _control_of(self)
+        news = self.is_on(), control["manual_at"], "blocked_by" in control, self.failure()
+        if news != self._published:
+            self._published = news
+            super().publish()
+
+    def observe(self, values: dict) -> None:
+        super().observe(values)
+        if self._seen is False and self.name in earlier:  # another output's "off" may repeat these members
+            earlier[self.name] = self.value(False)
+
+    def add_level(self, report: dict) -> None:
+        if not self._has_failed:
+            level = report["readings"] if report["ok"] else report.setdefault("output", {})
+            level[self.name] = self.value(self.is_on())
+
+    def describe(self, units: dict, actions: dict) -> None:
+        if units.setdefault(self.name, "bool") == "bool":
+            actions.setdefault("set", {}).update({self.name: "bool"}, action="set", for_s="s")
+
+    def level_in(self, members: dict) -> object:
+        """What the members of a `set` ask of it; None for nothing."""
+        return members.get(self.name)
+
+    def command(self, name: str, members: dict) -> tuple[int, str] | None:
+        return None
+
+    def serve(self, method: bytes, body: bytes) -> tuple[int, dict]:
+        """Under /outputs/NAME, it responds like a Device that has nothing else."""
+        status, error = (503, self._error) if self._has_failed else (200, "")
+        if method == b"POST":
+            status, error = self._post(body)
+        elif method != b"GET":
+            status, error = 400, "use GET or POST"
+        report = {"ok": False, "error": error} if error else {"ok": True, "readings": {"on": self.is_on()}}
+        return status, report | _control_of(self)
+
+    def _post(self, body: bytes) -> tuple[int, str]:
+        try:
+            members = dict(json.loads(body))
+        except (ValueError, TypeError):
+            return 400, "send a JSON object"
+        name = str(members.pop("action", ""))
+        if surplus := [key for key in members if key not in ("on", "for_s", "rule")]:
+            if members.get("on") is False:
+                self.send(name, {"on": False})
+            return 400, f"{name} has no member {surplus[0]}"
+        _k32driver.set_timer(driver._tick, 0)
+        return self.send(name, members)
+
+
+def _control_of(output: Output) -> dict:
+    _k32driver.add_control(output, control := {})
+    return control
+
+
+def _handle(head: bytes, body: bytes) -> None:
+    method, target = head.split(None, 2)[:2]
+    for name, output in outputs.items():
+        if name != "on" and target == b"/outputs/" + name:
+            group.start()
+            status, report = output.serve(method, body)
+            _k32.resp_begin(status, "application/json")
+            _k32.resp_write(driver._json(report))
+            return
+    driver._handle(head, body)
+
+
+def declare(names: tuple[str, ...], type: str, function: Callable) -> Callable:
+    if type not in ("switch", "valve", "light", "fan"):
+        raise ValueError("the type of an output is switch, valve, light or fan")
+    for index, name in enumerate(names):
+        if not is_free(name):
+            raise ValueError(f"an output cannot be named {name!r}, or the Device has {_MOST} already")
+        Named.get(name).attach(lambda on, index=index: function(index, on))
+        driver._entities.setdefault(name, {"type": type})
+    return function
+
+
+def is_free(name: str) -> bool:
+    """Whether the Device can have one more output, with this name."""
+    is_word = type(name) is str and all(each.isalpha() or each in "0123456789_-" for each in name)
+    return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(outputs) < _MOST
+
+
+def _set(members: dict) -> tuple[int, str] | None:
+    """Takes a `set` that names outputs. Those that it turns off are off even if the rest is refused."""
+    levels = {}
+    for name, output in outputs.items():
+        if (level := members.get(name) if name == "on" else output.level_in(members)) is not None:
+            levels[output] = level
+    if all(output.name == "on" for output in levels):
+        if "on" not in outputs and "set" not in driver._actions:
+            raise ValueError("the outputs are: " + ", ".join(sorted(outputs)))
+        return None
+    try:
+        result = _set_levels(levels, members.copy())
+    except ValueError as error:
+        result = 400, str(error)
+    for output, level in levels.items():
+        if result[1] and level is False:
+            output.send("set", {"on": False})
+    return result
+
+
+def _set_levels(levels: dict[Output, object], members: dict) -> tuple[int, str]:
+    """`for_s` is the main output's if the command has `on`, and otherwise that of each output."""
+    common = {key: members.pop(key) for key in ("for_s", "rule") if key in members}
+    commands, main = {}, outputs.get("on")
+    for output, level in levels.items():
+        if type(level) is not bool:
+            raise ValueError(f"{output.name} must be of type bool")
+        if level and (rule := _control_of(output).get("blocked_by")):
+            raise ValueError(f"blocked by {rule}")
+        commands[output] = common | {"on": level}
+        if main in levels and output is not main:
+            commands[output].pop("for_s", None)
+        if output.function:
+            del members[output.name]
+    if main and main.dimmable and "brightness_pct" in members:
+        commands.setdefault(main, {})["brightness_pct"] = members.pop("brightness_pct")
+    check("set", members)
+
+    # The driver's own action gets all its members in one call. An output that is turned on makes that call,
+    # because only such a command can be refused.
+    order = sorted(commands, key=lambda output: (levels.get(output, True), output is main))
+    shared = [output for output in order if not output.function]
+    leader = shared[-1] if shared else order[0]
+    for output in order:
+        if output is leader and len(shared) > 1:
+            result = _set_together(shared, commands, members)
+        elif output is leader:
+            result = output.send("set", members | commands[output])
+        elif output.function:
+            result = output.send("set", commands[output])
+        else:
+            continue
+        if result[1]:
+            break
+    return result
+
+
+def _set_together(shared: list[Output], commands: dict[Output, dict], members: dict) -> tuple[int, str]:
+    leader = shared.pop()
+
+    def write() -> int:
+        leader.set(100, members)
+        return _SHARED
+
+    result = leader.send("set", commands[leader], write)
+    for output in () if result[1] else shared:
+        if (own := output.send("set", commands[output], lambda: _SHARED))[1]:  # its max-on-s is shorter
+            output.send("set", {"on": False})
+            result = own
+    return result
+
+
+group.set_named = _set
+_k32.hook(0, _handle)
