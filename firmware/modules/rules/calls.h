@@ -11,7 +11,10 @@ enum { TIMEOUT_MS = 2000, RETRY_MS = 1000, POLL_MS = 5000 };
 NOINLINE static int32_t call(uint32_t device, const char *body, uint32_t length, uint32_t *response_length) {
     const uint32_t url_at = line_length;
     put_device("http://", device);
-    put("/");
+    const char *output = output_suffix(device);
+    line_length -= text_length(output);
+    put(*output ? FLASH("/outputs/") : "/");
+    put(output + (*output != 0));
     char unused;
     int32_t status = k32_http_call(length ? "POST" : "GET", length ? 4 : 3, line + url_at,
                                    line_length - url_at, "", 0, body, length, length ? &unused : inbox,
@@ -31,7 +34,7 @@ NOINLINE static void add_to_url(uint32_t *length, const char *part) {
 static int32_t fetch_report(uint32_t device, uint32_t *response_length) {
     if (!devices[device].is_large) {
         const int32_t status = call(device, "", 0, response_length);
-        if (status != K32_ERR_TOOBIG)
+        if (status != K32_ERR_TOOBIG || *output_suffix(device))
             return status;
     }
     uint32_t length = 0;

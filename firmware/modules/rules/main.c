@@ -115,6 +115,14 @@ K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
     return size <= sizeof inbox ? inbox : 0;
 }
 
+static int belongs_to(uint32_t device, Text name) {
+    const Text host = {device_name(device), output_suffix(device) - device_name(device)};
+    uint32_t same = 0;
+    while (same < host.length && same < name.length && host.at[same] == name.at[same])
+        same++;
+    return same == host.length && same == name.length;
+}
+
 K32_EXPORT("k32_event")
 int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint32_t payload_length) {
     (void)payload, (void)payload_length;
@@ -122,7 +130,7 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
     cut(&name, '.');
     enter();
     for (uint32_t device = 0; device < program.header.devices; device++)
-        if (text_is(name, device_name(device))) {
+        if (belongs_to(device, name)) {
             devices[device].has_events = 1;
             devices[device].poll_at_ms = now_ms;
         }

@@ -29,7 +29,7 @@ typedef struct {
 } Term;
 
 // `argument` is a brightness, the text to send, the reading to add to, or OFF_ENDS_OWN. `value` is a duration
-// in milliseconds, or a number in thousandths.
+// in milliseconds, a number in thousandths, or SEND_IS_OFF.
 typedef struct {
     uint8_t kind, device, argument, text;
     int32_t value;
@@ -90,13 +90,21 @@ static const char *text_in(const Program *program, uint32_t number) {
     return at;
 }
 
-// A name becomes part of a URL, so it must not be able to name an outside host.
+// A name is DEVICE or DEVICE.OUTPUT. It becomes part of a URL, so it must not be able to name an outside
+// host.
 static int is_device_name(const char *name) {
-    uint32_t length = 0;
-    for (char c; (c = name[length]); length++)
-        if (c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z'))
+    uint32_t length = 0, is_output = 0;
+    for (char c; (c = *name++);) {
+        const int is_in_label = c == '-' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z');
+        const int is_valid = is_in_label || (is_output && (c == '_' || (c >= 'A' && c <= 'Z')));
+        if (c == '.' && length && !is_output) {
+            is_output = 1;
+            length = 0;
+        } else if (!is_valid || ++length > (is_output ? MAX_OUTPUT_NAME : 63)) {
             return 0;
-    return length && length < 64;
+        }
+    }
+    return length != 0;
 }
 
 // Checks every index, so that no other code has to.

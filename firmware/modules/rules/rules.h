@@ -99,6 +99,29 @@ static void add_to_number(const Action *action) {
         *value += action->value;
 }
 
+// Logs the members of a `set` as KEY=VALUE. They come from its body, so that they take no space in the
+// program.
+NOINLINE static void put_members(const Action *action) {
+    if (!text_is(whole(text(action->text)), FLASH("set")))
+        return;
+    Text body = whole(text(action->argument));
+    unwrap(&body, '{', '}');
+    cut_json(&body, ',');
+    while (body.length) {
+        Text key = cut_json(&body, ':');
+        const Text value = cut_json(&body, ',');
+        unwrap(&key, '"', '"');
+        if (text_is(key, FLASH("rule")) || line_length + key.length + value.length + 2 > MAX_LOG_BYTES)
+            return;
+        put(" ");
+        for (uint32_t i = 0; i < key.length; i++)
+            line[line_length++] = key.at[i];
+        put(FLASH("="));
+        for (uint32_t i = 0; i < value.length; i++)
+            line[line_length++] = value.at[i];
+    }
+}
+
 NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
     const uint32_t kind = kind_of(action), device = action->device;
     put(separator);
@@ -107,6 +130,8 @@ NOINLINE static void perform(uint32_t index, const Action *action, const char *s
         put(" ");
     }
     put(text(action->text));
+    if (kind == DO_SEND)
+        put_members(action);
     begin_command();
     if (kind == DO_TOGGLE) // a lost event must not reverse it
         poll(device);
@@ -156,7 +181,9 @@ NOINLINE static void run_actions(uint32_t index, const Action *action, int is_dr
     state->progress = 0;
     state->at_ms = is_dropped ? state->at_ms : now_ms - waited_ms(index, 0);
     for (; action && !state->progress; action = next_action(action)) {
-        if (is_dropped ? kind_of(action) != DO_OFF : kind_of(action) > DO_WAIT)
+        const int is_off =
+            kind_of(action) == DO_OFF || (kind_of(action) == DO_SEND && action->value == SEND_IS_OFF);
+        if (is_dropped ? !is_off : kind_of(action) > DO_WAIT)
             continue;
         if (repeated && !(repeated & bit_of(index, action)))
             continue;

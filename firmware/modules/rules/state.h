@@ -102,6 +102,14 @@ static Text whole(const char *string) {
     return (Text){string, text_length(string)};
 }
 
+// The end of an entry's name: ".OUTPUT", or "" for a whole Device.
+NOINLINE static const char *output_suffix(uint32_t device) {
+    const char *at = device_name(device);
+    while (*at && *at != '.')
+        at++;
+    return at;
+}
+
 NOINLINE static void flush(void) {
     if (is_answering)
         k32_resp_write(line, line_length);

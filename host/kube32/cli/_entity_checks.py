@@ -1,4 +1,4 @@
-"""Names the entities of a driver that Home Assistant will not get as they are declared."""
+"""Names the entities of a driver that Home Assistant will not get as they are declared, or that a limit misses."""
 
 from collections.abc import Collection, Iterator
 
@@ -9,6 +9,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.contract.data import load
 from kube32.contract.devices import DESCRIPTIONS, setting_key
 from kube32.contract.mqtt import BOUNDS, ENTITIES
+from kube32.formats import _outputs
 from kube32.formats._entities import TYPES, Description, is_valid_member
 from kube32.formats.objects import Obj, spec_of
 from kube32.rules.model import quoted, unknown
@@ -25,7 +26,36 @@ async def warnings(client: ApiClient, device: Obj) -> list[str]:
         description = await RemoteDevice(client, device).description()
     except (ApiError, OSError):
         return []
-    return list(problems(Description.of_remote(description)))
+    config = spec_of(device).get("config", {})
+    return [*problems(Description.of_remote(description)), *unprotected(config, description)]
+
+
+def unprotected(config: Obj, description: Obj) -> Iterator[str]:
+    """The outputs that a setting leaves out, and the settings that name no output."""
+    main, named = _outputs.main_of(description), description.get("outputs", [])
+    further = _outputs.further(description.get("entities", {}))
+    outputs = [*[main] * (main == _outputs.MAIN), *named]
+    for key in config:
+        owner, _, setting = key.partition(".")
+        is_known = setting_key(owner) in map(setting_key, outputs) or (owner == _outputs.ALL and outputs)
+        if setting_key(setting) in _outputs.SETTINGS and not is_known:
+            yield f"the setting {key} has no effect: {unknown('output', owner, outputs, 'the driver')}"
+    settings = {setting_key(key): value for key, value in config.items()}
+    for key in _outputs.SETTINGS:
+        left_out = [
+            name for name in named if key not in _outputs.settings_of(settings, name, is_main=name == main)
+        ]
+        if key in settings and left_out and (key == "max-on-s" or not main):
+            yield (
+                f"{key} leaves out {', '.join(left_out)}; write all.{key} for every output, "
+                f"or name those that you mean, as in {main or left_out[0]}.{key}"
+            )
+    plain = [name for name in further if name not in named]
+    if plain and settings.keys() & {"max-on-s", "all-max-on-s"}:
+        yield (
+            f"max-on-s leaves out {', '.join(plain)}, which the driver does not serve as outputs; "
+            "use @driver.outputs in Python or OUTPUT_NAMES in C, or write on.max-on-s"
+        )
 
 
 def missing_peers(device: Obj, names: Collection[str]) -> Iterator[str]:
@@ -52,6 +82,9 @@ def problems(description: Description) -> Iterator[str]:
     for name, declared in description.declarations.items():
         for problem in _in_declaration(description, name, declared):
             yield f"the entity {quoted(name)}: {problem}"
+    for entity in description.entities():
+        if entity.type == "select" and "none" in map(str.lower, entity.declared["options"]):
+            yield f"the entity {quoted(entity.name)}: Home Assistant shows the option 'none' as unknown; rename it"
     if left_out := description.announced()[1]:
         names = ", ".join(f"{entity.type} {quoted(entity.name)}" for entity in left_out)
         yield (

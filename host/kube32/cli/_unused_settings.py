@@ -9,6 +9,7 @@ from pathlib import Path
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import setting_key
+from kube32.contract.mqtt import OUTPUT_TYPES
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.sdk import _loader
@@ -28,12 +29,14 @@ def in_python(device: Obj, file: Path) -> list[str]:
 def in_module(device: Obj, module: bytes) -> list[str]:
     """The same for a compiled driver, whose data has the name of each variable that it reads."""
     encodings = ("utf-8", "utf-16-le")  # the second is AssemblyScript's
-    return _warnings(
-        device,
-        lambda key: any(
-            variable_name(_PREFIX, key).encode(each).rstrip(b"\0") in module for each in encodings
-        ),
-    )
+
+    def is_used(key: str) -> bool:
+        # The C template computes the variable of OUTPUT.KEY from the bare prefix and that of KEY.
+        if setting_key(rest := key.partition(".")[2]) in _OF_OUTPUTS and f"{_PREFIX}\0".encode() in module:
+            key = rest
+        return any(variable_name(_PREFIX, key).encode(each).rstrip(b"\0") in module for each in encodings)
+
+    return _warnings(device, is_used)
 
 
 async def in_cluster(client: ApiClient, devices: Iterable[Obj]) -> list[str]:
@@ -90,7 +93,9 @@ def _patterns(nodes: list[ast.AST]) -> Iterator[str]:
 
     calls["action"] = [c for c in calls.get("action", ()) if c.args and _pattern(c.args[0]) in ("set", "*")]
     if "output" in calls or (takes("action", "on") and takes("readings", "on")):
-        yield from _OF_OUTPUTS
+        yield from (prefix + key for prefix in ("", "on.", "all.") for key in _OF_OUTPUTS)
+    if "outputs" in calls or ("entity" in calls and {*texts} & {*OUTPUT_TYPES}):
+        yield from (f"*{key}" for key in _OF_OUTPUTS)  # the running driver tells which outputs there are
     if takes("output", "dimmable"):
         yield "brightness-pct"
 

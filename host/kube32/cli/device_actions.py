@@ -1,7 +1,6 @@
 """Turns the words of `kube32-cli devices set` into an action, and checks it against the driver's description."""
 
 import asyncio
-import json
 import re
 from collections.abc import Sequence
 
@@ -10,14 +9,15 @@ from kube32.cli.devices import find
 from kube32.cli.errors import CliError
 from kube32.cli.output import pairs
 from kube32.client.devices import RemoteDevice
+from kube32.formats import _outputs
 from kube32.formats._entities import Description, state_of
 from kube32.formats.devices import problem_of
 from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj, status_of
 from kube32.formats.rule_reasons import duration_text
+from kube32.rules.model import unknown
 
 _PERCENT = re.compile(r"([0-9]{1,9})%")
-_JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
 NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"
 _DURATION = "for_s"
@@ -48,7 +48,8 @@ async def description_of(cluster: Cluster, name: str) -> Obj:
 
 async def decider_of(cluster: Cluster, name: str) -> str:
     """Who decides an output, or "" if its driver does not tell. Raises CliError unless the Device is Running."""
-    report = await (await _running(cluster, name)).report()
+    device, _, output = name.partition(".")
+    report = await (await _running(cluster, device))._output(output).report()
     if not isinstance(manual_at := report.get("manual_at"), int):
         return ""
     state = "on" if state_of(report).get("on") else "off"
@@ -95,19 +96,13 @@ def reading_lines(description: Obj) -> list[str]:
 def usage_of(actions: Obj) -> list[str]:
     """What may follow `devices set NAME`, for each action."""
     members = actions.get("set", {})
-    found = ["on", "off"] * ("on" in members) + ["0% to 100%"] * (_BRIGHTNESS in members)
+    found = ["on", "off"] * ("on" in members) + ["0% to 100%"] * bool(_outputs.percent_member(actions))
     found += ["on --for DURATION"] * ({"on", _DURATION} <= members.keys())
     found += ["NUMBER"] * (_VALUE in members)
     for action, kinds in actions.items():
         if action != "set" or kinds.keys() - {"on", _BRIGHTNESS, _VALUE, *[_DURATION] * ("on" in kinds)}:
             found.append(" ".join([action, *(f"{key}=<{kind}>" for key, kind in kinds.items())]))
     return found
-
-
-def _member(text: str, kind: object) -> object:
-    if kind == "bool" and text in ("on", "off"):
-        return text == "on"
-    return json.loads(text) if kind != "string" and _JSON_SCALAR.fullmatch(text) else text
 
 
 def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
@@ -122,15 +117,13 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     elif percent := _PERCENT.fullmatch(word):
         if (level := int(percent[1])) > 100:
             raise CliError(f"{word}: the brightness must be from 0% to 100%")
-        action = (
-            {"action": "set", "on": True, _BRIGHTNESS: level} if level else {"action": "set", "on": False}
-        )
-        if _BRIGHTNESS not in actions.get("set", {}):
+        if not (member := _outputs.percent_member(actions)):
             return None
+        action = {"action": "set", "on": True, member: level} if level else {"action": "set", "on": False}
     for key, value in pairs(members, "the argument").items():
         if key in action:
             raise CliError(f"{key}={value} conflicts with {word}")
-        action[key] = _member(value, actions.get(action["action"], {}).get(key))
+        action[key] = _outputs.member_value(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
     return action if known is not None and action.keys() <= {"action", *known} else None
 
@@ -143,13 +136,49 @@ def _duration_member(duration: str, members: Sequence[str]) -> str:
     return f"{_DURATION}={milliseconds / 1000}"
 
 
+async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[str, RemoteDevice], Obj]:
+    """What DEVICE, DEVICE.OUTPUT or DEVICE.all stands for in a command, by output, and its actions."""
+    description = await device.description()
+    owner, dot, output = name.partition(".")
+    actions, main = description["actions"], _outputs.main_of(description)
+    names = [*[main] * (main == _outputs.MAIN), *description.get("outputs", ())]
+    if not dot and names and word in ("on", "off", "toggle") and word not in actions:
+        if not (output := main):
+            raise CliError(
+                f"name an output of device {owner}: {', '.join(f'{owner}.{each}' for each in names)}"
+            )
+    elif not dot:
+        return {_outputs.MAIN: device}, actions
+    if output == _outputs.ALL and names:
+        if word != "off":
+            raise CliError(f"{name} takes only off; name each output that is to be turned on")
+        return {each: device._output(each) for each in names}, _outputs.ACTIONS
+    if output not in names:
+        raise CliError(str(unknown("output", output, names, f"device {owner}")))
+    if output == _outputs.MAIN:
+        return {output: device}, actions
+    return {output: device._output(output)}, _outputs.ACTIONS
+
+
+async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:
+    """Sends the action to each, also after one has failed. Returns the report, or raises CliError."""
+    reports = {output: await target.act(action) for output, target in targets.items()}
+    for report in reports.values():
+        if not report["ok"] and not report.get("done"):
+            raise CliError(f"device {name}: {problem_of(report)}", 1)
+    if len(reports) == 1:
+        return reports.popitem()[1]
+    holds = next(({"held_by": each["held_by"]} for each in reports.values() if "held_by" in each), {})
+    return {"ok": True, "readings": {key: state_of(each).get("on") for key, each in reports.items()}, **holds}
+
+
 async def operate(
     cluster: Cluster, name: str, word: str, members: Sequence[str], duration: str | None = None
 ) -> Obj:
     """Sends the action and returns the new report. Raises CliError if it is refused or fails."""
     limit = [] if duration is None else [_duration_member(duration, members)]
-    device = await _running(cluster, name, _START_S)
-    actions = (await device.description())["actions"]
+    device = await _running(cluster, name.partition(".")[0], _START_S)
+    targets, actions = await _addressed(device, name, word)
     if not actions:
         raise CliError(f"device {name} has no actions")
     if (action := action_of(word, [*members, *limit], actions)) is None:
@@ -157,7 +186,4 @@ async def operate(
         raise CliError(
             f'device {name} does not support "{typed}"; its actions are: {", ".join(usage_of(actions))}'
         )
-    report = await device.act(action)
-    if not report["ok"] and not report.get("done"):
-        raise CliError(f"device {name}: {problem_of(report)}", 1)
-    return report
+    return await _act(targets, name, action)

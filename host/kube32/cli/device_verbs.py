@@ -70,13 +70,21 @@ def get(context: click.Context, /, **options: Any) -> None:
 def describe(context: click.Context, name: str, output: str) -> None:
     """List a Device's readings and actions, and who decides an output."""
     from kube32.cli.device_actions import decider_of, description_of, reading_lines, usage_of
+    from kube32.client.api import ApiError
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
         description = await description_of(cluster, plain_name("Device", name))
         is_output = "on" in description["actions"].get("set", {})
         decider = await decider_of(cluster, plain_name("Device", name)) if is_output else ""
+        named = {}
+        for each in description.get("outputs", ()):
+            try:
+                named[each] = await decider_of(cluster, f"{plain_name('Device', name)}.{each}")
+            except ApiError as error:  # as for a user who may only read
+                named[each] = f"unknown: {error.message}"
         if as_json:
+            description |= {"outputsDecidedBy": named} if named else {}
             print_json(description | ({"decidedBy": decider} if decider else {}))
         else:
             readings = reading_lines(description)
@@ -84,6 +92,8 @@ def describe(context: click.Context, name: str, output: str) -> None:
                 print(title, *(lines or ["none"]), sep="\n  ")
             if decider:
                 print("Decided by:", decider, sep="\n  ")
+            if named:
+                print("Outputs:", *(f"{each}: {text}" for each, text in named.items()), sep="\n  ")
         return 0
 
     run_in_cluster(context.obj, verb)
@@ -111,6 +121,7 @@ def set_device(
 
     A percentage such as 40% turns a light on at that brightness, and KEY=VALUE sets an entity, as in `mode=dry`.
     `describe` lists the other actions, such as `led r=0 g=32 b=0` for the LED of a weighing scale.
+    NAME can be one output of a Device, as in `garden.lawn on`, and `garden.all off` turns each off.
     Prints the new readings.
     """
     from kube32.cli.device_actions import NUMBER, hold_warning, operate

@@ -1,6 +1,7 @@
 """Reads and operates a Device through its driver's HTTP API (docs/guide/devices.md)."""
 
 from http import HTTPStatus
+from urllib.parse import quote
 
 import orjson
 
@@ -16,18 +17,20 @@ _TIMEOUT_S = 10.0
 class RemoteDevice:
     """The methods raise ApiError, or OSError if the cluster does not respond. Only `act` needs pods/proxy."""
 
-    def __init__(self, client: ApiClient, device: Obj) -> None:
+    def __init__(self, client: ApiClient, device: Obj, output: str = "") -> None:
+        """With `output`, it stands for that one of the description's `outputs`, as a switch."""
+        self._path = f"outputs/{quote(output, safe='')}" if output else ""
         self._client = client
         self._device = device
 
     async def report(self) -> Obj:
         """The response to GET /, which has an error instead of readings if the part does not answer."""
-        return self._report_in(*await self._send("GET", ""))
+        return self._report_in(*await self._send("GET", self._path))
 
     async def description(self) -> Obj:
         """`readings` has the unit of each reading, and `actions` the members of each action by its name.
 
-        It also has `ranges`, `classes` and `entities`, by name, if the driver does.
+        It also has `ranges`, `classes` and `entities`, by name, and the list `outputs`, if the driver does.
         """
         status, body = await self._send("GET", "describe")
         if status not in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
@@ -45,6 +48,7 @@ class RemoteDevice:
                 for action in (actions if isinstance(actions, list) else [])
                 if isinstance(action, dict) and "action" in action
             },
+            **({"outputs": [*map(str, found["outputs"])]} if isinstance(found.get("outputs"), list) else {}),
             **{
                 key: found[key]
                 for key in ("ranges", "classes", "entities")
@@ -57,10 +61,13 @@ class RemoteDevice:
 
         It has `done` if an output has carried the action out although the Device's readings fail.
         """
-        status, body = await self._send("POST", "", orjson.dumps(action))
+        status, body = await self._send("POST", self._path, orjson.dumps(action))
         report = self._report_in(status, body)
         is_done = status == HTTPStatus.OK and not report["ok"] and isinstance(report.get("output"), dict)
         return report | {"done": True} if is_done else report
+
+    def _output(self, name: str) -> "RemoteDevice":
+        return RemoteDevice(self._client, self._device, "" if name == "on" else name)
 
     def _report_in(self, status: int, body: bytes) -> Obj:
         if report := parse_report(body):
@@ -78,7 +85,7 @@ class RemoteDevice:
         target = f"{resource_of('Pod').object_path(namespace_of(self._device), pod, 'proxy')}/{path}"
         headers = {"Content-Type": "application/json"} if body else None
         answer = await self._request(method, target, headers, body)
-        if method == "GET" and answer[0] == HTTPStatus.FORBIDDEN:
+        if method == "GET" and path in ("", "describe") and answer[0] == HTTPStatus.FORBIDDEN:
             target = resource_of("Device").object_path(*key_of(self._device), "readings")
             second = await self._request(method, target + "?describe=true" * bool(path))
             return answer if second[0] == HTTPStatus.FORBIDDEN else second

@@ -54,7 +54,8 @@ async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
                 raise
             message = f"cannot read the state from its pod: {error}"
     states = found.get("rules") or [{"state": "unknown", "fired": None}] * len(rules)
-    names, devices = [rule["name"] for rule in rules], data.get("devices", "").split(",")
+    names = [rule["name"] for rule in rules]
+    devices = (data.get("endpoints") or data.get("devices", "")).split(",")
     return {
         "name": labels_of(summary)[LABEL],
         "node": node_of(pod or {}),

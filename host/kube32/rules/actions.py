@@ -4,6 +4,7 @@ import json
 import math
 import re
 
+from kube32.formats import _outputs
 from kube32.formats.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
@@ -11,7 +12,6 @@ from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
 from kube32.rules.words import Words, is_number
 
 _PERCENT = re.compile(r"([0-9]{1,9})%")
-_JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,9})?")
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
 # A raw "set" with these members would bypass the precedence and the interlocks.
 _LEVEL = {"on", "for_s", "brightness_pct"}
@@ -21,11 +21,11 @@ _MAX_BODY_BYTES = 128
 
 def parse_actions(words: Words) -> list[Action]:
     """Reads all the words. Commas separate the actions."""
-    actions = [_action(words)]
+    actions = _actions(words)
     while words.accept(","):
         if is_number(words.next) and words.next not in words.devices:
             raise RulesError("unexpected ',' in a number; write decimals as in 21.5")
-        actions.append(_action(words))
+        actions += _actions(words)
     if words.next == "and":
         raise RulesError("separate actions with commas")
     if words.next:
@@ -33,13 +33,29 @@ def parse_actions(words: Words) -> list[Action]:
     return actions
 
 
-def _action(words: Words) -> Action:
+def _actions(words: Words) -> list[Action]:
+    """Those of one phrase: DEVICE.all gives one for each output."""
     name = words.take("an action such as 'lamp on'")
     if name == "wait" and (name not in words.devices or words.next[:1].isdigit()):
-        return Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())
-    if name == "block" and (name not in words.devices or words.next in words.devices):
+        return [Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())]
+    if name == "block" and (name not in words.devices or words.next.partition(".")[0] in words.devices):
         return _block(words)
-    device = words.device(name, "wait", "block")
+    device = words.device(name.partition(".")[0], "wait", "block")
+    lacks_verb = words.next in _SWITCHING and words.next not in _verbs(device)
+    if "." not in name and not (device.outputs and lacks_verb):
+        return [_action(words, device)]
+    outputs = words._outputs(name)
+    if name.endswith(f".{_outputs.ALL}"):
+        if not words.accept("off"):
+            raise RulesError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
+        return [_switch_action(words, output, "off") for output in outputs]
+    if "." in outputs[0].name and outputs[0].entities["on"].get("type") == "cover" and words.next != "off":
+        raise RulesError(f"a cover cannot be turned on; write '{device.name} open' or '{device.name} close'")
+    return [_action(words, outputs[0])]
+
+
+def _action(words: Words, device: Known) -> Action:
+    name = device.name
     verbs = _verbs(device)
     if not verbs:
         raise RulesError(f"{name} has no actions")
@@ -58,11 +74,11 @@ def _action(words: Words) -> Action:
     return _other_action(words, device, verb)
 
 
-def _block(words: Words) -> Action:
-    device = words.device(words.take("a switch or light"))
-    if not device.takes("set", "on"):
-        raise RulesError(f"{device.name} is not a switch or light")
-    return Action(fmt.DO_BLOCK, device.name, "block")
+def _block(words: Words) -> list[Action]:
+    """The text tells whether the rule names the one output that it means."""
+    word = words.take("a switch or light")
+    text = "block" if word.partition(".")[2] in ("", _outputs.ALL) else "block one"
+    return [Action(fmt.DO_BLOCK, output.name, text) for output in words._outputs(word)]
 
 
 def _sets_only_its_level(device: Known) -> bool:
@@ -80,7 +96,8 @@ def _switch_action(words: Words, device: Known, verb: str) -> Action:
     kind, brightness = _SWITCHING.get(verb, fmt.DO_ON), 0
     if percent := _PERCENT.fullmatch(verb):
         if not device.takes("set", "on", "brightness_pct"):
-            raise RulesError(f"{device.name} has no brightness")
+            advice = f"; write '{device.name} set speed_pct={percent[1]}, {device.name} on'"
+            raise RulesError(f"{device.name} has no brightness" + advice * device.takes("set", "speed_pct"))
         if (brightness := int(percent[1])) > 100:
             raise RulesError(f"{verb}: the brightness must be from 0% to 100%")
         kind = fmt.DO_ON if brightness else fmt.DO_OFF
@@ -126,12 +143,22 @@ def _other_action(words: Words, device: Known, verb: str) -> Action:
         if verb == "set" and key in _LEVEL and device.actions and device.takes("set", "on"):
             raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
         options = device.options(key) if verb == "set" else []
-        body[key] = json.loads(value) if _JSON_SCALAR.fullmatch(value) and not options else value.strip('"')
+        kind = "string" if options or value.startswith('"') else (device.actions or {}).get(verb, {}).get(key)
+        body[key] = _outputs.member_value(value.strip('"'), kind)
         if options and body[key] not in options:
             raise unknown("option", body[key], options, f"{device.name}.{key}")
     if verb == "set" and device.is_built_in and device.takes("set", "on", "color"):
         body["rule"] = "set color"  # without a name, it would be a manual command
-    return Action(fmt.DO_SEND, device.name, verb, _body(body))
+    return Action(fmt.DO_SEND, device.name, verb, _body(body), fmt.SEND_IS_OFF * _is_off(body, device))
+
+
+def _is_off(body: Obj, device: Known) -> bool:
+    """Whether an action turns an output off, and none on."""
+    types = _outputs.further(device.entities)
+    if body["action"] == "stop":
+        return types.get("state") == "cover" and not _outputs.may_be_door(device.entities)
+    levels = [value for key, value in body.items() if key in types and body["action"] == "set"]
+    return bool(levels) and all(level is False or level == "off" for level in levels)
 
 
 def _body(action: Obj) -> str:

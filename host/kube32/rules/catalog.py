@@ -1,9 +1,10 @@
 """What the Devices can read and do, from their manifests or from their running drivers."""
 
 import math
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from kube32.contract.devices import DESCRIPTIONS, readings_of, setting_key
+from kube32.formats import _outputs
 from kube32.formats.objects import Obj
 
 _LEASE_S = 60
@@ -23,6 +24,29 @@ class Known:
     entities: Obj = field(default_factory=dict)
     """The declarations of its running driver."""
     is_built_in: bool = True
+    outputs: tuple[str, ...] = ()
+    """Those beside `on` that its running driver serves by name."""
+
+    @property
+    def _main_output(self) -> str:
+        if self.actions is None:
+            return _outputs.MAIN
+        return _outputs.main_of({"actions": self.actions, "entities": self.entities, "outputs": self.outputs})
+
+    def _output(self, name: str) -> "Known":
+        """One of its outputs, which the rules treat like a Device with a switch."""
+        if name == _outputs.MAIN:
+            return self
+        return replace(
+            self,
+            name=f"{self.name}.{name}",
+            config=_outputs.settings_of(self.config, name, is_main=name == self._main_output),
+            readings={"on": "bool"},
+            actions=_outputs.ACTIONS,
+            has_control=True,
+            entities={"on": _mapping(self.entities.get(name))},
+            outputs=(),
+        )
 
     def takes(self, action: str, *members: str) -> bool:
         """Whether it has an action with these members. An unknown driver is assumed to."""
@@ -59,10 +83,21 @@ class Known:
         return max(0, int(min(_LEASE_S, self.setting("max-on-s", _LEASE_S)))) if self.has_time_limit else 0
 
 
+class _Catalog(dict[str, Known]):
+    """The Devices by name. It also finds DEVICE.OUTPUT, without listing it."""
+
+    def __missing__(self, name: str) -> Known:
+        device, _, output = name.partition(".")
+        if not output:
+            raise KeyError(name)
+        return self[device]._output(output)
+
+
 def known(device: Obj, description: Obj | None = None) -> Known:
     """`description` is that of the running driver, as RemoteDevice.description returns it."""
     spec = _mapping(device.get("spec"))  # no server has validated a manifest
     config = {setting_key(str(key)): value for key, value in _mapping(spec.get("config")).items()}
+    config |= _outputs.settings_of(config, _outputs.MAIN, is_main=True)
     spec = spec | {"config": config, "driver": str(spec.get("driver"))}
     readings = actions = None
     if description and (description["readings"] or description["actions"]):
@@ -86,6 +121,7 @@ def known(device: Obj, description: Obj | None = None) -> Known:
         has_control,
         entities,
         not spec.get("image"),
+        tuple((description or {}).get("outputs", ())),
     )
 
 

@@ -7,6 +7,7 @@ PROGRAM_PATH: Final = "/rules/program"
 MAX_PROGRAM_BYTES: Final = 2048
 MAX_RULES: Final = 48
 MAX_DEVICES: Final = 16
+MAX_OUTPUT_NAME: Final = 24
 MAX_READINGS: Final = 32
 NONE: Final = 255
 ZONE_START_MINUTE: Final = 28_401_120  # 2024-01-01T00:00Z
@@ -27,6 +28,8 @@ TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
 DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT, DO_BLOCK, DO_OVERRIDE = range(8)
 # The argument of an `off` that ends an `on` of its own sequence, and so suspends no hold.
 OFF_ENDS_OWN: Final = 1
+# The value of a DO_SEND that turns something off, so that a dropped sequence still sends it.
+SEND_IS_OFF: Final = 1
 ACTION_KIND, ACTION_LAST = 7, 8
 
 READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)

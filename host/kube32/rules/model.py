@@ -127,11 +127,18 @@ class RuleSet:
     @property
     def outputs(self) -> list[str]:
         """The Devices that its actions operate."""
-        return sorted({action.device for rule in self.rules for action in rule.actions} - {""})
+        return sorted(
+            {action.device.partition(".")[0] for rule in self.rules for action in rule.actions} - {""}
+        )
 
     @property
     def devices(self) -> list[str]:
         """The Devices that it uses. Those that it reads come first, led by the buttons."""
+        return list(dict.fromkeys(name.partition(".")[0] for name in self._endpoints))
+
+    @property
+    def _endpoints(self) -> list[str]:
+        """What the module calls: Devices, and outputs as DEVICE.OUTPUT."""
         readings = [reading for rule in self.rules for reading in rule.readings]
         names = [reading.device for reading in sorted(readings, key=lambda r: r.kind != fmt.READING_PRESS)]
         names += [name for group in self.interlocks for name in group]

@@ -121,7 +121,18 @@ def compile_text(
 
 def render(path: Path, devices: list[Obj], numbers_on: str = "", default_node: str = "") -> list[Obj]:
     """The objects for a rules file and the manifests of its Devices. Needs no cluster. Raises RulesError."""
-    return compile_text(read_file(path), path, devices, None, numbers_on, default_node).objects
+    compiled = compile_text(read_file(path), path, devices, None, numbers_on, default_node)
+    if problem := _unresolved(compiled.rule_set):
+        raise RulesError(f"{path}: {problem}")
+    return compiled.objects
+
+
+def _unresolved(rule_set: RuleSet) -> str:
+    """Why rules that could be checked cannot run, or ""."""
+    for name in rule_set._endpoints:
+        if name.endswith(".all"):
+            return f"only its running driver can tell the outputs in {name}; name each of them instead"
+    return ""
 
 
 def _metadata(rule_set: RuleSet, name: str) -> Obj:
@@ -148,6 +159,8 @@ def _summary(rule_set: RuleSet, program: bytes) -> Obj:
     metadata = _metadata(rule_set, pod_name(rule_set.name))
     data = {SUMMARY_KEY: json.dumps(rules, ensure_ascii=False), "devices": ",".join(rule_set.devices)}
     data["outputs"] = ",".join(rule_set.outputs)
+    if rule_set._endpoints != rule_set.devices:
+        data["endpoints"] = ",".join(rule_set._endpoints)
     data["id"] = str(id_of(program))
     if rule_set.uses_clock:
         data["timezone"] = str(rule_set.zone)

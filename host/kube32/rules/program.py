@@ -44,9 +44,9 @@ def _key(value: object, size: int) -> int:
 
 
 class _Encoder:
-    def __init__(self) -> None:
+    def __init__(self, endpoints: str) -> None:
         self.texts = _Table[str]("names and texts")
-        self.devices = _Table[str]("Devices", fmt.MAX_DEVICES)
+        self.devices = _Table[str](endpoints, fmt.MAX_DEVICES)
         self.readings = _Table[Reading]("readings", fmt.MAX_READINGS)
         self.terms = _Table[bytes]("comparisons")
         self.actions = _Table[bytes]("actions")
@@ -89,9 +89,9 @@ class _Encoder:
 
 
 def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
-    tables = _Encoder()
+    tables = _Encoder("Devices" if rule_set._endpoints == rule_set.devices else "Devices and named outputs")
     tables.texts.index("")
-    for name in rule_set.devices:
+    for name in rule_set._endpoints:
         tables.devices.index(name)
     rules = [tables.rule(rule) for rule in rule_set.rules]
     uses_clock = rule_set.uses_clock

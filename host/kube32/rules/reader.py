@@ -1,5 +1,6 @@
 """Reads a rules file and checks it against the Devices. Every error has a line."""
 
+import json
 import re
 import zoneinfo
 from collections.abc import Collection, Iterator, Mapping
@@ -17,7 +18,7 @@ from kube32.formats.yaml_io.scalars import NULL, PREFIX
 from kube32.rules import format as fmt
 from kube32.rules import meaning, traps
 from kube32.rules.actions import parse_actions
-from kube32.rules.catalog import Known, known
+from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
 from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quoted, unknown
 from kube32.rules.words import Words, duration
@@ -168,13 +169,11 @@ def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]
     names: list[str] = []
     for item in _list(node, "an interlock, such as [lawn, beds],", fmt.MAX_DEVICES):
         with _at(item):
-            device = Words("", devices).device(_text(item, "a Device's name"))
-            if not device.takes("set", "on"):
-                raise RulesError(f"{device.name} is not a switch or light")
-            if device.name in names:
-                raise RulesError(f"{device.name} is listed twice")
-        names.append(device.name)
-    if len(names) < 2:
+            for output in Words("", devices)._outputs(_text(item, "a Device's name")):
+                if output.name in names:
+                    raise RulesError(f"{output.name} is listed twice")
+                names.append(output.name)
+    if len(names) < 2 and not any(name.endswith(".all") for name in names):
         raise error_at(node, "an interlock needs at least two Devices")
     return tuple(names)
 
@@ -379,6 +378,10 @@ class _RuleReader:
         """Whether it only sets a state, so that repeating it after a restart does no harm."""
         if action.kind == fmt.DO_ON:
             return not action.value and "max-on-s" not in self._devices[action.device].config
+        if action.kind == fmt.DO_SEND and action.text == "set":
+            device, body = self._devices[action.device], json.loads(str(action.argument))
+            turned_on = [device._output(key) for key, value in body.items() if value is True]
+            return "for_s" not in body and not any("max-on-s" in each.config for each in turned_on)
         return action.kind == fmt.DO_OFF or (action.kind == fmt.DO_SEND and action.text.startswith("set "))
 
 
@@ -408,7 +411,7 @@ def read(text: str, name: str, devices: Mapping[str, Known]) -> tuple[RuleSet, d
     fields, name = _fields_and_name(text, name)
     rule_set, devices = (
         RuleSet(name, _zone(fields["timezone"]) if "timezone" in fields else None),
-        dict(devices),
+        _Catalog(devices),
     )
     for key, spec in _own_devices(fields).items():
         rule_set.numbers[key] = spec

@@ -3,6 +3,9 @@
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from kube32.formats import _outputs
+from kube32.formats._entities import Description
+from kube32.formats.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
@@ -27,6 +30,7 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
     """The warnings for one of `rules`, as they were written."""
     yield from _in_conditions(rule, rules, devices)
     yield from _in_presses(resolved(rule, rules, devices), rules)
+    yield from _in_blocks(resolved(rule, rules, devices), devices)
     for at, action in enumerate(rule.actions):
         if not action.device:
             continue
@@ -92,6 +96,40 @@ def _in_presses(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
             yield f"this also turns {name} on after each power cut; for a wall switch, add 'manual: true'"
 
 
+def _in_blocks(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
+    blocks = [action for action in rule.actions if action.kind == fmt.DO_BLOCK]
+    blocked = {action.device for action in blocks}
+    for name in {action.device.partition(".")[0] for action in blocks if action.text != "block one"}:
+        device = devices[name]
+        left_out = [each for each in _outputs.further(device.entities) if f"{name}.{each}" not in blocked]
+        if not left_out:
+            continue
+        advice = f"write 'block {name}.all'" if {*left_out} <= {*device.outputs} else device.upgrade_advice
+        yield (
+            f"the block leaves out {', '.join(f'{name}.{each}' for each in left_out)}; {advice}, "
+            f"or name the outputs that you mean, as in 'block {name}.{device._main_output or device.outputs[0]}'"
+        )
+
+
+def _in_members(body: Obj, device: Known) -> Iterator[str]:
+    kinds = (device.actions or {}).get(body.get("action", ""), {})
+    for key, value in body.items():
+        limits = Description({"entities": device.entities}).declared(key) if body["action"] == "set" else {}
+        refusal = f"the driver of {device.name} will refuse {key}={json.dumps(value)}"
+        is_number = type(value) in (int, float)
+        if kinds.get(key) == "bool" and not isinstance(value, bool):
+            yield f"{refusal}; write on or off"
+        elif kinds.get(key) == "number" and not is_number:
+            yield f"{refusal}; write a number"
+        elif is_number and not limits.get("min", value) <= value <= limits.get("max", value):
+            yield f"{refusal}, which is outside its limits"
+        elif body["action"] == "set" and key in device.outputs and isinstance(value, bool):
+            yield (
+                f"'set {key}' counts as a manual command, and is not repeated if it is lost; "
+                f"write '{device.name}.{key} {'on' if value else 'off'}'"
+            )
+
+
 def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -> Iterator[str]:
     name, blocks = device.name, action.kind == fmt.DO_BLOCK
     if action.kind == fmt.DO_OFF:
@@ -113,6 +151,7 @@ def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -
 
 def _in_sent(action: Action, device: Known) -> Iterator[str]:
     body = json.loads(action.argument) if isinstance(action.argument, str) else {}
+    yield from _in_members(body, device)
     amount = action.value / 1000 if action.kind == fmt.DO_ADD else body.get("value")
     if action.text.startswith("add ") and isinstance(amount, int | float) and device.config:
         step = device.setting("step", 1)

@@ -4,7 +4,9 @@ import re
 from collections.abc import Mapping
 from decimal import Decimal
 
+from kube32.formats import _outputs
 from kube32.formats.duration import duration_ms
+from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
 from kube32.rules.model import RulesError, nearest, quoted, unknown
 
@@ -13,6 +15,7 @@ _WORD = re.compile(
     r"""(?:"[^"]*"|[\w.:%][\w.:%-]*)(?:=(?:"[^"]*"|[^\s,="]+)(?=[\s,]|$))?|'[^']*'|[<>=!]=|\S"""
 )
 _NUMBER = re.compile(r"[0-9]+(\.[0-9]+)?|\.[0-9]+")
+_OUTPUT = re.compile(rf"[A-Za-z0-9_-]{{1,{fmt.MAX_OUTPUT_NAME}}}")
 _LARGEST = 2_000_000
 WEEK_MS = 7 * 86_400_000
 
@@ -60,6 +63,24 @@ class Words:
             words = [*self.devices, *keywords]
             raise unknown("Device", name, self.devices if nearest(name, words) is None else words)
         return self.devices[name]
+
+    def _outputs(self, word: str) -> list[Known]:
+        """The outputs for DEVICE, DEVICE.OUTPUT or DEVICE.all. An unknown driver is assumed to have any."""
+        name, dot, output = word.partition(".")
+        device = self.device(name)
+        names = [*[_outputs.MAIN] * device.takes("set", "on"), *filter(_OUTPUT.fullmatch, device.outputs)]
+        if not dot and not (output := device._main_output):
+            example = f"; name an output, as in {name}.{names[0]} or {name}.all" if names else ""
+            raise RulesError(f"{name} is not a switch or light{example}")
+        if output in names or (device.actions is None and _OUTPUT.fullmatch(output)):
+            return [device._output(output)]
+        if output == _outputs.ALL and names:
+            return [device._output(each) for each in names]
+        if output in _outputs.further(device.entities) and not device.is_built_in:
+            raise RulesError(
+                f"the driver of {name} does not make {output} an output; {device.upgrade_advice}"
+            )
+        raise unknown("output", output, names, name)
 
     def number(self) -> int:
         """A signed number, in thousandths."""

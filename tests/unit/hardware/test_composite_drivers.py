@@ -6,7 +6,9 @@ from urllib.parse import urlsplit
 
 import pytest
 from tests.unit.hardware.rig import Running
+from tests.unit.rules.rig import DEVICES, compiled, device
 
+from kube32.cli import _peer_checks
 from kube32.cli._entity_checks import missing_peers
 from kube32.contract import ABI
 from kube32.contract.devices import DEFAULTS
@@ -86,7 +88,7 @@ def test_a_thermostat_shows_and_sets_its_devices():
     peers["heater"].send(SET, on=True)
     del peers["air"]
     assert room.after(6) == {"mode": "heat", "target_c": 20, "temperature_c": None, "activity": "heating"}
-    for wrong in ({"mode": "cool"}, {"mode": "off", "target_c": 31}, {"target_c": "x"}):
+    for wrong in ({"mode": "cool"}, {"mode": "heat", "target_c": 31}, {"target_c": "x"}):
         assert (room.send(SET | wrong)["ok"], peers["heating"].is_high) == (False, True)
     assert room.send(SET, mode="off", target_c=21.5)["readings"]["mode"] == "off"
     assert (peers["goal"].events[-1]["readings"], peers["heating"].is_high) == ({"value": 21.5}, False)
@@ -104,3 +106,48 @@ def test_deploy_names_a_device_that_they_need_and_that_does_not_exist():
         "opener: unknown Device 'openr'; did you mean 'opener'?",
         "target: unknown Device 'goal'; choose from opener",
     ]
+
+
+@pytest.mark.parametrize("delay_s", [0.1, 1.5])
+def test_a_cover_follows_a_pulse_that_it_has_not_sent(garage, delay_s):
+    door, opener = garage
+    door.apply(1)
+    assert door.after(3)["state"] == "open"
+    opener.send(SET, on=True, for_s=0.05)
+    for _ in range(round(10 * delay_s)):
+        shown = door.after(0.1)["state"]
+    assert shown == "closing" or delay_s < 1
+    assert (door.send(CLOSE)["readings"]["state"], opener.is_high) == ("closing", False)
+
+
+def test_a_change_of_mode_ends_manual_and_timed_commands():
+    heater, flag = Running("switch"), Running("switch", initial="on")
+    peers = {"goal": Running("number"), "heater": heater, "heating": flag}
+    room = Caller("thermostat", peers, enabled="{heating.on}", target="{goal.value}", output="{heater.on}")
+    for members in ({"mode": "off", "target_c": 99}, {"mode": "heat"}):
+        heater.send(SET, on=True, for_s=900)
+        room.send(SET | members)
+        assert (heater.is_high, flag.is_high) == (False, members["mode"] == "heat")
+        assert heater.request("GET /")["manual_at"] == 0
+    heater.send(SET, on=True)
+    flag.send(SET, on=False)
+    del peers["heater"]
+    room.after(6)
+    peers["heater"] = heater
+    assert (room.after(3)["activity"], heater.is_high) == ("off", False)
+
+
+def test_deploy_checks_what_they_refer_to():
+    sources = {"target": "{goal.value}", "temperature": "{air.temperature}", "output": "{heater.on}"}
+    room = device("room", "thermostat", enabled="{relay.on}", **sources)
+    door = device("garage", "cover", opener="gate", **{"pulse-ms": 600})
+    devices = [*DEVICES, device("goal", "number", min=40, max=70)]
+    rules = compiled("rules: [{while: air.temperature_c < goal, then: heater on}]", devices).rule_set
+    found = [text for each in (room, door) for text in _peer_checks.problems(each, devices, rules)]
+    wanted = (
+        "mean 'temperature_c'",
+        "add min: 40, max: 70, step: 1",
+        "'if: relay'",
+        "exceeds the max-on-s of gate",
+    )
+    assert all(part in text for part, text in zip(wanted, found, strict=True)), found

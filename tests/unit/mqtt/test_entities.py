@@ -61,6 +61,7 @@ def test_deploy_names_what_is_left_out():
         ("lock", {"type": "swich"}, "did you mean 'switch'"),
         ("lock", {"type": "switch", "class": "door"}, "choose from outlet, switch"),
         ("label", {"type": "cover"}, "needs the name state"),
+        ("program", {"type": "select", "options": ["none"]}, "as unknown"),
         ("absent", {}, "needs a reading absent"),
         ("timer_h", {"type": "number"}, "needs min and a greater max"),
         ("mode", {"type": "climate", "options": ["warm"]}, "unknown mode 'warm'"),

@@ -520,7 +520,8 @@ def test_the_annotation_decides_unless_a_program_was_just_posted():
 def test_an_invalid_or_unauthorized_program_changes_nothing():
     rig, program = Rig(THERMOSTAT, air=COLD), compiled(EXAMPLE).program
     assert [rig.request(f"POST /{uid}", program) for uid in ("", "ui", "uidx")] == [403] * 3
-    for invalid in (b"", program[:40], b"K3R2" + program[4:], program.replace(b"relay", b"x.com")):
+    hosts = [program.replace(b"relay", name) for name in (b"x.y.z", b"x:443", b".comx", b"x./..")]
+    for invalid in (b"", program[:40], b"K3R2" + program[4:], *hosts):
         assert rig.request("POST /uid", invalid) == 400
     rig.file = base64.b64encode(program[:40])
     rig.run(100)

@@ -5,10 +5,13 @@ from contextlib import suppress
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats import _outputs
 from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.objects import Obj, name_of, spec_of
 
 _SWITCHED = ("switch", "valve", "light", "fan")
+# A block, so that nothing turns the output on again before the driver stops.
+_BLOCK = {"action": "block", "rule": "its removal from this node"}
 
 
 async def turn_off(client: ApiClient, device: Obj) -> list[str]:
@@ -29,23 +32,39 @@ async def turn_off(client: ApiClient, device: Obj) -> list[str]:
 
 async def _turn_own_off(remote: RemoteDevice) -> list[str]:
     description = await remote.description()
-    if not (members := description["actions"].get("set")):
+    members, entities = description["actions"].get("set", {}), description.get("entities", {})
+    has_cover = _outputs.further(entities).get("state") == "cover"
+    if not members and not has_cover:
         return []
-    before, problems = await remote.report(), []
+    before = await remote.report()
+    problems = await _stop_cover(remote, description, before) if has_cover else []
     for name in members:
-        entity = description.get("entities", {}).get(name)
+        entity = entities.get(name)
         if (value := _off_value(name, entity if isinstance(entity, dict) else {})) is None:
             if not entity and readings_of(before).get(name) is True:
                 problems.append(f"{name} stays on, because the driver does not declare it as a switch")
             continue
-        action = {"action": "set", name: value}
-        if (
-            name == "on" and "manual_at" in before
-        ):  # so that nothing turns it on again before the driver stops
-            action = {"action": "block", "rule": "its removal from this node"}
-        if not (report := await remote.act(action))["ok"] and "output" not in report:
+        if name in description.get("outputs", ()) or (name == "on" and "manual_at" in before):
+            report = await remote._output(name).act(_BLOCK)
+        else:
+            report = await remote.act({"action": "set", name: value})
+        if not report["ok"] and not report.get("done"):
             problems.append(f"{'it' if name == 'on' else name} may still be on: {problem_of(report)}")
     return problems
+
+
+async def _stop_cover(remote: RemoteDevice, description: Obj, report: Obj) -> list[str]:
+    """A door is never pulsed."""
+    may_move = readings_of(report).get("state") not in ("open", "closed", "stopped")
+    if "stop" not in description["actions"] or _outputs.may_be_door(description["entities"]):
+        return [
+            "it may still be moving: only a cover with stop and a class that is not a door's is stopped"
+        ] * may_move
+    if "state" in description.get("outputs", ()):
+        report = await remote._output("state").act(_BLOCK)
+    elif may_move:
+        report = await remote.act({"action": "stop"})
+    return [] if report["ok"] else [f"it may still be moving: {problem_of(report)}"]
 
 
 def _off_value(name: str, entity: Obj) -> bool | str | None:

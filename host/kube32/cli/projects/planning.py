@@ -7,7 +7,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import _delivery, _unused_settings, manifests, rules_files
+from kube32.cli import _delivery, _peer_checks, _unused_settings, manifests, rules_files
 from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
@@ -104,8 +104,11 @@ async def _add_default_pins(cluster: Cluster, plan: Plan, wanted: Wanted) -> Non
 def _warn_of_unknown_devices(plan: Plan) -> None:
     """They are not refused, because another project may add them later."""
     names = sorted({*plan.inventory.devices, *(step.name for step in plan.steps)})
+    devices = [*plan.inventory.devices.values(), *(step.after for step in plan.steps)]
+    rule_set = plan.rules.rule_set if plan.rules else None
     for step in plan.steps:
-        plan.warnings += [f"device/{step.name}: {each}" for each in missing_peers(step.after, names)]
+        problems = [*missing_peers(step.after, names), *_peer_checks.problems(step.after, devices, rule_set)]
+        plan.warnings += [f"device/{step.name}: {each}" for each in problems]
     # No names may mean that the user cannot list Devices.
     if names and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
         missing = sorted(plan.program.script.program.needs.devices.difference(names))

@@ -40,7 +40,7 @@ class Subject:
             action, problem = step.action, ""
             if isinstance(action, Click | Expect | Operate) and action.device:
                 spec = spec_of(self.devices.get(action.device, {}))
-                if action.device not in self.devices:
+                if action.device.partition(".")[0] not in self.devices:
                     problem = f"unknown Device; the project has {', '.join(self.devices) or 'none'}"
                 elif isinstance(action, Click) and not (
                     spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})

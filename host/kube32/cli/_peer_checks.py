@@ -1,0 +1,83 @@
+"""Checks a built-in `cover` or `thermostat` against the Devices and rules that it refers to."""
+
+import math
+from collections.abc import Iterable, Iterator, Mapping
+
+from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.rules.catalog import Known, known
+from kube32.rules.model import RuleSet, unknown
+
+_UNITS = {
+    "target": ("C", "°C", ""),
+    "temperature": ("C", "°C", ""),
+    "output": ("bool",),
+    "enabled": ("bool",),
+}
+
+
+def problems(device: Obj, devices: Iterable[Obj], rule_set: RuleSet | None) -> Iterator[str]:
+    """`rule_set` has the project's rules. A Device that does not exist is named by `missing_peers`."""
+    driver = _built_in_driver(device)
+    if driver not in ("cover", "thermostat"):
+        return
+    peers = {name_of(each): each for each in devices}
+    if driver == "cover":
+        yield from _in_cover(known(device), peers)
+    else:
+        yield from _in_thermostat(known(device), peers, rule_set)
+
+
+def _built_in_driver(device: Obj) -> str:
+    return "" if spec_of(device).get("image") else str(spec_of(device).get("driver"))
+
+
+def _number(device: Known, driver: str, key: str) -> float:
+    return device.setting(key, DESCRIPTIONS[driver]["config"][key]["default"])
+
+
+def _in_cover(cover: Known, peers: Mapping[str, Obj]) -> Iterator[str]:
+    if (found := peers.get(str(cover.config.get("opener")))) is None:
+        return
+    opener, pulse_ms = known(found), _number(cover, "cover", "pulse-ms")
+    if not opener.takes("set", "on", "for_s"):
+        yield f"opener: {opener.name} is not a switch"
+    elif pulse_ms / 1000 > (limit_s := opener.setting("max-on-s", math.inf)):
+        yield (
+            f"it cannot move the door: pulse-ms, {pulse_ms:g}, exceeds the max-on-s of {opener.name}, "
+            f"{limit_s:g}; change one of them"
+        )
+
+
+def _in_thermostat(thermostat: Known, peers: Mapping[str, Obj], rule_set: RuleSet | None) -> Iterator[str]:
+    names = {}
+    for key, units in _UNITS.items():
+        name, _, reading = str(thermostat.config.get(key, "")).strip("{}").partition(".")
+        names[key] = name
+        if name not in peers or (readings := known(peers[name]).readings) is None:
+            continue
+        if reading not in readings:
+            yield f"{key}: {unknown('reading', reading, readings, name)}"
+        elif readings[reading] not in units:
+            yield f"{key}: {name}.{reading} has the unit {readings[reading]!r}, and must have {units[0]!r}"
+        elif key in ("target", "enabled") and not known(peers[name]).takes("set", reading):
+            yield f"{key}: {name}.{reading} cannot be set"
+    if _built_in_driver(target := peers.get(names["target"], {})) == "number":
+        yield from _in_range(thermostat, known(target))
+    if rule_set and names["enabled"] and names["output"] in rule_set.outputs:
+        read = {reading.device for rule in rule_set.rules for reading in rule.readings}
+        if read.isdisjoint((names["enabled"], thermostat.name)):
+            yield (
+                f"enabled: no rule reads {names['enabled']}, so the rules turn {names['output']} on in the mode off; "
+                f"give them 'if: {names['enabled']}'"
+            )
+
+
+def _in_range(thermostat: Known, number: Known) -> Iterator[str]:
+    least, most, step = (_number(number, "number", key) for key in ("min", "max", "step"))
+    own_least, own_most, own_step = (_number(thermostat, "thermostat", key) for key in ("min", "max", "step"))
+    if own_least < least or own_most > most or own_step < step:
+        yield (
+            f"target: it offers {own_least:g} to {own_most:g} in steps of {own_step:g}, which {number.name} "
+            f"does not take; add min: {least:g}, max: {most:g}, step: {step:g} to its config"
+        )

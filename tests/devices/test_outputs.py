@@ -1,0 +1,275 @@
+"""Devices with several outputs, features that belong to a level, and drivers that restore or toggle themselves."""
+
+import pytest
+
+from kube32.cli._entity_checks import unprotected
+from kube32.cli.device_actions import _act, _addressed, action_of
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder
+from kube32.client.devices import RemoteDevice
+from tests.devices import drivers, rig
+from tests.devices.test_commands import turn_off
+from tests.python.cluster import write
+
+SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
+ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
+NO_BUS = {"I2C_ADDR": "", "UART1_BAUD": ""}
+PINS = """
+    from kube32 import driver
+    from machine import Pin
+    pins = [Pin(number, Pin.OUT, value=0) for number in (1, 4, 5)]
+"""
+GARDEN = {
+    "python": PINS
+    + """
+    driver.output(pins[0])
+    driver.outputs("lawn", "beds", type="valve")(lambda index, on: pins[1 + index](on))
+    """,
+    "declared": PINS
+    + """
+    by_name = dict(zip(("on", "lawn", "beds"), pins))
+    driver.entity("lawn", "valve")
+    driver.readings(on="bool", lawn="bool", beds="bool")(lambda: {k: bool(pin()) for k, pin in by_name.items()})
+
+    @driver.action("set", on=bool, lawn=bool, beds=bool)
+    def change(**members):
+        print(*sorted(members))
+        for name, on in members.items():
+            by_name[name](on)
+
+    driver.entity("beds", "valve")
+    """,
+    "c": """
+    #define HAS_OUTPUT
+    #define OUTPUT_NAMES "lawn", "beds"
+    #include "runtime/sensor.h"
+    static const char *drive(int pin, int on) {
+        return esp32_gpio_write(pin, on) < 0 || esp32_gpio_set_mode(pin, K32_GPIO_OUTPUT) < 0 ? "failed" : 0;
+    }
+    static const char *set_level(uint32_t percent) { return drive(1, percent > 0); }
+    static const char *set_output(uint32_t index, int on) { return drive(4 + index, on); }
+    """,
+}
+FAN = (
+    PINS
+    + """
+    from kube32 import state
+    from neopixel import NeoPixel
+    values, led = {"speed_pct": 50}, NeoPixel(Pin(6), 1)
+    driver.entity("on", "fan")
+    driver.readings(speed_pct="%")(lambda: values)
+    driver.action("set", speed_pct=int)(values.update)
+    driver.action("count")(lambda: state.save(state.load(0) + 1))
+
+    @driver.output
+    def run(on):
+        pins[0](on and values["speed_pct"] <= 50)
+        pins[1](on and values["speed_pct"] > 50)
+        led[0] = (9 * on, 0, 0)
+        led.write()
+"""
+)
+FREEZER = """
+    from kube32 import driver, state
+    uart = driver.uart()
+
+    @driver.action("set", on=bool)
+    def switch(on):
+        uart.write("ON;" if on else "OFF;")
+        state.save(on)
+
+    uart.write("ON;" if state.load(False) else "OFF;")
+    driver.readings(on="bool")(lambda: {"on": state.load(False)})
+"""
+
+
+class Board(rig.Driver):
+    limits = (*rig.Driver.limits, "esp32.io/strip", *(f"esp32.io/gpio-{pin}" for pin in (4, 5, 6)))
+
+    @property
+    def levels(self):
+        for number in (1, 4, 5, 6):
+            self.board.pins[number].advance(self.board.now_us)
+        return "".join(str(int(self.board.pins[number].level)) for number in (1, 4, 5))
+
+
+@pytest.fixture(scope="module", params=GARDEN)
+def garden(request):
+    source = GARDEN[request.param]
+    return drivers.compile_c(lambda _: source) if request.param == "c" else source
+
+
+def test_each_output_has_its_own_limit_even_while_the_driver_hangs(garden):
+    device = Board(garden, max_on_s=1, lawn_max_on_s=2, all_max_on_s=3)
+    for name in ("on", "lawn", "beds"):
+        device.send(SET | {name: True})
+    device.now += 0.5
+    for levels in ("111", "011", "001", "000"):
+        assert device.levels == levels
+        device.now += 1
+
+
+def test_one_command_sets_several_and_its_off_arrives_if_the_rest_is_refused(garden):
+    device = Board(garden)
+    report = device.send(ON, lawn=True, beds=True, for_s=1)
+    assert (report["readings"], device.levels) == ({"on": True, "lawn": True, "beds": True}, "111")
+    device.run(1.2)
+    assert device.levels == "011"
+    device.request("POST /outputs/lawn", BLOCK)
+    assert device.levels == "001"
+    assert (device.send(SET, lawn=True, beds=False)["error"], device.levels) == ("blocked by leak", "000")
+    assert (device.send(SET, beds=True, other=1)["ok"], device.levels) == (False, "000")
+    assert (device.send(SET, beds=1)["ok"], device.levels) == (False, "000")
+    device.send(SET, beds=True, for_s=1)
+    assert device.levels == "001"
+    device.run(1.2)
+    assert (device.levels, device.events[-1]["readings"]["beds"]) == ("000", False)
+
+
+def test_a_declared_output_gets_the_members_of_a_command_in_one_call():
+    device = Board(GARDEN["declared"], env=NO_BUS)
+    device.send(SET, lawn=True, beds=False)
+    assert device.log == ["beds lawn"]
+
+
+def test_saved_levels_follow_the_names(garden):
+    device = Board(garden, state=b"7\0out\1", all_restore="true")  # as 0.5.0 has saved the main output
+    device.send(SET, lawn=True)
+    device.send(SET, beds=False)
+    assert Board(garden, state=device.state, all_restore="true").levels == "110"
+    swapped = GARDEN["python"].replace('"lawn", "beds"', '"beds", "lawn"')
+    assert Board(swapped, state=device.state, all_restore="true").levels == "101"
+    assert Board(garden, state=device.state).state == b"7"
+
+
+def test_the_limit_of_one_output_never_turns_another_on():
+    source = (
+        PINS + "    driver.outputs('up', 'down')(lambda index, on: (pins[1 - index](0), pins[index](on)))"
+    )
+    device = Board(source)
+    device.send(SET, up=True)
+    device.send(SET, down=True, for_s=1)
+    device.now += 2
+    assert device.levels == "000"
+
+
+async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypatch):
+    device = Board(garden)
+    device.send(ON, lawn=True, beds=True)
+    assert (await turn_off(device, monkeypatch), device.levels) == ([], "000")
+    assert not device.send(SET, beds=True)["ok"]
+    device.now += 61
+    remote = RemoteDevice(None, {})
+    for name, word, levels in (
+        ("a.beds", "on", "001"),
+        ("a", "on", "101"),
+        ("a.lawn", "toggle", "111"),
+        ("a.all", "off", "000"),
+    ):
+        targets, actions = await _addressed(remote, name, word)
+        await _act(targets, name, action_of(word, [], actions))
+        assert device.levels == levels
+    with pytest.raises(CliError, match="did you mean 'lawn'"):
+        await _addressed(remote, "a.lwan", "on")
+
+    description = await remote.description()
+    for config, start in (
+        ({"max-on-s": 3, "lawn.max-on-s": 3}, "max-on-s leaves out beds;"),
+        ({"lwan.max-on-s": 3}, "the setting lwan.max-on-s has no effect"),
+    ):
+        assert next(unprotected(config, description)).startswith(start)
+    assert [
+        *unprotected({"on.max-on-s": 3}, description),
+        *unprotected({"all.max-on-s": 3}, description),
+    ] == []
+    assert "does not serve" in next(unprotected({"max-on-s": 3}, description | {"outputs": []}))
+
+
+@pytest.mark.parametrize(("device_class", "sent"), [("awning", b"OFF;ON;OFF;"), ("garage", b"ON;")])
+async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(device_class, sent, monkeypatch):
+    device = Board(drivers.PYTHON["python-cover-declared-bus"].replace("awning", device_class))
+    device.send({"action": "open"})
+    warnings = await turn_off(device, monkeypatch)
+    device.run(3)
+    assert (device.board.uarts[1].sent, len(warnings)) == (sent, device_class == "garage")
+
+
+@pytest.mark.parametrize(
+    ("source", "action"),
+    [
+        (FAN, ON | {"speed_pct": 20}),
+        (GARDEN["declared"], ON | {"lawn": True}),
+        (
+            PINS + "    driver.outputs(*('zone%d' % n for n in range(16)))(lambda n, on: n or pins[0](on))",
+            SET | {"zone0": True},
+        ),
+        (drivers.PYTHON["python-climate-declared-bus"], SET | {"mode": "heat"}),
+        (drivers.PYTHON["python-cover-declared-bus"], {"action": "open"}),
+        (drivers.PYTHON["python-light"], ON | {"brightness_pct": 20}),
+    ],
+    ids=["fan", "declared", "sixteen", "climate", "cover", "light"],
+)
+def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, action, tmp_path):
+    entry = "{driver: own.py, i2c: {address: 72}, pins: {pin: 1}, config: {all.restore: true}}"
+    write(tmp_path / "a", {"devices.yaml": f"devices: {{a: {entry}}}", "own.py": source})
+    wanted = _folder.read(tmp_path / "a", "", PodFlags())
+    assert [note for note in wanted.notes if "restore" in note] == []
+    spec = wanted.devices[0]["spec"]
+    device = Board(
+        source, code=spec["python"].encode(), memory=int(spec["memory"][:-2]) << 10, all_restore="true"
+    )
+    for _ in range(3):
+        assert device.send(action)["ok"] and device.is_on
+        assert device.request("GET /describe")["readings"] and "} 1" in device.metrics()
+        device.run(1)
+    assert not any("Error" in line for line in device.log)
+
+
+def test_a_speed_is_applied_and_restored():
+    device = Board(FAN, restore="true")
+    device.send(ON)
+    device.send(SET, speed_pct=80)
+    device.send({"action": "count"})
+    assert device.levels == "010"
+    device = Board(FAN, state=device.state, restore="true")
+    assert (device.levels, device.request("GET /")["readings"]) == ("010", {"on": True, "speed_pct": 80})
+    assert device.state.startswith(b"1\0")
+
+
+def test_the_node_ends_the_limit_of_every_pin_of_an_output():
+    device = Board(FAN, max_on_s=2)
+    device.send(ON)
+    device.send(ON, speed_pct=100)
+    assert (device.levels, any(device.board.pins[6].strip.data)) == ("010", True)
+    device.now += 2.2
+    assert (device.levels, any(device.board.pins[6].strip.data)) == ("000", False)
+
+
+def test_a_climate_rounds_and_restores_its_target_and_mode():
+    device = Board("python-climate-declared-bus", restore="true")
+    device.send(SET, mode="cool")
+    device.sense("absent")
+    device.run(4)
+    report = device.send(SET, target_c=23.888889)  # 75 °F
+    assert (device.status, report["output"]) == (200, {"mode": "cool", "target_c": 24})
+    device = device.restarted(restore="true")
+    assert device.is_on
+    assert device.request("GET /")["readings"] == {"mode": "cool", "target_c": 24, "temperature_c": 21}
+
+
+@pytest.mark.parametrize("config", [{}, {"restore": "true"}])
+def test_a_driver_that_restores_itself_keeps_its_level_and_its_state(config):
+    device = Board(FREEZER, state=b"true", **config)
+    device.run(3)
+    assert (device.board.uarts[1].sent, device.state[:4]) == (b"ON;", b"true")
+    device.send(BLOCK)
+    assert device.is_on is False
+
+
+def test_a_driver_of_0_4_0_gets_its_own_toggle_unless_it_is_blocked():
+    device = Board(FREEZER + "    driver.action('toggle')(lambda: uart.write('PULSE;'))")
+    device.send(TOGGLE)
+    device.send(BLOCK)
+    assert device.send(TOGGLE)["error"] == "blocked by leak"
+    assert device.board.uarts[1].sent == b"OFF;PULSE;OFF;"

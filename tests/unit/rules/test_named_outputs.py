@@ -1,0 +1,122 @@
+"""Rules for a Device with several outputs, checked at the pins of a real Python driver."""
+
+import base64
+import json
+import struct
+from urllib.parse import urlsplit
+
+import pytest
+from tests.devices.test_outputs import GARDEN, SET, Board
+from tests.unit.rules.rig import DEVICES, Rig, compiled, device
+
+from kube32.rules import RulesError, objects
+
+OWN = device("garden", "own", **{"beds.max-on-s": 5})
+OWN["spec"]["image"] = "wasm://own"
+DESCRIPTION = {
+    "readings": dict.fromkeys(("on", "lawn", "beds"), "bool"),
+    "actions": {"set": {"on": "bool", "lawn": "bool", "beds": "bool", "for_s": "s"}, "toggle": {}},
+    "entities": {"lawn": {"type": "valve"}, "beds": {"type": "valve"}},
+    "outputs": ["lawn", "beds"],
+    "has_control": True,
+}
+
+
+def with_garden(text):
+    return compiled(text, [*DEVICES, OWN], {"garden": DESCRIPTION})
+
+
+class Garden(Rig):
+    def __init__(self, text, **readings):
+        self.driver = Board(GARDEN["python"], beds_max_on_s=5)
+        super().__init__(text, **readings)
+
+    def mount(self, text):
+        self.file = base64.b64encode(with_garden(text).program)
+
+    def pause(self, seconds):
+        super().pause(seconds)
+        self.driver.run(seconds)
+        self.pending += ["garden"] * bool(self.driver.events)
+        self.driver.events.clear()
+
+    def _k32_http_call(self, *a):
+        url, body = urlsplit(self._read(*a[2:4]).decode()), self._read(*a[6:8])
+        if url.hostname != "garden":
+            return super()._k32_http_call(*a)
+        self.driver.request(f"{'POST' if body else 'GET'} {url.path}", json.loads(body or "null"))
+        self._write(a[10], 4, struct.pack("<I", self._write(a[8], a[9], self.driver.reply)))
+        return self.driver.status
+
+
+def test_holds_interlocks_blocks_and_the_log():
+    rig = Garden("""
+        interlocks: [[garden.lawn, garden.beds]]
+        rules:
+        - {while: pir.detected, then: garden.beds on}
+        - {when: button.pressed, then: "garden.lawn on for 3s, garden on"}
+        - {name: leak, while: door.open, then: block garden.all}
+    """)
+    rig.driver.send(SET, lawn=True)
+    rig.run(1)
+    assert "garden.lawn is on: a manual command" in rig.log
+    rig.set("pir", detected=True)
+    rig.run(8)
+    assert rig.driver.levels == "001"
+    rig.click()
+    assert rig.driver.levels == "110"
+    rig.run(4)
+    assert rig.driver.levels == "101"
+    rig.set("door", open=True)
+    assert (rig.driver.send(SET, lawn=True)["error"], rig.driver.levels) == ("blocked by leak", "000")
+
+
+@pytest.mark.parametrize("form", ["garden.lawn {}", "garden set lawn={}"])
+def test_a_dropped_sequence_sends_its_off(form):
+    rig = Garden(
+        f"rules: [{{when: button.pressed, then: [{form.format('on')}, wait 30s, {form.format('off')}]}}]"
+    )
+    rig.click()
+    assert rig.driver.levels == "010"
+    rig.apply("rules: []")
+    assert rig.driver.levels == "000"
+
+
+def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
+    rig = Garden("rules: [{when: door.open, then: garden set lawn=on}]", door={"open": True})
+    assert rig.driver.levels == "010"
+    assert rig.log[-1].endswith("garden set lawn=true")
+
+
+@pytest.mark.parametrize(
+    ("rule", "start"),
+    [
+        ("while: door.open, then: block garden", "the block leaves out garden.lawn, garden.beds;"),
+        ("while: door.open, then: block garden.on", ""),
+        ("while: door.open, then: block garden.all", ""),
+        ("when: door.open, then: garden set lawn=shut", 'the driver of garden will refuse lawn="shut"'),
+    ],
+)
+def test_warnings(rule, start):
+    warnings = with_garden(f"rules: [{{{rule}}}]").rule_set.warnings
+    assert [text[: len(start)] for _, text in warnings] == [start] * bool(start)
+
+
+@pytest.mark.parametrize(
+    ("action", "error"),
+    [
+        ("garden.lwan on", "did you mean 'lawn'"),
+        ("garden.all on", "only 'off' and 'block'"),
+        ("garden.beds on for 6s", "exceeds the max-on-s of garden.beds"),
+        ("air.lawn on", "air has no output"),
+    ],
+)
+def test_errors(action, error):
+    with pytest.raises(RulesError, match=error):
+        with_garden(f"rules: [{{when: door.open, then: {action}}}]")
+
+
+def test_all_is_not_rendered_without_the_running_driver(tmp_path):
+    (file := tmp_path / "rules.yaml").write_text("rules: [{while: door.open, then: block garden.all}]")
+    with pytest.raises(RulesError, match="name each of them"):
+        objects.render(file, [*DEVICES, OWN])
