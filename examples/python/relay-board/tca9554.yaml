@@ -1,0 +1,3 @@
+# The simulated part, as it is after a reset.
+address: 0x20
+registers: {0x01: [0xff, 0x00, 0xff]}
