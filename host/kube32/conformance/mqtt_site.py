@@ -8,6 +8,7 @@ from typing import Any
 import orjson
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.broker import USERNAME, Broker, Recorder, find_mosquitto
 from kube32.conformance.errors import Skipped
 from kube32.conformance.normalize import without
@@ -187,6 +188,7 @@ def with_broker(
         def applies(side: Side) -> bool:
             return _is_local(side) and (not board or bool(_boards(side)))
 
-        return scenario("Device", disruptive=True, may_skip=True, only_if=applies, **conditions)(run)
+        needs = Needs("a control plane on this computer" + ", and a simulated board" * board, applies)
+        return scenario("Device", disruptive=True, may_skip=True, only_if=needs, **conditions)(run)
 
     return make
