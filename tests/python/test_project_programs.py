@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import signal
 import subprocess
 from contextlib import closing
 
@@ -10,6 +11,7 @@ import pytest
 
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
+from tests.e2e.support import cardputer
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.newcomer import Newcomer
 from tests.e2e.support.projects import DEPLOYMENTS, House
@@ -262,6 +264,21 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     assert ask(own_cluster, "notes") == ["xxx"] and "special character) stay on node card" in said
 
 
+def test_a_secret_that_a_cardputer_cannot_load_stops_nothing(own_cluster, tmp_path):
+    def with_token(size):
+        return write(tmp_path / "keys", {"main.py": PROGRAM % 1, "secrets.yaml": f"TOKEN: {'x' * size}"})
+
+    own_cluster.control_plane()
+    cardputer.provision(own_cluster, "tiny")
+    cardputer.boot(own_cluster, "tiny", "--hardware", "cardputer", keeps=True)
+    assert "warning" not in own_cluster.cli("deploy", with_token(2500), "--node", "tiny", code=None)
+    assert "may not start" in own_cluster.cli(
+        "deploy", with_token(4000), "--node", "tiny", "--plan", code=None
+    )
+    assert "can load at most 8192" in House(own_cluster).refusal("deploy", with_token(6000), "--node", "tiny")
+    assert ask(own_cluster, "keys") == [1, "x" * 2500, 1]
+
+
 def test_a_failed_edit_leaves_a_working_version(house, tmp_path):
     cli, folder = house.cluster.cli, project(tmp_path / "slip", "node: control")
     with Newcomer(house.cluster, tmp_path / "slip").develops() as dev:
@@ -308,3 +325,19 @@ def test_the_next_command_completes_one_that_was_killed_during_a_move(house, tmp
     house.send("POST", "/apis/coordination.k8s.io/v1/namespaces/default/leases", lease)
     assert "waiting for another command" in cli("deploy", folder, "--node", "card", code=None)
     assert ask(house.cluster, "app")[0] == 2
+
+
+@pytest.mark.nightly
+def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
+    own_cluster.long_leases = False
+    own_cluster.control_plane("control", "--hardware", "devkit")
+    cli, house, laptop = own_cluster.cli, House(own_cluster), own_cluster.worker("laptop")
+    cli("deploy", folder := project(tmp_path / "away"))
+    cli("move", pod_of(own_cluster, "away")["metadata"]["name"], "--to", "laptop")
+    house.wait("/api/v1/nodes/laptop", lambda node: node["status"].get("volumesInUse"))
+    laptop.stop(signal.SIGKILL)
+    house.wait("/api/v1/nodes/laptop", lambda node: node["spec"].get("taints"))
+    said = cli("deploy", folder, "--node", "control", code=None)
+    assert "node laptop is not Ready" in said and "away moved from laptop to control" in said
+    assert ask(own_cluster, "away") == [2, None, 1]
+    assert "deployment/away started without its newer saved state on node laptop" in cli("projects")

@@ -83,6 +83,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
+    _secret_plan.check_size(plan)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
     plan.warnings += _storage.warnings(plan)
