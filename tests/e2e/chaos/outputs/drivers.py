@@ -12,7 +12,7 @@ ON_PIN = """
 ON_BUS = """
     from kube32 import driver
     uart = driver.uart()
-    driver.output(lambda on: uart.write("ON;" if on else "OFF;"))
+    driver.outputs("spare", "main")(lambda index, on: index and uart.write("ON;" if on else "OFF;"))
 """
 
 

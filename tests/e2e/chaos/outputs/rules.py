@@ -1,7 +1,8 @@
 """Two rules files that run during every round. Each holds a pump on, and blocks it and a door while its flag is on.
 
 `near` has its Devices on the control plane. `far` has them on two workers, so its pod is fenced and fails over.
-Its pump is a serial relay in Python. A door only takes pulses, and that of `near` is in Python.
+Its pump is the second output of a serial relay board in Python.
+A door only takes pulses, and that of `near` is in Python.
 """
 
 from dataclasses import dataclass
@@ -16,8 +17,8 @@ _TEXT = """
 name: {name}
 flags: {{{name}-dry: {{initial: on, node: {flag_node}}}}}
 rules:
-- {{while: {negation} {name}-pump.healthy, then: {name}-pump on}}
-- {{name: dry run, while: {name}-dry, then: [block {name}-pump, block {name}-door]}}
+- {{while: {negation} {name}-pump.healthy, then: {output} on}}
+- {{name: dry run, while: {name}-dry, then: [block {output}, block {name}-door]}}
 """
 
 
@@ -28,6 +29,7 @@ class Pump:
     name: str
     node: str
     flag_node: str
+    output: str
     is_dry: bool = True
     must_be_off: bool = False
     door_may_be_on: bool = False
@@ -36,7 +38,10 @@ class Pump:
 class Rules:
     def __init__(self, house, model):
         self.house, self.model = house, model
-        self.pumps = self.near, self.far = Pump("near", CONTROL, CONTROL), Pump("far", LAPTOP, BOARD)
+        self.pumps = self.near, self.far = (
+            Pump("near", CONTROL, CONTROL, "near-pump"),
+            Pump("far", LAPTOP, BOARD, "far-pump.main"),
+        )
         self._levels = {}
         model.on_levels = self._check
 
@@ -64,7 +69,7 @@ class Rules:
 
     def apply(self, pump, *, holds=True):
         file = self.house.folder / f"{pump.name}.yaml"
-        file.write_text(_TEXT.format(name=pump.name, flag_node=pump.flag_node, negation="not" * (not holds)))
+        file.write_text(_TEXT.format(**vars(pump), negation="not" * (not holds)))
         self.house.cli("rules", "apply", file)
 
     def _check(self, node, levels):
@@ -85,7 +90,8 @@ class Rules:
         found = {}
 
         def has_responded(_):
-            path = f"{CORE}/services/{name}/proxy/"
+            device, _, output = name.partition(".")
+            path = f"{CORE}/services/{device}/proxy/" + (output and f"outputs/{output}")
             found.update(self.house.api("POST" if action else "GET", path, action)[1])
             return "uptime_ms" in found or "blocked" in found.get("error", "")
 
@@ -107,7 +113,7 @@ class Rules:
             self._settle(pump)
 
     def _settle(self, pump):
-        name, member = f"{pump.name}-pump", "blocked_by" if pump.is_dry else "held_by"
+        name, member = pump.output, "blocked_by" if pump.is_dry else "held_by"
         self.model.watch_pins(f"the report of {name} has {member}", lambda _: member in self._request(name))
         self.await_level(pump, int(not pump.is_dry))
         pump.must_be_off = pump.is_dry
