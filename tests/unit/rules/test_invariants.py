@@ -28,6 +28,13 @@ def node(tmp_path_factory):
     return world.build(tmp_path_factory.mktemp("world"))
 
 
+def program_for(rig, text):
+    if not rig.is_python:
+        return compiled(text, PULSED if rig.has_pulse else DEVICES).program
+    fan = device("fan", "own", **({"zone.max-on-s": cases.PULSE_S} if rig.has_pulse else {}))
+    return compiled(text.replace("fan", "fan.zone"), [*DEVICES, fan]).program
+
+
 def violations(rig, count, *, is_released=False):
     """The number of violations of each invariant, a report of each one's first, and the number of checked holds."""
     found, reports, checks = Counter(), {}, 0
@@ -35,7 +42,7 @@ def violations(rig, count, *, is_released=False):
         dice = random.Random(SEED * 1_000_000 + file)
         rig.has_pulse = not is_released and file % 4 == 1
         versions = cases.versions(dice, is_released or file % 4 == 0, rig.has_pulse)
-        rig.load([compiled(text, PULSED if rig.has_pulse else DEVICES).program for *_, text in versions])
+        rig.load([program_for(rig, text) for *_, text in versions])
         for _ in range(HISTORIES_PER_FILE):
             steps, has_clock, observer = (
                 cases.history(dice),

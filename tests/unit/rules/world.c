@@ -134,10 +134,12 @@ int32_t EXPORT(k32_http_call)(uint32_t method, uint32_t method_length, uint32_t 
                               uint32_t answer, uint32_t capacity, uint32_t answer_length, uint32_t timeout) {
     uint32_t device = 0;
     read_word(url + sizeof "http://" - 1, url_length - sizeof "http://");
-    while (!is_word(names[device]))
+    const int is_named = is_word("fan/outputs/zon"); // without its last character, as the others
+    while (is_named ? device != FAN : !is_word(names[device]))
         device++;
     if (device < OUTPUTS) {
-        put(body_length ? "POST /\n\n" : "GET /\n\n");
+        put(body_length ? "POST" : "GET");
+        put(is_named ? " /outputs/zone\n\n" : " /\n\n");
         SLOT(Read, pod, READ)(out + out_length, body, body_length);
         out_length += body_length;
         deliver(device, 0);
@@ -179,7 +181,7 @@ static int32_t give_variable(uint32_t at, uint32_t capacity, const char *value, 
 
 int32_t EXPORT(k32_env_get)(uint32_t key, uint32_t length, uint32_t at, uint32_t capacity) {
     read_word(key, length);
-    if (pod == FAN && has_pulse && is_word("CONFIG_MAX_ON_S"))
+    if (pod == FAN && has_pulse && is_word(is_python() ? "CONFIG_ZONE_MAX_ON_S" : "CONFIG_MAX_ON_S"))
         return give_variable(at, capacity, "0.5", 3);
     if (is_python() && (is_word("DEVICE_NAME") || is_word("DEVICE_TOPIC") || is_word("DEVICE_INTERVAL_MS") ||
                         is_word(pod == FAN ? "UART1_BAUD" : "CONFIG_ON_PIN")))
@@ -320,7 +322,8 @@ static void perform(Step step) {
         presses++, pending |= 1u << BUTTON;
         break;
     case COMMAND:
-        put("POST /\n\n{\"action\":\"set\",\"on\":");
+        put("POST /\n\n{\"action\":\"set\",");
+        put(step.target == FAN && shared.code_length ? "\"zone\":" : "\"on\":");
         put(commands[step.value]);
         put(step.target == LAMP && step.value ? ",\"brightness_pct\":77}" : "}");
         deliver(step.target, 0);

@@ -30,7 +30,7 @@ _PYTHON_OUTPUT = """
         driver.output(Pin(1, Pin.OUT, value=0).value)
     else:
         uart = driver.uart()
-        driver.output(lambda on: uart.write("ON" if on else "OFF"))
+        driver.outputs("other", "zone")(lambda index, on: index and uart.write("ON" if on else "OFF"))
 
     @driver.readings(current_a="A")
     def read():
@@ -59,10 +59,10 @@ def build(folder):
 
 class World:
     def __init__(self, world, rules, switch, light):
-        """Without `switch`, the relay is a Python Device on a pin, and the fan one on a serial port."""
+        """Without `switch`, the relay is a Python Device on a pin, and the fan a later output on a serial port."""
         engine, runtime = (wasmtime.Engine(), None) if switch else python._loaded()
         self.store = store = wasmtime.Store(engine)
-        self.has_pulse = False
+        self.has_pulse, self.is_python = False, not switch
         pods = (switch, switch, light, rules)
         limits = wasmtime.Limits(_FIRST_SLOT + len(pods) * len(_ENTRIES), None)
         table = wasmtime.Table(store, wasmtime.TableType(wasmtime.ValType.funcref(), limits), None)
