@@ -145,6 +145,42 @@ _TYPED_PYTHON = {
 }
 PYTHON |= _TYPED_PYTHON
 TYPED = (*_TYPED_PYTHON, *(kind.replace("python", "c") for kind in _TYPED_PYTHON if "-later-" in kind))
+PINS = """
+    from kube32 import driver
+    from machine import Pin
+    pins = [Pin(number, Pin.OUT, value=0) for number in (1, 4, 5)]
+"""
+GARDEN = {
+    "python": PINS
+    + """
+    driver.output(pins[0])
+    driver.outputs("lawn", "beds", type="valve")(lambda index, on: pins[1 + index](on))
+    """,
+    "declared": PINS
+    + """
+    by_name = dict(zip(("on", "lawn", "beds"), pins))
+    driver.entity("lawn", "valve")
+    driver.readings(on="bool", lawn="bool", beds="bool")(lambda: {k: bool(pin()) for k, pin in by_name.items()})
+
+    @driver.action("set", on=bool, lawn=bool, beds=bool)
+    def change(**members):
+        print(*sorted(members))
+        for name, on in members.items():
+            by_name[name](on)
+
+    driver.entity("beds", "valve")
+    """,
+    "c": """
+    #define HAS_OUTPUT
+    #define OUTPUT_NAMES "lawn", "beds"
+    #include "runtime/sensor.h"
+    static const char *drive(int pin, int on) {
+        return esp32_gpio_write(pin, on) < 0 || esp32_gpio_set_mode(pin, K32_GPIO_OUTPUT) < 0 ? "failed" : 0;
+    }
+    static const char *set_level(uint32_t percent) { return drive(1, percent > 0); }
+    static const char *set_output(uint32_t index, int on) { return drive(4 + index, on); }
+    """,
+}
 
 
 def compile_c(edit):

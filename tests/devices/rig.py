@@ -6,6 +6,8 @@ from functools import cache
 
 import wasmtime
 
+from kube32.cli.projects import _outputs
+from kube32.client.devices import RemoteDevice
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
 from tests.python import rig as python
@@ -122,3 +124,22 @@ class Driver(Stored, Running):
 
     def restarted(self, **config):
         return Driver(self.kind, env=self._env, state=self.state, saved=self._saved, **config)
+
+
+class Board(Driver):
+    limits = (*Driver.limits, "esp32.io/strip", *(f"esp32.io/gpio-{pin}" for pin in (4, 5, 6)))
+
+    @property
+    def levels(self):
+        for number in (1, 4, 5, 6):
+            self.board.pins[number].advance(self.board.now_us)
+        return "".join(str(int(self.board.pins[number].level)) for number in (1, 4, 5))
+
+
+async def turn_off(device, monkeypatch):
+    async def send(_, method, path, body=None):
+        device.request(f"{method} /{path}", body and json.loads(body))
+        return device.status, device.reply
+
+    monkeypatch.setattr(RemoteDevice, "_send", send)
+    return await _outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})

@@ -8,49 +8,14 @@ from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
 from kube32.client.devices import RemoteDevice
-from tests.devices import drivers, rig
-from tests.devices.test_commands import turn_off
+from tests.devices import drivers
+from tests.devices.drivers import GARDEN, PINS
+from tests.devices.rig import Board, turn_off
 from tests.python.cluster import write
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
 ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
 NO_BUS = {"I2C_ADDR": "", "UART1_BAUD": ""}
-PINS = """
-    from kube32 import driver
-    from machine import Pin
-    pins = [Pin(number, Pin.OUT, value=0) for number in (1, 4, 5)]
-"""
-GARDEN = {
-    "python": PINS
-    + """
-    driver.output(pins[0])
-    driver.outputs("lawn", "beds", type="valve")(lambda index, on: pins[1 + index](on))
-    """,
-    "declared": PINS
-    + """
-    by_name = dict(zip(("on", "lawn", "beds"), pins))
-    driver.entity("lawn", "valve")
-    driver.readings(on="bool", lawn="bool", beds="bool")(lambda: {k: bool(pin()) for k, pin in by_name.items()})
-
-    @driver.action("set", on=bool, lawn=bool, beds=bool)
-    def change(**members):
-        print(*sorted(members))
-        for name, on in members.items():
-            by_name[name](on)
-
-    driver.entity("beds", "valve")
-    """,
-    "c": """
-    #define HAS_OUTPUT
-    #define OUTPUT_NAMES "lawn", "beds"
-    #include "runtime/sensor.h"
-    static const char *drive(int pin, int on) {
-        return esp32_gpio_write(pin, on) < 0 || esp32_gpio_set_mode(pin, K32_GPIO_OUTPUT) < 0 ? "failed" : 0;
-    }
-    static const char *set_level(uint32_t percent) { return drive(1, percent > 0); }
-    static const char *set_output(uint32_t index, int on) { return drive(4 + index, on); }
-    """,
-}
 FAN = (
     PINS
     + """
@@ -82,16 +47,6 @@ FREEZER = """
     uart.write("ON;" if state.load(False) else "OFF;")
     driver.readings(on="bool")(lambda: {"on": state.load(False)})
 """
-
-
-class Board(rig.Driver):
-    limits = (*rig.Driver.limits, "esp32.io/strip", *(f"esp32.io/gpio-{pin}" for pin in (4, 5, 6)))
-
-    @property
-    def levels(self):
-        for number in (1, 4, 5, 6):
-            self.board.pins[number].advance(self.board.now_us)
-        return "".join(str(int(self.board.pins[number].level)) for number in (1, 4, 5))
 
 
 @pytest.fixture(scope="module", params=GARDEN)
@@ -226,10 +181,24 @@ def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, ac
     assert not any("Error" in line for line in device.log)
 
 
+def test_a_cover_may_start_by_itself_and_recovers_from_a_failed_command():
+    button = "driver.action('button')(lambda: values.update(state='opening'))"
+    device = Board(drivers.PYTHON["python-cover-declared-bus"] + button)
+    assert device.request("POST /outputs/state", ON)["error"] == "send open or close"
+    device.send({"action": "button"})
+    device.run(2)
+    working = device.calls.call
+    device.calls.call = lambda *_: -5
+    assert not device.send({"action": "close"})["ok"]
+    device.calls.call = working
+    device.run(3)
+    assert (device.request("GET /")["ok"], device.board.uarts[1].sent) == (True, b"OFF;")
+
+
 def test_a_speed_is_applied_and_restored():
     device = Board(FAN, restore="true")
-    device.send(ON)
-    device.send(SET, speed_pct=80)
+    device.send(ON, rule="air")
+    assert device.send(SET, speed_pct=80)["manual_at"] == 0  # a rule may have sent it
     device.send({"action": "count"})
     assert device.levels == "010"
     device = Board(FAN, state=device.state, restore="true")

@@ -35,11 +35,6 @@ typedef struct {
 // sets, saves and publishes the level, and returns the milliseconds until it wants to be called again.
 static uint32_t carry_out(OutputState *output, uint64_t now_ms);
 
-// Whether a `set` without a level is valid. It writes the present level again, as a new speed needs.
-#ifndef TAKES_BARE_SET
-#define TAKES_BARE_SET 0
-#endif
-
 static uint32_t tick_ms;
 
 static inline uint32_t can_dim(const OutputState *output) {
@@ -154,7 +149,7 @@ static inline const char *parse_output_command(const OutputState *output, const 
         turns_off = !turns_on;
     } else if (!is_release) {
         const int sets = kind == BY_HOLD || text_is(action, "\"set\"");
-        const int has_level = on.at ? turns_on || turns_off : can_dim(output) || TAKES_BARE_SET;
+        const int has_level = on.at ? turns_on || turns_off : can_dim(output) != 0;
         if (!sets || !has_level || level < 0 || level > 100)
             return USAGE;
     }

@@ -3,7 +3,6 @@
 #ifndef OUTPUT_PART_H
 #define OUTPUT_PART_H
 
-#define TAKES_BARE_SET 1
 #include "output_logic.h"
 #include "pin_levels.h"
 
@@ -166,7 +165,6 @@ static void write_part(OutputPart *part, uint32_t level) {
     if (!active)
         resting_levels = pins;
     part->written = UNKNOWN_LEVEL;
-    part->is_confirmed &= level == previous;
     part->result = write_level(part, level);
     if (part->result == WRITE_SHARED) {
         part->result = WRITE_DONE;
@@ -184,6 +182,7 @@ static void write_part(OutputPart *part, uint32_t level) {
         part->written = level;
     else if (part->result == WRITE_REFUSED && level)
         part->written = previous;
+    part->is_confirmed &= part->written == previous;
 }
 
 // A failed "off" is repeated. A failed "on" is undone, because it would otherwise come later than its cause.
@@ -222,7 +221,11 @@ static const char *command_part(OutputPart *part, const Text *members) {
     before_command.is_on = output->is_on;
     before_command.brightness = output->brightness;
     before_command.control = output->control;
-    const char *refusal = take_command(output, members);
+    // A `set` with only the driver's own members, such as a speed, writes the present level again.
+    int only_repeats = text_is(members[MEMBER_ACTION], "\"set\"");
+    for (uint32_t i = MEMBER_ON; i < MEMBER_COUNT; i++)
+        only_repeats &= !members[i].at;
+    const char *refusal = only_repeats ? 0 : take_command(output, members);
     if (refusal)
         return refusal;
     before_command.part = text_is(members[MEMBER_ACTION], "\"release\"") ? 0 : part;

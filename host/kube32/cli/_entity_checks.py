@@ -27,7 +27,20 @@ async def warnings(client: ApiClient, device: Obj) -> list[str]:
     except (ApiError, OSError):
         return []
     config = spec_of(device).get("config", {})
-    return [*problems(Description.of_remote(description)), *unprotected(config, description)]
+    found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
+    return found if "python" in spec_of(device) else [*found, *unrestored(config, description)]
+
+
+def unrestored(config: Obj, description: Obj) -> Iterator[str]:
+    """For a compiled driver, whose template saves only the level and the brightness."""
+    if str(config.get("restore")).lower() not in ("true", "on", "1"):
+        return
+    for entity in Description.of_remote(description).entities():
+        if entity.name == _outputs.MAIN and (names := sorted({*entity.features} - {"brightness_pct"})):
+            yield (
+                f"restore leaves out {', '.join(names)}, unless the driver saves that itself; "
+                "write on.restore to confirm it"
+            )
 
 
 def unprotected(config: Obj, description: Obj) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.cli._entity_checks import problems
+from kube32.cli._entity_checks import problems, unrestored
 from kube32.cli.device_actions import action_of, reading_lines
 from kube32.conformance._entity_samples import DESCRIPTION
 from kube32.formats._entities import Description
@@ -70,6 +70,13 @@ def test_deploy_names_what_is_left_out():
 )
 def test_deploy_names_a_wrong_declaration(name, declared, message):
     assert message in next(problems(Description(DESCRIPTION | {"entities": {name: declared}})))
+
+
+def test_deploy_names_the_speed_that_a_compiled_driver_does_not_restore():
+    members = {"on": "bool", "speed_pct": "number"}
+    fan = {"readings": members, "actions": {"set": members}, "entities": {"on": {"type": "fan"}}}
+    assert next(unrestored({"restore": "true"}, fan)).startswith("restore leaves out speed_pct")
+    assert [*unrestored({"on.restore": "true"}, fan)] == []
 
 
 def test_the_command_line():

@@ -6,11 +6,13 @@ import struct
 from urllib.parse import urlsplit
 
 import pytest
-from tests.devices.test_outputs import GARDEN, SET, Board
+from tests.devices.drivers import GARDEN
+from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 
 from kube32.rules import RulesError, objects
 
+SET = {"action": "set"}
 OWN = device("garden", "own", **{"beds.max-on-s": 5})
 OWN["spec"]["image"] = "wasm://own"
 DESCRIPTION = {

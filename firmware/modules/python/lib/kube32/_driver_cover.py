@@ -32,9 +32,9 @@ class Cover(Named):
     def set(self, percent: int, members: dict) -> None:
         if members:
             self._act("set", members)
-        elif percent:
+        elif percent and not self._has_failed:  # after a failure, the output logic repeats its previous level
             raise ValueError("send open or close")
-        elif self._may_move:
+        elif self._may_move and not percent:
             self._act("stop", members)
 
     def _act(self, name: str, members: dict) -> None:
@@ -42,10 +42,12 @@ class Cover(Named):
         self._may_move = name != "stop"
 
     def observe(self, values: dict) -> None:
-        """Only a change counts, so that a late reading does not repeat a `stop`."""
-        if (is_moving := values.get("state") in ("opening", "closing")) != self._was_moving:
-            self._may_move = self._was_moving = is_moving
-            super().observe({"state": is_moving})
+        """Only the start of a movement counts, so that a late reading does not repeat a `stop`."""
+        was_moving, self._was_moving = self._was_moving, values.get("state") in ("opening", "closing")
+        if self._was_moving != was_moving:
+            self._may_move = self._was_moving
+        if not (was_moving and self._was_moving):
+            super().observe({"state": self._was_moving})
 
     def add_level(self, report: dict) -> None:
         """Only the driver knows the reading."""
