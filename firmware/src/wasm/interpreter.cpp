@@ -67,6 +67,13 @@
     default:                                                                                                 \
         break;                                                                                               \
     }
+// The macro of a frequent handler is a comma, which makes `yes` the third argument.
+#include "frequent_handlers.inc"
+#define IF_FREQUENT(label, yes, no) THIRD(K32_FREQUENT_##label, yes, no, )
+#define THIRD(...) THIRD_OF(__VA_ARGS__)
+#define THIRD_OF(first, second, third, ...) third
+#define KEEP(...) __VA_ARGS__
+#define OMIT(...)
 
 namespace kube32::wasm {
 
@@ -115,14 +122,11 @@ K32_PLACE __attribute__((noinline, noclone)) Trap interpret(Execution *given,
 #endif
     goto start;
 
-#define AT(label)                                                                                            \
-    label:                                                                                                   \
-    RUN(label) GO();
-#define NONE
-#include "interpreter_rows.inc"
-
-#define K32_SEQUENCE(a, b, c, d) JOINED(a, b, c, d) : RUN(a) RUN(b) RUN(c) RUN(d) GO();
-#include "sequences.inc"
+    // The frequent handlers come first. Between the others, they would take 16 KiB of instruction cache.
+#define HANDLE(label, ...) IF_FREQUENT(label, KEEP, OMIT)(label : __VA_ARGS__ GO();)
+#include "interpreter_handlers.inc"
+#define HANDLE(label, ...) IF_FREQUENT(label, OMIT, KEEP)(label : __VA_ARGS__ GO();)
+#include "interpreter_handlers.inc"
 
     // An op's own handler shares this with all superinstructions that contain the op. Their later
     // instructions have kept their opcodes, so a dispatch continues them.
