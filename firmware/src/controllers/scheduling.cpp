@@ -6,6 +6,7 @@
 #include "kube32/controllers/hardware_match.hpp"
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/placer.hpp"
+#include "kube32/controllers/saved_states.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -173,34 +174,19 @@ double Choice::free_share(const Value &candidate) const {
     return count == 0 ? 0 : sum / count;
 }
 
-// The generation of the saved state that a Node reports for the pod's workload, or -1.
-static int64_t state_generation(const Value &node, const Value &pod) {
-    const Value &owner = controller_of(pod);
-    const bool is_owned = WordList("Deployment DaemonSet Job Device").has(owner.str("kind"));
-    for (const Value &entry : node.at("status.volumesInUse")) {
-        std::string_view rest = entry.str();
-        if (consume(rest, cat(names::saved_state_prefix, namespace_of(pod), "/",
-                              is_owned ? ascii_lower(owner.str("kind")) : "pod", "s/",
-                              is_owned ? owner.str("name") : name_of(pod), "/")) &&
-            is_digits(rest)) {
-            return parse_integer(rest).value_or(-1);
-        }
-    }
-    return -1;
-}
-
 // The node with the most free capacity and the fewest siblings; among equals the first by name.
 // A single replica prefers the node with its newest saved state. During a rollout it has one sibling.
 void Choice::choose_among(const Value &fitting) {
     int most_siblings = 1, heaviest = 1;
     int64_t siblings = 0, newest = 0;
+    const std::string workload = saved_states::workload_of(pod);
     for (const Value &count : load_.siblings) {
         siblings += count.integer();
         most_siblings = std::max(most_siblings, int(count.integer()));
     }
     for (const Value &name : fitting) {
         heaviest = std::max(heaviest, preferred_weight(nodes[name], pod));
-        newest = std::max(newest, state_generation(nodes[name], pod));
+        newest = std::max(newest, saved_states::generation(nodes[name], workload));
     }
     double best = 0;
     for (const Value &name : fitting) {
@@ -208,7 +194,8 @@ void Choice::choose_among(const Value &fitting) {
         const double spread = 1 - double(load_.siblings[name].integer()) / most_siblings;
         const double liked = double(preferred_weight(candidate, pod)) / heaviest;
         // More than free capacity and spreading together, and less than a PreferNoSchedule taint.
-        const double state = siblings <= 1 && state_generation(candidate, pod) == newest ? 2.5 : 0;
+        const double state =
+            siblings <= 1 && saved_states::generation(candidate, workload) == newest ? 2.5 : 0;
         // Stored, so that x87's extra precision cannot break a tie.
         const volatile double score = free_share(candidate) + spread + 2 * liked +
                                       neighbours_.liking(candidate) / 50.0 - 3 * soft_taints(candidate, pod) +
