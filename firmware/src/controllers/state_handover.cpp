@@ -3,6 +3,7 @@
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/formats/homes.hpp"
 #include "kube32/controllers/checkpoint/replacement.hpp"
+#include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/saved_states.hpp"
 #include "kube32/formats/crc32.hpp"
 #include "kube32/generated/events.hpp"
@@ -57,6 +58,11 @@ void StateHandover::changed(Kind kind, const Value &old, const Value &now) {
     }
     if (is_live_pod(old) && !is_live_pod(now) && generations(workload_of(old))) {
         history_of(old).set("last", node_of(old));
+        // A failover restores the checkpoint's value, without the saves that followed it.
+        if (now && uid_of(now) != uid_of(old) && is_lost(cluster.get(Kind::Node, node_of(old)))) {
+            warnings_.set(key_of(now), node_of(old));
+            add(key_of(now));
+        }
     }
     const bool is_newly_bound = !node_of(now).empty() && node_of(old).empty();
     if (is_newly_bound && restore_from(now).is_null()) {

@@ -17,6 +17,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits
+from kube32.controllers.lost_pods import is_lost
 from kube32.formats._homes import home_of
 from kube32.formats.objects import (
     Obj,
@@ -107,6 +108,9 @@ class StateHandover:
             return
         if old is not None and _is_live(old) and (kind == "DELETED" or not _is_live(pod)):
             self._history_of(old).last_node = node_of(old)
+            # A failover restores the checkpoint's value, without the saves that followed it.
+            if uid_of(pod) != uid_of(old) and is_lost(self._nodes.get("", node_of(old))):
+                self._events.event(pod, "StaleState", node=node_of(old))
         is_newly_bound = bool(node_of(pod)) and not node_of(old or {}) and not has_started(pod)
         if is_newly_bound and annotation(pod, NAMES.ann_restore_from) is None:
             self._warn_if_stale(pod, was_scheduled=old is not None)

@@ -6,7 +6,16 @@ import pytest
 from tests.unit.controllers.evicting import evict, told
 from tests.unit.controllers.migrating import SAVED, own, until
 from tests.unit.controllers.peers import restore_error, running
-from tests.unit.controllers.programs import active, deploy, drain, power_off, power_on, running_on, uncordon
+from tests.unit.controllers.programs import (
+    active,
+    deploy,
+    drain,
+    power_off,
+    power_on,
+    running_on,
+    save,
+    uncordon,
+)
 
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
@@ -46,8 +55,10 @@ async def test_it_returns_after_each_drain(cell):
 async def test_it_returns_after_a_failover(cell):
     pod = await deploy(cell, SAVED)
     await until(cell, lambda: any(c["status"]["phase"] == "Saved" for c in own(cell, "periodic")))
+    await save(cell, pod, b"after the checkpoint", 0)
     await power_off(cell, "a")
     await running_on(cell, "b")
+    assert "from node a" in await told(cell, "StaleState")
     await power_on(cell, "a")
     assert name_of(await running_on(cell, "a")) == name_of(pod)
 
