@@ -153,7 +153,7 @@ class Side:
         if own.is_firmware and own.limits.profile == PROFILE:
             is_large = (
                 parse_quantity(status_of(own.obj)["allocatable"]["memory"])
-                > own.limits.cluster_own_memory_bytes
+                > own.limits.cluster_own_memory_max_bytes
             )
             self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
