@@ -9,6 +9,7 @@ from kube32.cli import _unused_settings
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder, _outputs
+from kube32.cli.python import _sizing
 from kube32.cli.testing import plan
 from kube32.client.devices import RemoteDevice
 from tests.conftest import BIN
@@ -63,12 +64,16 @@ def test_the_settings_that_c_does_not_use_are_named():
 
 
 @pytest.mark.parametrize(("memory", "buffer", "raised"), [("60Ki", 0, "64Ki"), ("96Ki", 4000, "128Ki")])
-def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised(memory, buffer, raised, tmp_path, capsys):
+def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised_for_older_nodes(
+    memory, buffer, raised, tmp_path, capsys
+):
     device = {"driver": "own.py", "i2c": {"address": 72}, "memory": memory}
     source = drivers.PYTHON["python-0.4.0-bus"] + f"buffer = bytearray({buffer})"
     write(tmp_path / "project", {"devices.yaml": json.dumps({"devices": {"a": device}}), "own.py": source})
-    (device,) = _folder.read(tmp_path / "project", "", PodFlags()).devices
-    assert device["spec"]["memory"] == raised
+    (pod,) = _sizing.pods_of(_folder.read(tmp_path / "project", "", PodFlags()))
+    assert pod.obj["spec"]["memory"] == memory
+    _sizing.use_flat_runtime(pod)
+    assert pod.obj["spec"]["memory"] == raised
     assert f"need more than {memory}" in capsys.readouterr().err
 
 

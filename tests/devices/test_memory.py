@@ -8,9 +8,11 @@ import pytest
 
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
+from kube32.cli.python import _sizing
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
 from tests.devices.rig import Driver
+from tests.python.rig import use_flat_runtime
 
 RELAY = """
     from kube32 import driver
@@ -123,13 +125,23 @@ def dehumidifier():
     return Peer("", f"{frame(0)}:{status}".encode())
 
 
+@pytest.fixture(params=["constant segment", "flat"])
+def is_flat(request, monkeypatch):
+    if request.param == "flat":
+        use_flat_runtime(monkeypatch)
+    return request.param == "flat"
+
+
 @pytest.fixture
-def deploy(tmp_path):
+def deploy(tmp_path, is_flat):
     def planned(source, **fields):
         device = {"driver": "own.py", "i2c": {"address": 72}, "uart": {}, "pins": {"pin": 1}, **fields}
         (tmp_path / "devices.yaml").write_text(json.dumps({"name": "a", "devices": {"a": device}}))
         (tmp_path / "own.py").write_text(textwrap.dedent(source))
-        spec = _folder.read(tmp_path, "", PodFlags()).devices[0]["spec"]
+        (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
+        if is_flat:
+            _sizing.use_flat_runtime(pod)
+        spec = pod.obj["spec"]
         return spec["python"].encode(), int(spec["memory"].removesuffix("Ki"))
 
     return planned
@@ -167,9 +179,9 @@ def exercise(device, rounds=3):
         ("dehumidifier", 64, 512),
     ],
 )
-def test_an_output_on_a_bus_runs_in_one_page(deploy, name, most_kib, spare_bytes):
+def test_an_output_on_a_bus_runs_in_one_page(deploy, is_flat, name, most_kib, spare_bytes):
     code, kib = deploy(SOURCES[name])
-    assert kib <= most_kib
+    assert kib <= (most_kib if is_flat else 38)
     exercise(Driver(SOURCES[name], code=code, memory=(kib << 10) - spare_bytes))
 
 

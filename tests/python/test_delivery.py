@@ -12,7 +12,7 @@ from kube32.cli import _delivery
 from kube32.cli.errors import CliError
 from kube32.cli.python import installing
 from kube32.contract import NAMES
-from kube32.formats._programs import as_reference, as_upload, is_plain, reference_of
+from kube32.formats._programs import as_reference, as_upload, is_plain, needs_update_for, reference_of
 from tests.e2e.support.offline_site import Site
 from tests.python.cluster import ask, pod_of, write
 
@@ -53,6 +53,18 @@ def test_the_form_suits_the_nodes_or_the_update_is_named(outdated, bound, size, 
         _delivery.wrap(device, nodes)
         assert is_plain(spec["python"]) == (expected == "plain")
     assert as_reference(spec["python"]) == as_reference("A" * size)
+
+
+@pytest.mark.parametrize(("declared", "is_refused"), [(None, True), ("v8", True), ("v9", False)])
+def test_a_runtime_with_a_constant_segment_avoids_older_nodes(declared, is_refused):
+    target = node("card", is_current=True)
+    target["metadata"]["annotations"][NAMES.ann_constant_segments] = declared
+    for image, expected in ((installing.image(), is_refused), ("wasm://python-5306925bd7d6", False)):
+        pod = {
+            "metadata": {"annotations": {NAMES.ann_python_code: "A"}},
+            "spec": {"containers": [{"image": image}]},
+        }
+        assert needs_update_for(target, pod) == expected
 
 
 def version(folder, number):

@@ -9,9 +9,9 @@ from kube32.cli.errors import CliError
 from kube32.cli.python import devices, installing, repl
 from kube32.cli.testing import _board_memory
 from kube32.cli.testing.subject import subject_of
-from kube32.python import _library, _memory, archive
+from kube32.python import _library, _limits, _memory, archive
 from tests.python.cluster import write
-from tests.python.rig import Pod
+from tests.python.rig import Pod, use_flat_runtime
 
 DEVICE = {"DEVICE_NAME": "a", "DEVICE_INTERVAL_MS": "1000", "DEVICE_TOPIC": "a", "DEVICE_DRIVER": "a"}
 SENSOR = "from kube32 import driver\ndriver.readings(level='m')(lambda: {'level': 1.5})\n"
@@ -101,8 +101,12 @@ def test_a_huge_number_is_refused(read, prefix):
         read(f"x = {prefix}{'1' * 100_000}")
 
 
-def test_the_runtime_takes_the_memory_that_the_defaults_assume():
-    assert 0 <= int(Pod("import gc\nprint(gc.mem_free())").log[0]) - (65536 - _memory.RUNTIME_BYTES) < 1024
+@pytest.mark.parametrize("is_flat", [True, False])
+def test_the_runtime_takes_the_memory_that_the_defaults_assume(is_flat, monkeypatch):
+    if is_flat:
+        use_flat_runtime(monkeypatch)
+    assumed = 65536 - _memory.RUNTIME_BYTES + (-_memory.GROWTH_BYTES if is_flat else _limits.SAVED_BYTES)
+    assert 0 <= int(Pod("import gc\nprint(gc.mem_free())").log[0]) - assumed < 1024
 
 
 @pytest.mark.parametrize(
@@ -115,10 +119,10 @@ def test_the_runtime_takes_the_memory_that_the_defaults_assume():
             "from asyncio import Event, gather\nfrom kube32 import every, route\nfrom machine import I2C, Pin",
             128,
         ),
-        (f"{SENSOR}from machine import I2C", 60),
+        (f"{SENSOR}from machine import I2C", 38),
         (f"{SENSOR}from machine import ADC\nfrom kube32 import Device", 128),
         (f"{SENSOR}from machine import ADC, I2C, UART\nfrom kube32 import state", 128),
-        (f"{SENSOR}import asyncio", 64),
+        (f"{SENSOR}import asyncio", 38),
         (f"{SENSOR}from machine import Pin\ndriver.output(print)", 128),
     ],
     ids=range(9),
@@ -142,7 +146,7 @@ def test_a_test_applies_the_memory_of_its_board(tmp_path):
     }
     write(folder, files | {"devices.yaml": "devices: {a: {driver: a.py, memory: 150Ki}}"})
     needed = subject_of(folder, "node", None).python_bytes
-    with pytest.raises(CliError, match=r"has 188Ki of memory, and a cardputer has \d+Ki for pods"):
+    with pytest.raises(CliError, match=r"has 166Ki of memory, and a cardputer has \d+Ki for pods"):
         _board_memory.check(needed, "cardputer", folder)
     _board_memory.check(needed, "devkit", folder)
 
@@ -152,4 +156,4 @@ def test_the_memory_of_a_device_in_pod_yaml_counts(tmp_path):
         "{apiVersion: kube32.io/v1alpha1, kind: Device, metadata: {name: a}, spec: {driver: a, image: a}}"
     )
     write(tmp_path, {"main.py": SENSOR, "pod.yaml": device})
-    assert subject_of(tmp_path, "node", None).python_bytes == 60 << 10
+    assert subject_of(tmp_path, "node", None).python_bytes == 38 << 10

@@ -138,7 +138,7 @@ def test_a_driver_completes_its_device(project):
         "uart": {"port": 2, "baud": 4800},
         "hardware": {"edges": "", "gpio-input-0": ""},
         "inputs": ["air"],
-        "memory": "64Ki",
+        "memory": "38Ki",
     }
 
 

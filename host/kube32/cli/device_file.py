@@ -45,6 +45,8 @@ class Entry:
     notes: list[str] = field(default_factory=list, compare=False)
     program: "Program | None" = field(default=None, compare=False, repr=False)
     """Its driver, if that is a Python file."""
+    has_default_memory: bool = field(default=False, compare=False)
+    """Whether the file sets no memory limit for that driver."""
 
 
 def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Entry]:
@@ -78,8 +80,9 @@ def _with_programs(entries: list[Entry], folder: Path, defaults: str) -> list[En
             from kube32.cli.python import devices  # slow to import
 
             file = folder / entry.device["spec"]["driver"]
+            is_default = "memory" not in entry.device["spec"]
             program = devices.resolve(entry.device, folder, defaults)
-            entries[index] = replace(entry, program=program)
+            entries[index] = replace(entry, program=program, has_default_memory=is_default)
             entry.notes.extend(_unused_settings.in_python(entry.device, file))
     return entries
 

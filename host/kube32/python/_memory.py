@@ -1,4 +1,4 @@
-"""Chooses a program's default memory limit from the code that it loads."""
+"""Chooses a program's default memory limit for the flat runtime, from the code that it loads."""
 
 import ast
 from collections.abc import Collection, Mapping
@@ -7,7 +7,9 @@ from kube32.python import _library
 from kube32.python._references import References
 
 RUNTIME_BYTES = 39_400
-"""What a pod with one page uses before it loads any code."""
+"""What a pod with one page of the flat runtime uses before it loads any code, without GROWTH_BYTES."""
+GROWTH_BYTES = 800
+"""Of that runtime's constants since 0.5.0. The margins cover it, so that a project still fits its older board."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
 _MEDIUM_BYTES = 62 << 10  # fits a Cardputer beside a small pod

@@ -8,13 +8,16 @@ from typing import Any
 
 import wasmtime
 
+from kube32.contract import NAMES
+from kube32.formats.wasm_module import parse_module
 from kube32.sdk.errors import SdkError
+from kube32.wasm._constants import lowered
 from kube32.wasm.cache import CompiledCache
 
 _PAGE_BYTES = 1 << 16
 _STACK_BYTES = 1 << 18
 _HEAP_BYTES = 1 << 23
-_CACHED_FILES = 4
+_CACHED_FILES = 8
 _STRIPPING_LEVEL = 3  # of micropython.opt_level
 _TOO_DEEP = "SyntaxError: the code is nested too deeply"
 _PLACE = re.compile(r'File ".*", line (\d+)')
@@ -24,6 +27,7 @@ def load(runtime: bytes, cache: Path | None = None) -> tuple[Any, Any]:
     """A wasmtime engine and the runtime as its module. The machine code is kept in the folder `cache`."""
     config = wasmtime.Config()
     config.cranelift_opt_level = "none"
+    config.wasm_custom_page_sizes = True
     engine = wasmtime.Engine(config)
     files, key = CompiledCache(cache, _CACHED_FILES, "python"), hashlib.sha256(runtime).hexdigest()
     if stored := files.get(key):
@@ -31,6 +35,8 @@ def load(runtime: bytes, cache: Path | None = None) -> tuple[Any, Any]:
             return engine, wasmtime.Module.deserialize(engine, stored)
         except wasmtime.WasmtimeError:  # made for another processor
             pass
+    if NAMES.constants_section.encode() in runtime:
+        runtime = lowered(runtime, parse_module(runtime))
     module = wasmtime.Module(engine, runtime)
     files.put(key, bytes(module.serialize()))
     return engine, module

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from kube32.contract import paths
+from kube32.contract import NAMES, paths
 from kube32.formats.disk import write_atomic
 from kube32.python.compiling import Compiler
 from kube32.sdk.errors import SdkError
@@ -14,6 +14,7 @@ from kube32.sdk.errors import SdkError
 OWN = paths.FIRMWARE / "modules" / "python"
 """The port and the library."""
 MODULE, NOTICES = "micropython.wasm", "LICENSES.txt"
+_FLAT_MODULE = "micropython-flat.wasm"
 SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
@@ -29,21 +30,22 @@ _DRIVER_HEADERS = (
 
 @dataclass(frozen=True, slots=True)
 class Runtime:
-    """`file` has the module, `data`."""
+    """`file` has the module, `data`. A flat one has its constants in each pod's memory, and runs on older nodes."""
 
     file: Path
     data: bytes
     digest: str
+    is_flat: bool = True
 
     @property
     def name(self) -> str:
         """Its Module in a cluster. Each version has its own, so that older pods keep theirs."""
-        return name_for(self.digest)
+        return name_for(self.digest, is_flat=self.is_flat)
 
 
-def name_for(digest: str) -> str:
+def name_for(digest: str, *, is_flat: bool = True) -> str:
     """The name of the Module for a runtime with this SHA-256."""
-    return NAME_PREFIX + digest[:_DIGEST_CHARS]
+    return (NAME_PREFIX if is_flat else NAMES.constants_runtime_prefix) + digest[:_DIGEST_CHARS]
 
 
 def cache_dir() -> Path:
@@ -54,18 +56,28 @@ def cache_dir() -> Path:
 @cache
 def runtime() -> Runtime:
     """Raises SdkError if it must be built and cannot be."""
+    return _read(MODULE)
+
+
+@cache
+def flat_runtime() -> Runtime:
+    """The same code for nodes of release 0.5.0 or earlier. Raises SdkError, as `runtime` does."""
+    return _read(_FLAT_MODULE)
+
+
+def _read(name: str) -> Runtime:
     try:
-        file = PREBUILT / MODULE if (PREBUILT / MODULE).is_file() else _built()
+        file = PREBUILT / name if (PREBUILT / MODULE).is_file() else _built().with_name(name)
         data = file.read_bytes()
     except OSError as error:
         raise SdkError(f"cannot build the Python runtime: {error.filename}: {error.strerror}") from None
-    return Runtime(file, data, hashlib.sha256(data).hexdigest())
+    return Runtime(file, data, hashlib.sha256(data).hexdigest(), name == _FLAT_MODULE)
 
 
 @cache
 def compiler() -> Compiler:
     """Raises SdkError, as `runtime` does."""
-    return Compiler(runtime().data, cache_dir() / "compiled")
+    return Compiler(flat_runtime().data, cache_dir() / "compiled")
 
 
 def _built() -> Path:
@@ -73,15 +85,16 @@ def _built() -> Path:
     if not (folder / MODULE).is_file():
         from filelock import FileLock
 
-        from kube32.python.builder.assembly import build, python_sources
+        from kube32.python.builder.assembly import _build_both, python_sources
 
         cache_dir().mkdir(parents=True, exist_ok=True)
         with FileLock(cache_dir() / "lock"):
             if not (folder / MODULE).is_file():
-                module, notices = build(OWN, cache_dir(), _report)
+                module, flat, notices = _build_both(OWN, cache_dir(), _report)
                 folder.mkdir(exist_ok=True)
                 write_atomic(folder / NOTICES, notices.encode(), mode=0o644)
                 write_atomic(folder / SOURCES, python_sources(cache_dir()), mode=0o644)
+                write_atomic(folder / _FLAT_MODULE, flat, mode=0o644)
                 write_atomic(folder / MODULE, module, mode=0o644)
     return folder / MODULE
 

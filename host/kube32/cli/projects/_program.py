@@ -31,6 +31,8 @@ class Script(Protocol):
 
     program: "python.Program"
     minimum: MinimumMemory
+    has_default_memory: bool
+    """Whether `add_defaults` has chosen the memory limit."""
 
     def fill(self, plan: "Program") -> None:
         """As the function `fill`."""

@@ -111,7 +111,8 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
         )
     pod, nodes = manifests.pod_of(main.manifest) or {}, list((plan.inventory.nodes or {}).values())
     advice = _program.memory_advice(program, main.manifest)
-    if main.before:
+    may_shrink = advice and program.script and program.script.has_default_memory
+    if main.before and not may_shrink:
         memory.check_capacity(pod, nodes, advice)
     elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):
         plan.warnings.append(f"the pod will stay Pending: it {shortage}")

@@ -77,15 +77,23 @@ async def check(cluster: Cluster, plan: Plan) -> None:
     _fit(plan, {node: await _budget(cluster, node) for node in nodes if node and not found.is_down(node)})
 
 
+def _turnover(plan: Plan) -> tuple[list[_Start], set[tuple[str, str]]]:
+    """The pods that the plan starts, and the keys of those that it ends."""
+    found, parts = plan.inventory, _starts(plan)
+    ending = [start.pod for start in parts]
+    ending += [found.driver(name_of(device)) for device in plan.deleted]
+    ending += [found.rules_pod(name) for name in plan.deleted_rules]
+    ending += [pod for change in plan.changes if change.restarts for pod in change.pods]
+    ending += [pod for obj in plan.deleted_others for pod in found.pods_of(obj)]
+    return parts + [start for change in plan.changes for start in _starts_of(plan, change)], _keys(ending)
+
+
 def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     """Checks the final state, and then each state on the way to it."""
     found, parts = plan.inventory, _starts(plan)
-    starts = parts + [start for change in plan.changes for start in _starts_of(plan, change)]
+    starts, gone = _turnover(plan)
     old_drivers = _keys([found.driver(name_of(device)) for device in plan.deleted])
     old_rules = _keys([found.rules_pod(name) for name in plan.deleted_rules])
-    old_programs = _keys([pod for change in plan.changes if change.restarts for pod in change.pods])
-    pruned = _keys([pod for obj in plan.deleted_others for pod in found.pods_of(obj)])
-    gone = _keys([start.pod for start in parts]) | old_drivers | old_rules | old_programs | pruned
 
     def problem(among: list[_Start], staying: set[tuple[str, str]]) -> str:
         return _problem(plan, among, gone - staying, budgets)
@@ -322,6 +330,6 @@ def _cluster_pods(nodes: dict[str, Obj]) -> int:
     """The pod limit of a control plane on a board; 0 for any other."""
     for node in nodes.values():
         if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
-            is_large = allocatable(node).get("memory", 0) > CONSTANTS.cluster_own_memory_bytes
+            is_large = allocatable(node).get("memory", 0) > CONSTANTS.cluster_own_memory_max_bytes
             return CONSTANTS.cluster_large_pods if is_large else CONSTANTS.cluster_pods
     return 0

@@ -60,6 +60,10 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         program=wanted.program,
     )
     await _workloads.complete(cluster, plan, wanted)
+    if wanted.python_programs:
+        from kube32.cli.projects import _python_memory  # slow to import
+
+        await _python_memory.choose_runtime(cluster, plan, wanted)
     await _secret_plan.add(cluster, plan, wanted, options)
     await _add_devices(cluster, plan, wanted)
     owners.check_devices(plan, rules, options)
@@ -76,7 +80,10 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
-    await _add_default_pins(cluster, plan, wanted)
+    await _preview_again(cluster, plan, _default_pins.grant(plan, wanted))
+    if wanted.python_programs:
+        async for resized in _python_memory.fit(cluster, plan, wanted):
+            await _preview_again(cluster, plan, resized)
     try:
         await capacity.check(cluster, plan)
     except CliError as error:
@@ -91,14 +98,13 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     return plan
 
 
-async def _add_default_pins(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    granted = _default_pins.grant(plan, wanted)
+async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> None:
     for index, step in enumerate(plan.steps):
-        if step.manifest in granted:
+        if step.manifest in edited:
             plan.steps[index] = await _step(
                 cluster, plan, Entry(step.manifest, step.place), may_wait=step.may_wait
             )
-    if (main := plan.main) and main.manifest in granted:
+    if (main := plan.main) and main.manifest in edited:
         main.after = (await _workloads.change_for(cluster, plan, main.manifest, main.before)).after
 
 

@@ -16,7 +16,7 @@ from kube32.cli.pod_logs import PodLogs
 from kube32.cli.projects import _adoption, _deploy, _folder, _placement, _program, inventory
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import installing
+from kube32.cli.python import _sizing, installing
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import NAMES
@@ -167,14 +167,17 @@ class Loop:
         self._crashed.clear()
 
     async def _reload(self, before: _Version, version: _Version) -> bool:
-        """Returns False if a pod cannot take its program: it does not run, or is blocked."""
+        """Returns False if a pod cannot take its program: it does not run, is blocked, or is too small."""
         changed = {name: code for name, code in version.programs.items() if code != before.programs[name]}
         awaited = set()
         for name, code in changed.items():
             pods = [pod for pod in await installing.pods_of(self._cluster, name) if not is_deleting(pod)]
             if not pods or not all(is_true(pod, "Ready") for pod in pods):
                 return False
-            code = archive.for_reload(code, os.urandom(8))
+            fitting = _sizing.code_for_reload(version.wanted, name, code, pods[0])
+            if fitting is None:
+                return False
+            code = archive.for_reload(fitting, os.urandom(8))
             for pod in pods:
                 await installing.reload(self._cluster, pod, code)
                 awaited.add(f"{name_of(pod)} {archive.START_LINE}{archive.id_of(code)}")

@@ -7,11 +7,12 @@ from pathlib import Path
 from kube32.cli import _release_defaults, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.python import _wiring, installing
-from kube32.contract import K32S, NAMES
+from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
+from kube32.formats._programs import is_constants_runtime
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.quantity import parse as parse_quantity
-from kube32.python import _memory
+from kube32.python import _limits, _memory
 from kube32.python.program import Program
 
 _LABEL_CHARS = 56
@@ -45,23 +46,23 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     for warning in _wiring.warnings(device, program.needs):
         print(f"kube32-cli: warning: {warning}", file=sys.stderr)
-    drivers.settle_memory(device, name_of(device), installing.MINIMUM)
+    drivers.settle_memory(device, name_of(device), installing._minimum_for(program, is_device=True))
     return program
 
 
 def _fit_released_limit(device: Obj, program: Program) -> None:
-    """Raises a memory limit that was enough with the smaller library of 0.4.0, and no longer is."""
+    """For the flat runtime: raises a limit that was enough with the smaller library of 0.4.0, and no longer is."""
     spec = device["spec"]
     try:
         limit = int(parse_quantity(str(spec.get("memory"))))
     except ValueError:  # there is none, or settle_memory refuses it
         return
-    usable = limit // K32S.page_bytes * K32S.page_bytes or limit
+    usable = _limits.usable_bytes(limit)
     missing = (
         _memory.loaded_bytes(program.code_bytes, program.other_heap_bytes) + _memory.REQUEST_BYTES - usable
     )
     if 0 < missing <= _LIBRARY_GROWTH_BYTES and limit >= _LEAST_RELEASED_BYTES:
-        default = installing.default_memory(program, is_device=True)
+        default = f"{_limits.flat_default(program, is_device=True) >> 10}Ki"
         print(
             f"kube32-cli: warning: device/{name_of(device)} gets {default}, because its driver and the library "
             f"need more than {spec['memory']}; change or remove its memory limit",
@@ -74,9 +75,11 @@ def _form_for(device: Obj, program: Program) -> Program:
     """The whole library is preferred, because the REPL may call any of it."""
     memory = device["spec"].get("memory") or installing.default_memory(program, is_device=True)
     try:
-        is_short = parse_quantity(str(memory)) < installing._default_bytes(program, is_device=True)
+        limit = int(parse_quantity(str(memory)))
     except ValueError:  # settle_memory refuses it
         return program
+    is_flat = not is_constants_runtime(device["spec"].get("image") or installing.image())
+    is_short = not _limits.holds_whole_library(program, limit, is_flat=is_flat)
     return program.compact if is_short and program.compact else program
 
 
@@ -101,8 +104,8 @@ def run_program(device: Obj, program: Program) -> None:
     ):
         if not isinstance(spec.get(field, kind()), kind):
             raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
-    _fit_released_limit(device, program.compact or program)
-    spec["image"], spec["python"] = installing.image(), _form_for(device, program).packed()
+    spec["image"] = installing.image()
+    spec["python"] = _form_for(device, program).packed()
     _wiring.wire_device(device, needs, program.file)
     named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
     if "kube32.Device" in needs.names and not (named or spec.get("inputs")):

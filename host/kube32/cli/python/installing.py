@@ -1,13 +1,15 @@
 """Checks that a cluster can take a Python program, and gives it the runtime that all programs share."""
 
+import re
 import sys
 from collections.abc import Sequence
+from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
 import orjson
 
-from kube32.cli import _delivery, manifests
+from kube32.cli import _delivery, manifests, memory
 from kube32.cli._programs import plain_program
 from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
@@ -15,7 +17,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, limits_for
-from kube32.formats._programs import as_reference
+from kube32.formats._programs import as_reference, has_constant_segments
 from kube32.formats.objects import (
     Obj,
     annotation,
@@ -25,7 +27,8 @@ from kube32.formats.objects import (
     spec_of,
     status_of,
 )
-from kube32.python import _memory, archive, program, runtime
+from kube32.formats.quantity import whole_quantity
+from kube32.python import _limits, archive, program, runtime
 from kube32.python.program import Program
 from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
@@ -34,7 +37,11 @@ PROGRAM_CHARS = 24 << 10
 """For the project's own modules."""
 SMALL_BOARD_PROGRAM_CHARS = _delivery.SMALL_BOARD_PLAIN_CHARS
 """For a whole program on a board without PSRAM that still runs release 0.4.0."""
-MINIMUM = MinimumMemory(48 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
+MINIMUM = MinimumMemory(21 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
+_FLAT_MINIMUM = replace(MINIMUM, required=48 << 10)
+_RUNTIME_IMAGE = re.compile(
+    f"{NAMES.image_prefix}({runtime.NAME_PREFIX}|{NAMES.constants_runtime_prefix})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
+)
 _USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
 # With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
 _BOARD_RUNTIMES = 2
@@ -60,23 +67,38 @@ def read(file: Path, defaults: str = "") -> Program:
 
 def default_memory(found: Program, *, is_device: bool) -> str:
     """It covers the program and the library modules that it loads, with a margin."""
-    forms = [found, found.compact] if is_device and found.compact else [found]
-    return f"{min(_default_bytes(form, is_device=is_device) for form in forms) >> 10}Ki"
+    return f"{_limits.default(found, is_device=is_device) >> 10}Ki"
 
 
-def _default_bytes(found: Program, *, is_device: bool) -> int:
-    return _memory.default_bytes(
-        found.code_bytes,
-        found.other_heap_bytes,
-        is_device=is_device,
-        is_compact=found.is_compact,
-        makes_calls="requests.py" in found.library,
-    )
+def _minimum_for(found: Program, *, is_device: bool, is_flat: bool = False) -> MinimumMemory:
+    """As MINIMUM, and recommends the smallest limit that holds this program."""
+    if is_flat:
+        return replace(_FLAT_MINIMUM, recommended=_limits.flat_default(found, is_device=is_device))
+    return replace(MINIMUM, recommended=_limits.least(found, is_device=is_device))
 
 
 def image() -> str:
     """The image of the runtime."""
     return NAMES.image_prefix + runtime.runtime().name
+
+
+def _image_holder(obj: Obj) -> Obj:
+    """A Device's spec, or the container that runs the runtime. It is {} if a workload has none."""
+    if obj["kind"] == "Device":
+        return spec_of(obj)
+    containers = spec_of(manifests.pod_of(obj) or {}).get("containers", ())
+    return next((each for each in containers if _RUNTIME_IMAGE.match(str(each.get("image")))), {})
+
+
+def _memory_holder(obj: Obj) -> Obj:
+    """The mapping whose `memory` is the limit of a Device or workload."""
+    holder = _image_holder(obj)
+    return holder if obj["kind"] == "Device" else holder.get("resources", {}).get("limits", {})
+
+
+def _limit_of(obj: Obj) -> int:
+    """0 if it has no memory limit, or an invalid one, which the API server reports."""
+    return whole_quantity(str(_memory_holder(obj).get("memory", 0))) or 0
 
 
 def program_of(obj: Obj) -> str:
@@ -113,9 +135,14 @@ async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
     if not (scripted := [obj for obj in objects if program_of(obj)]):
         return
     nodes = await _listed(cluster, "Node") or []
+    wanted, _ = await _runtime_for(cluster, nodes)
     for obj in scripted:
         _delivery.wrap(obj, nodes)
-    await _install(cluster, nodes)
+        if wanted.is_flat and _image_holder(obj).get("image") == image():  # it does not come from a plan
+            _image_holder(obj)["image"] = NAMES.image_prefix + wanted.name
+            if 0 < _limit_of(obj) < _FLAT_MINIMUM.required:
+                _memory_holder(obj)["memory"] = memory.quantity(_FLAT_MINIMUM.recommended)
+    await _install(cluster, nodes, wanted)
     for obj in scripted:
         await _undo_reload(cluster, obj)
 
@@ -130,14 +157,34 @@ async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
         return None
 
 
-async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
-    wanted = runtime.runtime()
+async def _runtime_for(cluster: Cluster, nodes: list[Obj]) -> tuple[runtime.Runtime, str]:
+    """The runtime that all nodes can run. With the flat one, also what the user can do to get the other, if known."""
+    usual, flat = runtime.runtime(), runtime.flat_runtime()
+    if outdated := sorted(name_of(node) for node in nodes if not has_constant_segments(node)):
+        return flat, f"update Kube32 on {', '.join(outdated)}"
+    modules = await _listed(cluster, "Module")
+    if await _is_installed(cluster, modules, usual):
+        return usual, ""
+    if not nodes:  # this user may not list them
+        return flat, ""
+    if _boards(nodes) and await _is_installed(cluster, modules, flat):
+        others = [name_of(module) for module in modules or () if _is_runtime(module, usual.name)]
+        if len(used := await _in_use(cluster, others)) >= _BOARD_RUNTIMES:
+            return flat, f"delete the workloads that use {' or '.join(used)}, and deploy them again"
+    return usual, ""
+
+
+async def _is_installed(cluster: Cluster, modules: list[Obj] | None, wanted: runtime.Runtime) -> bool:
+    if modules is None:
+        return await _admits_runtime(cluster, wanted)
+    return any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules)
+
+
+async def _install(cluster: Cluster, nodes: list[Obj], wanted: runtime.Runtime) -> None:
     listed = await _listed(cluster, "Module")
-    if listed is None and await _admits_runtime(cluster):
+    if await _is_installed(cluster, listed, wanted):
         return
     modules = listed or []
-    if any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules):
-        return
     runtimes = [name_of(module) for module in modules if _is_runtime(module, wanted.name)]
     others = await _remove_unused(cluster, runtimes)
     kept = [module for module in modules if name_of(module) in others or name_of(module) not in runtimes]
@@ -159,10 +206,9 @@ async def _install(cluster: Cluster, nodes: list[Obj]) -> None:
         ) from None
 
 
-async def _admits_runtime(cluster: Cluster) -> bool:
+async def _admits_runtime(cluster: Cluster, wanted: runtime.Runtime) -> bool:
     """Whether the cluster has the runtime, for a user who may not list Modules. Admission pins a pod's Module."""
-    wanted = runtime.runtime()
-    spec = {"containers": [{"name": "main", "image": image()}]}
+    spec = {"containers": [{"name": "main", "image": NAMES.image_prefix + wanted.name}]}
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": wanted.name}, "spec": spec}
     try:
         admitted = await cluster.client.apply(
@@ -174,11 +220,15 @@ async def _admits_runtime(cluster: Cluster) -> bool:
     return annotation(admitted, NAMES.ann_wasm_sha256) == wanted.digest
 
 
-def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
-    """Refuses a further runtime that would leave a board no flash to save its pods in."""
-    boards = [
+def _boards(nodes: list[Obj]) -> list[Obj]:
+    return [
         node for node in nodes if _delivery.memory_of(node) <= limits_for("board-psram").node_memory_bytes
     ]
+
+
+def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
+    """Refuses a further runtime that would leave a board no flash to save its pods in."""
+    boards = _boards(nodes)
     if boards and len(runtimes) >= _BOARD_RUNTIMES:
         raise CliError(
             f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
@@ -199,20 +249,25 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
 
 def _is_runtime(module: Obj, other_than: str) -> bool:
     digest = status_of(module).get("sha256")
-    return bool(digest) and name_of(module) == runtime.name_for(str(digest)) != other_than
+    names = {runtime.name_for(str(digest), is_flat=is_flat) for is_flat in (True, False)}
+    return bool(digest) and name_of(module) in names - {other_than}
+
+
+async def _in_use(cluster: Cluster, names: list[str]) -> list[str]:
+    """The runtimes whose digest an object mentions, also in its history. All, if this user cannot tell."""
+    users = [await _listed(cluster, kind) for kind in _USERS] if names else []
+    mentioned = orjson.dumps(users).decode()
+    return [name for name in names if None in users or name.rpartition("-")[2] in mentioned]
 
 
 async def _remove_unused(cluster: Cluster, names: list[str]) -> list[str]:
-    """Deletes the runtimes that no object mentions, also in its history. Returns the others."""
-    users = [await _listed(cluster, kind) for kind in _USERS] if names else []
-    if None in users:
-        return names
-    mentioned = orjson.dumps(users).decode()
+    """Deletes the runtimes that are not in use. Returns the others."""
+    used = await _in_use(cluster, names)
     for name in names:
-        if name.removeprefix(runtime.NAME_PREFIX) not in mentioned:
+        if name not in used:
             await cluster.client.delete("Module", name)
             print(f"module.kube32.io/{name} deleted: nothing uses this Python runtime", file=sys.stderr)
-    return [name for name in names if name.removeprefix(runtime.NAME_PREFIX) in mentioned]
+    return used
 
 
 async def _undo_reload(cluster: Cluster, obj: Obj) -> None:

@@ -36,6 +36,7 @@ class Script:
     options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
     defaults: str = ""
+    has_default_memory: bool = field(default=False, init=False)
     _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
 
     def fill(self, plan: _program.Program) -> None:
@@ -61,8 +62,11 @@ class Script:
         if pod := manifests.pod_of(plan.main):
             pod["metadata"]["annotations"].setdefault(NAMES.ann_tick_interval, TICK)
             resources = manifests.container_of(pod, plan.name).setdefault("resources", {})
-            resources.setdefault("limits", {}).setdefault("memory", default)
+            chosen = [*resources.setdefault("limits", {}), *(resources.get("requests") or ())]
+            self.has_default_memory = "memory" not in chosen
+            resources["limits"].setdefault("memory", default)
         else:
+            self.has_default_memory = "memory" not in plan.main["spec"]
             plan.main["spec"].setdefault("memory", default)
 
     def warnings(self, plan: _program.Program) -> list[str]:
@@ -113,9 +117,9 @@ def _read(
             f"{folder / MAIN} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
     file = runtime.runtime().file
-    plan = _program.Program(
-        "", file, *read_module(file), flags, objects, main, False, Script(program, beside, defaults=defaults)
-    )
+    minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
+    script = Script(program, beside, minimum=minimum, defaults=defaults)
+    plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
     if objects:
         plan.name = check_name(name_of(main))
         _program.fill(plan)

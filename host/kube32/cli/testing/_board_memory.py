@@ -5,28 +5,22 @@ import sys
 from pathlib import Path
 
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.testing import plan
 from kube32.contract import K32S
 from kube32.formats import boards
-from kube32.formats.objects import spec_of
-from kube32.formats.quantity import whole_quantity
 
 
 def python_bytes(wanted: Wanted) -> int:
-    """The memory of the project's Python program and Python drivers together."""
-    limits, objects = [], wanted.objects
+    """The least memory with which deploy would run the project's Python program and Python drivers."""
+    from kube32.cli.python import _sizing, installing  # slow to import
+
+    wanted = copy.deepcopy(wanted)
     if wanted.program and wanted.program.script:
-        program = copy.copy(wanted.program)
-        program.main = copy.deepcopy(program.main)
-        wanted.program.script.add_defaults(program)
-        objects = [program.main if obj is wanted.program.main else obj for obj in objects]
-        if program.main["kind"] != "Device":
-            limits.append(_program.limit_of(program, program.main) or 0)
-    for spec in map(spec_of, objects):
-        if "python" in spec:
-            limits.append(whole_quantity(str(spec.get("memory", 0))) or 0)
+        wanted.program.script.add_defaults(wanted.program)
+    for pod in _sizing.pods_of(wanted):
+        pod.resize(pod.within(0))
+    limits = [installing._limit_of(obj) for obj in wanted.objects if installing.program_of(obj)]
     return sum(limit - limit % K32S.page_bytes or limit for limit in limits)
 
 

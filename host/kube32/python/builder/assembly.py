@@ -10,6 +10,7 @@ from pathlib import Path
 from kube32.contract import limits_for
 from kube32.python.builder import binary as w
 from kube32.python.builder import compiler, source
+from kube32.python.builder._constants import copy_inputs, drop_zero_segments, relocate
 from kube32.python.builder._recursion import guard_recursion, reserve_frames
 from kube32.python.builder._shrinking import shrink
 from kube32.python.builder.exceptions import lower_exceptions
@@ -45,6 +46,12 @@ _NOTICES = {
 
 def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, str]:
     """Returns the module and the notices. `own` has the port. Raises SdkError."""
+    module, _, notices = _build_both(own, cache, report)
+    return module, notices
+
+
+def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, bytes, str]:
+    """Returns the module with a constant segment, the one without, and the notices."""
     zig = compiler.find_zig()
     report(f"getting the source of MicroPython {source.VERSION}")
     files = dict(_upstream(cache))
@@ -56,10 +63,10 @@ def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes,
             Path(scratch, name).parent.mkdir(parents=True, exist_ok=True)
             Path(scratch, name).write_bytes(content)
         linked = compiler.link(Path(scratch), zig, cache / "objects")
-    module = finish(linked, own, files)
+    module = _with_constant_segment(linked)
     margin = limits_for("board").module_bytes - len(module)
     report(f"it has {len(module)} bytes, {margin} below the limit of a board without PSRAM")
-    return module, _notices(files, own)
+    return module, finish(linked, own, files), _notices(files, own)
 
 
 def python_sources(cache: Path) -> bytes:
@@ -74,8 +81,17 @@ def _upstream(cache: Path) -> dict[str, bytes]:
 
 
 def finish(linked: bytes, own: Path, files: dict[str, bytes]) -> bytes:
-    """Rewrites the linker's output for nodes. The other arguments are unused."""
-    return _rewritten(w.Module(linked)).encoded()
+    """Rewrites the linker's output for nodes of any release. The other arguments are unused."""
+    module = w.Module(linked)
+    drop_zero_segments(module)
+    return _rewritten(module).encoded()
+
+
+def _with_constant_segment(linked: bytes) -> bytes:
+    module = w.Module(linked)
+    layout = relocate(module)
+    copy_inputs(_rewritten(module), layout)
+    return module.encoded()
 
 
 def _fill_placeholders(module: w.Module, check: int) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
+from kube32.contract import NAMES
 from kube32.wasm.code import encode_leb, leb
 
 T = TypeVar("T")
@@ -185,7 +186,7 @@ class Function:
 
 
 class Module:
-    """`functions` has those with a body, by index. The `custom` sections are not encoded again."""
+    """`functions` has those with a body, by index. Only the `custom` section for `constant_segment` is encoded."""
 
     def __init__(self, data: bytes) -> None:
         self.sections: dict[int, bytes] = {}
@@ -199,11 +200,15 @@ class Module:
                 name = section.sized().decode()
                 self.custom[name] = section.data[section.position :]
         self.names = _function_names(self.custom.get("name", b""))
+        marker = self.custom.get(NAMES.constants_section)
+        self.constant_segment = leb(marker, 0)[0] if marker else None
 
         r = _Reader(self.sections[TYPES])
         self.types: list[Signature] = r.vector(lambda: (r.byte(), r.sized(), r.sized())[1:])
         r = _Reader(self.sections[IMPORTS])
-        imported = r.vector(lambda: (r.sized(), r.sized(), r.byte(), r.unsigned())[3])
+        imports = r.vector(lambda: (r.sized(), r.sized(), r.byte(), r.unsigned()))
+        self.imports = [name.decode() for _, name, _, _ in imports]
+        imported = [signature for *_, signature in imports]
         r = _Reader(self.sections[FUNCTIONS])
         self._signatures = [self.types[index] for index in imported + r.vector(r.unsigned)]
         r = _Reader(self.sections[EXPORTS])
@@ -212,8 +217,12 @@ class Module:
         r.instruction(), r.instruction()  # its offset
         self._table_head = r.data[: r.position]
         self._table = r.vector(r.unsigned)
+        self.decode_functions()
+
+    def decode_functions(self) -> None:
+        """Sets `functions` from the code section."""
         r = _Reader(self.sections[CODE])
-        bodies = enumerate(r.vector(r.sized), len(imported))
+        bodies = enumerate(r.vector(r.sized), len(self.imports))
         self.functions = {index: self._function(index, body) for index, body in bodies}
 
     def _function(self, index: int, body: bytes) -> Function:
@@ -271,6 +280,16 @@ class Module:
         self.sections[section] = encode_leb(count + 1) + self.sections[section][start:] + entry
         return count
 
+    def add_function(self, function: Function) -> int:
+        """Returns the new function's index."""
+        if function.signature not in self.types:
+            self.types.append(function.signature)
+            self.append_entry(TYPES, b"\x60" + b"".join(map(_sized, function.signature)))
+        index = len(self._signatures)
+        self._signatures.append(function.signature)
+        self.functions[index] = function
+        return index
+
     def add_passive_data(self, data: bytes) -> int:
         """Returns the new segment's index."""
         index = self.append_entry(DATA, b"\1" + _sized(data))
@@ -299,4 +318,7 @@ class Module:
             + _vector([encode_leb(moved.get(index, index)) for index in self._table]),
             CODE: _vector(bodies),
         }
-        return _HEADER + b"".join(bytes([n]) + _sized(sections[n]) for n in _SECTION_ORDER if n in sections)
+        parts = [bytes([n]) + _sized(sections[n]) for n in _SECTION_ORDER if n in sections]
+        if self.constant_segment is not None:
+            parts.append(_custom_section(NAMES.constants_section, encode_leb(self.constant_segment)))
+        return _HEADER + b"".join(parts)

@@ -39,6 +39,7 @@ _SETJMP = ("-mllvm", "-wasm-enable-sjlj")
 _LINK = (
     "--no-entry",
     *("-mllvm", "-disable-lsr"),  # its extra loop variables cost both space and time
+    "--emit-relocs",
     "--stack-first",
     "-z",
     f"stack-size={STACK_BYTES}",

@@ -1,0 +1,111 @@
+"""The planner's part for the memory of Python pods. The functions raise CliError."""
+
+import copy
+from collections.abc import AsyncIterator
+
+from kube32.cli import _delivery
+from kube32.cli.cluster import Cluster
+from kube32.cli.memory import quantity
+from kube32.cli.projects import _objects, capacity
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.plan import Plan
+from kube32.cli.python import _sizing, installing
+from kube32.cli.python._sizing import PythonPod
+from kube32.controllers.load import Load
+from kube32.controllers.resources import allocatable, requests
+from kube32.controllers.scheduling import reasons_against
+from kube32.formats.objects import Obj, is_deleting, is_finished, node_of
+from kube32.python import _limits
+
+
+async def choose_runtime(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
+    """Returns the project to the flat runtime if the cluster cannot run the other. It precedes the previews."""
+    pods = _sizing.pods_of(wanted)
+    chosen, remedy = await installing._runtime_for(cluster, list((plan.inventory.nodes or {}).values()))
+    if remedy:  # it also explains a refusal, which prints none of the plan's warnings
+        _objects.warn(f"each Python pod needs 27 KiB more memory until you {remedy}")
+    if chosen.is_flat:
+        for pod in pods:
+            _sizing.use_flat_runtime(pod)
+        if wanted.program and (script := wanted.program.script):
+            script.minimum = installing._minimum_for(
+                script.program, is_device=pods[-1].is_device, is_flat=True
+            )
+    for pod in pods:
+        if (usable := _limits.usable_bytes(pod.limit)) < pod.limit:
+            plan.warnings.append(
+                f"{_objects.short_title(pod.obj)} can use only {quantity(usable)} of its {quantity(pod.limit)} "
+                "of memory, because a limit above 64Ki is rounded down to a multiple of 64Ki"
+            )
+
+
+async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[list[Obj]]:
+    """Lowers default limits where that makes a node's pods fit. The caller previews the yielded manifests again."""
+    by_node: dict[str, list[PythonPod]] = {}
+    for pod in _sizing.pods_of(wanted):
+        if pod.within(0) < pod.limit:
+            by_node.setdefault(_place_of(plan, pod)[0], []).append(pod)
+    for node, pods in sorted(by_node.items(), reverse=True):  # those without a node come last
+        if plan.inventory.is_down(node):  # it cannot report its memory, so the stored limits stay
+            board, ceilings = node, [_stored_limit(plan, pod) for pod in pods]
+        else:
+            lacking, board = await _missing_memory(cluster, plan, node)
+            ceilings = [_sizing.ceiling_for(pods, lacking)] * len(pods)
+        resized = []
+        for pod, ceiling in zip(pods, ceilings, strict=True):
+            if ceiling is not None and (size := pod.within(ceiling)) < pod.limit:
+                plan.warnings.append(
+                    f"{_objects.short_title(pod.obj)} gets {quantity(size)} of memory instead of "
+                    f"{quantity(pod.limit)}, so that it fits node {board}"
+                )
+                pod.resize(size)
+                resized.append(pod.obj)
+        yield resized
+
+
+async def _missing_memory(cluster: Cluster, plan: Plan, node: str) -> tuple[int, str]:
+    """The bytes that a node lacks for the plan's final state, and its name. For "", the node that lacks the least."""
+    nodes, (starts, gone) = plan.inventory.nodes or {}, capacity._turnover(plan)
+    unplaced = [start for start in starts if not (node or start.node)][:1]
+    staying = {
+        key: pod
+        for key, pod in plan.inventory.pods.items()
+        if key not in gone and not is_deleting(pod) and not is_finished(pod)
+    }
+    found = []
+    for name in [node] if node else _candidates(nodes, unplaced):
+        arriving = [start for start in starts if start.node == name] + unplaced
+        budget = await capacity._budget(cluster, name)
+        in_pool = capacity._lacking_bytes(budget, arriving, {"/".join(key) for key in staying})
+        pods = [start.pod for start in arriving] + [pod for pod in staying.values() if node_of(pod) == name]
+        requested = sum(requests(pod).get("memory", 0) for pod in pods)
+        unschedulable = requested - allocatable(nodes.get(name, {})).get("memory", requested)
+        if (lacking := max(in_pool, unschedulable)) == 0:
+            return 0, name
+        found.append((lacking, name))
+    return min(found, default=(0, node))
+
+
+def _candidates(nodes: dict[str, Obj], starts: list[capacity._Start]) -> list[str]:
+    """The nodes that could run the pods if they ran nothing else and had enough memory, the largest first."""
+    names = []
+    for name, node in sorted(nodes.items(), key=lambda item: -_delivery.memory_of(item[1])):
+        large = copy.deepcopy(node)
+        large.setdefault("status", {}).setdefault("allocatable", {})["memory"] = "4Gi"
+        for start in starts:
+            pod = capacity._in_place(start, name).pod
+            if not reasons_against(pod, [large], Load(()), extra_selector=None, exclude="")[name]:
+                names.append(name)
+    return names
+
+
+def _stored_limit(plan: Plan, pod: PythonPod) -> int | None:
+    _, before = _place_of(plan, pod)
+    return installing._limit_of(before | {"kind": pod.obj["kind"]}) or None
+
+
+def _place_of(plan: Plan, pod: PythonPod) -> tuple[str, Obj]:
+    """Its node, which is "" if the scheduler chooses it, and its stored object."""
+    steps = [(step.node, step.before) for step in plan.steps if step.manifest is pod.obj]
+    changes = [(change.node, change.before) for change in plan.changes if change.manifest is pod.obj]
+    return (steps + changes)[0]

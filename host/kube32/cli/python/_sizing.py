@@ -1,0 +1,88 @@
+"""Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
+
+from dataclasses import dataclass
+
+from kube32.cli import memory
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.python import devices, installing
+from kube32.contract import NAMES
+from kube32.formats._programs import is_constants_runtime
+from kube32.formats.footprint import memory_limit
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.python import runtime
+from kube32.python.program import Program
+
+# They are few, so that a small edit seldom changes a limit, which would restart the pod.
+_CEILINGS = tuple(kib << 10 for kib in (256, 192, 128, 64, 60, 48, 0))
+
+
+@dataclass(frozen=True, slots=True)
+class PythonPod:
+    """A Device or workload that runs `program`. With `is_default`, the user has not chosen its memory."""
+
+    obj: Obj
+    program: Program
+    is_default: bool
+
+    @property
+    def is_device(self) -> bool:
+        """Whether the program is a driver."""
+        return bool(self.obj["kind"] == "Device")
+
+    @property
+    def limit(self) -> int:
+        """Its memory limit in bytes."""
+        return installing._limit_of(self.obj)
+
+    def within(self, ceiling: int) -> int:
+        """Its limit if defaults are lowered to `ceiling`, but not below what the program needs."""
+        if not (self.is_default and is_constants_runtime(installing._image_holder(self.obj)["image"])):
+            return self.limit
+        least = installing._minimum_for(self.program, is_device=self.is_device).recommended
+        return min(self.limit, max(least, ceiling))
+
+    def resize(self, size: int) -> None:
+        """Sets the limit, and gives a driver the library that fits it."""
+        installing._memory_holder(self.obj)["memory"] = memory.quantity(size)
+        if self.is_device:
+            self.obj["spec"]["python"] = devices._form_for(self.obj, self.program).packed()
+
+
+def pods_of(wanted: Wanted) -> list[PythonPod]:
+    """The program's limit is known only after `settle_memory`."""
+    found = [PythonPod(e.device, e.program, e.has_default_memory) for e in wanted.entries if e.program]
+    if wanted.program and (script := wanted.program.script):
+        found.append(PythonPod(wanted.program.main, script.program, script.has_default_memory))
+    return found
+
+
+def ceiling_for(pods: list[PythonPod], lacking: int) -> int | None:
+    """The highest ceiling that frees this many bytes. None if none are lacking, or the programs need them."""
+    for ceiling in _CEILINGS:
+        if 0 < lacking <= sum(pod.limit - pod.within(ceiling) for pod in pods):
+            return ceiling
+    return None
+
+
+def use_flat_runtime(pod: PythonPod) -> None:
+    """The pod also gets that runtime's default memory. Raises CliError if its own limit is too small for it."""
+    minimum = installing._minimum_for(pod.program, is_device=pod.is_device, is_flat=True)
+    installing._image_holder(pod.obj)["image"] = NAMES.image_prefix + runtime.flat_runtime().name
+    memory.check_limit(name_of(pod.obj), None if pod.is_default else pod.limit or None, minimum)
+    if pod.is_device:
+        if not pod.is_default:
+            devices._fit_released_limit(pod.obj, pod.program.compact or pod.program)
+        pod.resize(minimum.recommended if pod.is_default else pod.limit)
+
+
+def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str | None:
+    """The program `code` of the object `name`, in the form for a running pod. None if the pod needs more memory."""
+    pod = next((pod for pod in pods_of(wanted) if name_of(pod.obj) == name), None)
+    if pod is None or not pod.is_device:
+        return code
+    container = spec_of(running)["containers"][0]
+    limit, is_flat = memory_limit(container) or 0, not is_constants_runtime(container["image"])
+    minimum = installing._minimum_for(pod.program, is_device=True, is_flat=is_flat)
+    if pod.is_default and limit < minimum.recommended:
+        return None
+    return devices._form_for({"spec": {"image": container["image"], "memory": limit}}, pod.program).packed()

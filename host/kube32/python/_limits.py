@@ -1,0 +1,59 @@
+"""The memory limits for the runtime with a constant segment. They derive from the flat one's, in _memory.py."""
+
+from kube32.contract import K32S
+from kube32.python import _memory
+from kube32.python.program import Program
+
+SAVED_BYTES = 27_000
+"""How much more heap the constant segment leaves in the same memory."""
+SMALL_BYTES = 38 << 10
+"""It has more heap than one page of the flat runtime, and a Cardputer holds three such pods."""
+_RELEASED_EDGES_BYTES = 1500  # 0.5.0 estimated this much more for pin handlers, and a default must not drop
+_MARGIN_BYTES = 7 << 10
+_WHOLE_LIBRARY_MARGIN_BYTES = 8 << 10
+
+
+def flat_default(program: Program, *, is_device: bool) -> int:
+    """The default limit with the flat runtime."""
+    forms = [program, program.compact] if is_device and program.compact else [program]
+    return min(_flat_default_of(form, is_device=is_device) for form in forms)
+
+
+def _flat_default_of(form: Program, *, is_device: bool) -> int:
+    return _memory.default_bytes(
+        form.code_bytes,
+        form.other_heap_bytes + _RELEASED_EDGES_BYTES * ("machine/_edges.py" in form.library),
+        is_device=is_device,
+        is_compact=form.is_compact,
+        makes_calls="requests.py" in form.library,
+    )
+
+
+def default(program: Program, *, is_device: bool) -> int:
+    """It never has less heap than the flat runtime's default. An app gets the saved memory as heap."""
+    flat = flat_default(program, is_device=is_device)
+    return SMALL_BYTES if is_device and flat <= K32S.page_bytes else flat
+
+
+def least(program: Program, *, is_device: bool) -> int:
+    """The smallest limit to recommend: it holds the code and its library with a margin."""
+    form = program.compact if is_device and program.compact else program
+    wanted = max(_loaded_bytes(form) + _MARGIN_BYTES, SMALL_BYTES)
+    step = 1024 if wanted <= K32S.page_bytes else K32S.page_bytes
+    return min(-(-wanted // step) * step, default(program, is_device=is_device))
+
+
+def holds_whole_library(driver: Program, limit: int, *, is_flat: bool) -> bool:
+    """Whether a driver with this limit can do without the compact library."""
+    if is_flat:
+        return limit >= _flat_default_of(driver, is_device=True)
+    return usable_bytes(limit) >= _loaded_bytes(driver) + _WHOLE_LIBRARY_MARGIN_BYTES
+
+
+def usable_bytes(limit: int) -> int:
+    """Above one page, a node gives memory only in whole pages."""
+    return limit - limit % K32S.page_bytes or limit
+
+
+def _loaded_bytes(form: Program) -> int:
+    return _memory.loaded_bytes(form.code_bytes, form.other_heap_bytes) - SAVED_BYTES
