@@ -1,4 +1,4 @@
-"""A pod that waits for the answer to k32_http_call: it can freeze, it can be stopped, and the wait is not its time."""
+"""A pod that waits for the answer to k32_http_call: a freeze waits, it can be stopped, and the wait is not its time."""
 
 import asyncio
 
@@ -38,15 +38,15 @@ class Other:
         return 200, b""
 
 
-async def test_a_pod_that_waits_for_others_can_freeze(bench: Bench) -> None:
+async def test_a_freeze_that_times_out_does_not_fail_the_call(bench: Bench) -> None:
     other = Other()
     node = await bench.node(call_service=other)
     await bench.running("asks", ASKS, container=GRANT)
     client = asyncio.create_task(node.ask("asks"))
     await other.asked.wait()
-    assert (await node.checkpoint("asks", "?timeoutMs=2000")).status == 200
-    assert (await client).body == b"2"
+    assert (await node.checkpoint("asks", "?timeoutMs=200")).status == 504
     other.answer.set()
+    assert (await client).body == b"1"
     assert (await node.ask("asks")).body == b"1"
 
 
