@@ -23,6 +23,7 @@ from kube32.egress.dialer import Dialer
 from kube32.formats.hosts import https_url, is_loopback
 from kube32.kubelet.node.status import NodeOptions
 from kube32.mqtt.bridge import bridging
+from kube32.sim._compiled import compiled_dir
 from kube32.sim.addresses import ANYWHERE, own_addresses
 from kube32.sim.console import Console
 from kube32.sim.durable import limits_of, open_store, store_facts
@@ -52,7 +53,7 @@ async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
     limits = limits_of(options)
     found = _own_address(options.host)
     offers = settle(options, offers, found, options.host if options.host in ANYWHERE else found)
-    engine = Engine(limits, cache_dir=options.data_dir / "compiled")
+    engine = Engine(limits, cache_dir=compiled_dir(options.data_dir))
     async with AsyncExitStack() as stack:
         # The nodes tell how fast they are: it is measured while the API server starts.
         loop = asyncio.get_running_loop()

@@ -17,6 +17,7 @@ from kube32.contract import NAMES, Limits, limits_for, text
 from kube32.kubelet.node import resumable
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim import credentials, joining, trust
+from kube32.sim._compiled import compiled_dir
 from kube32.sim.addresses import own_address_towards
 from kube32.sim.node import SimNode, all_ready, facts_of, start_all, stop_all
 from kube32.sim.offer import Offer
@@ -43,7 +44,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
     first = options.seats[0]
     found = await _patiently(access.server, first, lambda: _own_address(access.server))
     offers = settle(options, offers, found)
-    engine = Engine(limits, cache_dir=options.data_dir / "compiled")
+    engine = Engine(limits, cache_dir=compiled_dir(options.data_dir))
     seats = [seat for seat, _ in offers]
     issued: _Issued = {}
     is_offline = await _join_or_go_offline(access, seats, options.node_ip, issued, limits)
