@@ -24,11 +24,19 @@ VARIANTS: dict[str, tuple[str, ...]] = {
     "release": ("-DCMAKE_BUILD_TYPE=Release",),
     # Compiles fastest.
     "unoptimized": ("-DCMAKE_BUILD_TYPE=None", "-DCMAKE_CXX_FLAGS=-O0"),
+    # Only k32core, with little optimization: needs a C++ compiler, but no library.
+    "core": (
+        "-DCMAKE_BUILD_TYPE=None",
+        "-DCMAKE_CXX_FLAGS=-O0 -w",
+        "-DKUBE32_OPTIMIZE_NODE=-O0",
+        "-DKUBE32_CORE_ONLY=ON",
+    ),
     # Only k32core, compiled by the ziglang wheel: needs no system compiler or library.
     "zig": (
         "-DCMAKE_BUILD_TYPE=None",
-        "-DCMAKE_CXX_FLAGS=-O1 -g0 -w",
-        "-DCMAKE_C_FLAGS=-O1 -g0",
+        "-DCMAKE_CXX_FLAGS=-O0 -g0 -w -fno-sanitize=undefined",
+        "-DCMAKE_C_FLAGS=-O0 -g0 -fno-sanitize=undefined",
+        "-DKUBE32_OPTIMIZE_NODE=-O0",
         "-DKUBE32_CORE_ONLY=ON",
         "-DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON",
         "-DCMAKE_LINK_DEPENDS_USE_LINKER=OFF",
@@ -97,10 +105,12 @@ def build(
     if refusal := needs_unix(target):
         raise BuildError(refusal)
     capped = facts.chip != "host"
-    if variant != "zig":
+    if variant not in ("core", "zig"):
         need_native(variant)
     elif capped or target not in ("all", "k32core"):
-        raise BuildError("the zig variant builds only k32core, for the native board")
+        raise BuildError(f"the {variant} variant builds only k32core, for the native board")
+    elif variant == "core" and not (shutil.which("g++") and pypi_tools.cmake()):
+        raise MissingPackages(["cmake", "g++"])
     if capped:
         need_32_bits(facts.id)
     definitions = [*VARIANTS[variant], f"-DKUBE32_CAPPED={'ON' if capped else 'OFF'}"]
@@ -209,14 +219,21 @@ def mbedtls_of_32_bits(required: bool = False) -> Path | None:
 
 
 def configure(board: boards.Board, place: Path, definitions: Sequence[str]) -> None:
-    """Renders the board's headers and runs CMake's first step, both in `place`."""
+    """Renders the board's headers in `place`, and configures CMake there unless its arguments are unchanged."""
     firmware.write(board, place / "generated")
     in_iram = "ON" if board.interpreter == "iram" else "OFF"
-    run(
-        [
-            *(pypi_tools.cmake() or "cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
-            f"-DKUBE32_GENERATED={place / 'generated'}",
-            f"-DKUBE32_INTERPRETER_IN_IRAM={in_iram}",
-            *definitions,
-        ]
-    )
+    command = [
+        *(pypi_tools.cmake() or "cmake", "-S", str(paths.FIRMWARE), "-B", str(place)),
+        f"-DKUBE32_GENERATED={place / 'generated'}",
+        f"-DKUBE32_INTERPRETER_IN_IRAM={in_iram}",
+        *definitions,
+    ]
+    # The build notices changed and new sources by itself, but fails on a target that CMake has not seen.
+    inputs = repr(command).encode() + (paths.FIRMWARE / "CMakeLists.txt").read_bytes()
+    stamp = place / "configured"
+    is_configured = stamp.exists() and (place / "CMakeCache.txt").exists()
+    if is_configured and stamp.read_bytes() == inputs:
+        return
+    stamp.unlink(missing_ok=True)
+    run(command)
+    stamp.write_bytes(inputs)

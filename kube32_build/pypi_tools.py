@@ -12,6 +12,12 @@ from kube32_build.steps import BuildError
 
 # CMake variable -> Zig subcommand.
 _TOOLS = {"CMAKE_C_COMPILER": "cc", "CMAKE_CXX_COMPILER": "c++", "CMAKE_AR": "ar", "CMAKE_RANLIB": "ranlib"}
+# The parts of Zig's C++ library that the core needs.
+_LIBRARY_SOURCES = ("hash", "memory", "new", "new_handler", "new_helpers", "string", "verbose_abort")
+_LIBRARY_FLAGS = (
+    "-std=c++23 -O0 -g0 -w -fno-exceptions -fno-rtti -fno-sanitize=undefined -ffunction-sections -fdata-sections "
+    "-fvisibility=hidden -D_LIBCPP_BUILDING_LIBRARY"
+)
 
 
 def cmake() -> str | None:
@@ -33,7 +39,26 @@ def zig_definitions(folder: Path) -> list[str]:
     target = f" -target {platform.machine()}-linux-gnu.2.28" if platform.system() == "Linux" else ""
     for variable, tool in _TOOLS.items():
         command = f"{zig} {tool}{target if variable.endswith('COMPILER') else ''}"
-        script = f'#!/bin/sh\nZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache} exec {command} "$@"\n'
+        script = f"#!/bin/sh\nexport ZIG_GLOBAL_CACHE_DIR={cache} ZIG_LOCAL_CACHE_DIR={cache}\n"
+        if tool == "c++":
+            script += _quick_link(zig, target, Path(spec.origin).with_name("lib"), folder)
+        script += f'exec {command} "$@"\n'
         (folder / tool).write_text(script, encoding="utf-8")
         (folder / tool).chmod(0o755)
     return [f"-D{variable}={folder / tool}" for variable, tool in _TOOLS.items()]
+
+
+def _quick_link(zig: str, target: str, library: Path, folder: Path) -> str:
+    """Shell code that links without Zig's whole C++ library, which takes minutes to compile.
+
+    If a program needs more of the library, the wrapper continues with the ordinary command.
+    """
+    lines = [f"#include <{name}.cpp>" for name in _LIBRARY_SOURCES]
+    lines.append('extern "C" void __cxa_pure_virtual() { __builtin_trap(); }')
+    source = folder / "library.cpp"
+    source.write_text("\n".join(lines) + "\n", encoding="utf-8")
+    compiled = shlex.quote(str(source.with_suffix(".o")))
+    inputs = shlex.join([f"-I{library / 'libcxx/src'}", str(source)])
+    compile_library = f"{zig} c++{target} {_LIBRARY_FLAGS} -c {inputs} -o {compiled}"
+    link = f'{zig} cc{target} "$@" {compiled} -Wl,--gc-sections'
+    return f'case " $* " in\n*" -c "*) ;;\n*) {compile_library} && {link} && exit ;;\nesac\n'

@@ -9,19 +9,16 @@ from urllib.parse import quote, unquote
 
 import pytest
 from kube32_build import emulate, toolchain, xtensa
+from kube32_build._core import core_variant
 from kube32_build.build import BuildError
-from kube32_build.system_packages import MissingPackages
 
 from tests.support.builds import build
 
 
 @cache
 def core() -> Path:
-    """The program k32core, built when a test first asks for it. Zig compiles it where the toolchain is missing."""
-    try:
-        return build("native", target="k32core") / "k32core"
-    except MissingPackages:
-        return build("native", "zig") / "k32core"
+    """The program k32core, built when a test first asks for it."""
+    return build("native", core_variant(), "k32core") / "k32core"
 
 
 def run(
