@@ -30,7 +30,7 @@ $(VENV)/.python: pyproject.toml constraints.txt scripts/venv.sh
 	@touch $@ $(VENV)/.demo
 
 $(VENV)/.demo: pyproject.toml constraints.txt scripts/venv.sh
-	@scripts/venv.sh demo boards
+	@scripts/venv.sh demo boards $(if $(shell command -v cmake 2>/dev/null),,cmake) $(if $(shell command -v g++ 2>/dev/null),,pods)
 	@touch $@
 
 $(VENV)/.test: pyproject.toml constraints.txt scripts/venv.sh
@@ -41,8 +41,8 @@ $(VENV)/.bench: $(VENV)/.test scripts/wasm3.sh
 	@scripts/wasm3.sh
 	@touch $@
 
-demo: $(VENV)/.demo ## Start a cluster and live-migrate a pod; needs no board
-	@$(BIN)/python examples/demo.py $(if $(STATE),--state "$(STATE)") $(if $(KEEP),--keep)
+demo: $(VENV)/.demo ## Migrate a pod, generate firmware and test its core; FIRMWARE=1 adds a whole firmware node
+	@$(BIN)/python examples/demo.py $(if $(STATE),--state "$(STATE)") $(if $(KEEP),--keep) $(if $(filter-out 0,$(FIRMWARE)),--firmware)
 
 fleet-demo: $(VENV)/.demo ## Join two sites to upstream Kubernetes; needs make deps
 	@$(BIN)/python examples/fleet_demo.py
@@ -60,11 +60,15 @@ check: lint ## Run lint and the quick unit tests of what you edited; ARGS=tests/
 test: $(VENV)/.test ## Run the fast test tier; ARGS="tests/e2e -k moves" selects any others
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=fast $(ARGS)
 
-test-slow: $(VENV)/.test ## Run the tests that CI runs after make test
+test-slow: $(VENV)/.test ## Run the slow test tier
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=slow --cpu-time $(ARGS)
 
 test-nightly: $(VENV)/.test ## Run the costly tests; SHARE=3/10 selects the third of ten parts
 	$(PYTEST) $(SIDE_BY_SIDE) --tier=nightly --cpu-time $(if $(SHARE),--share=$(SHARE)) $(ARGS)
+
+test-ci: $(VENV)/.test ## Run CI's selection of slow and nightly tests; takes BUDGET (CPU seconds), ROTATION and BASE
+	$(PYTEST) $(SIDE_BY_SIDE) --tier=slow,nightly --cpu-time --budget=$(or $(BUDGET),2400) \
+		--rotation=$(or $(ROTATION),0) --changed-since="$(BASE)" $(ARGS)
 
 test-all: $(VENV)/.test ## Run all test tiers
 	$(PYTEST) $(SIDE_BY_SIDE) --cpu-time $(ARGS)

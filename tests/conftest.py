@@ -35,7 +35,9 @@ from tests.support.waiting import poll
 
 ROOT = Path(__file__).resolve().parents[1]
 BIN = Path(sys.executable).parent
+pytest.register_assert_rewrite("tests.plugins")  # some import others
 pytest_plugins = [
+    "tests.plugins.budget",
     "tests.plugins.compile_once",
     "tests.plugins.control_planes",
     "tests.plugins.cpu_time",

@@ -54,6 +54,7 @@ jobs:
       - run: .ci/run
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          ROTATION: ${{ github.run_number }}
 
   firmware:
     uses: ./.github/workflows/firmware.yaml

@@ -2,6 +2,8 @@
 undefined behaviour sanitizers, from the golden files and examples.
 
 KUBE32_FUZZ_SECONDS is how long each target runs (default 5); what was found is kept below build/fuzz.
+
+Covers firmware/src/formats, firmware/src/json, firmware/src/mqtt, firmware/src/net and firmware/src/wasm.
 """
 
 import gzip

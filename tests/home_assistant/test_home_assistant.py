@@ -1,4 +1,7 @@
-"""The real Home Assistant shows and operates Devices, with each control plane."""
+"""The real Home Assistant shows and operates Devices, with each control plane.
+
+Covers firmware/src/mqtt and host/kube32/mqtt.
+"""
 
 import asyncio
 import json

@@ -1,66 +1,52 @@
-"""Which tests of the nightly tier a change affects."""
+"""Which test files a change affects. That follows from their imports, the paths in their text, and their names."""
 
+import re
 import subprocess
-from fnmatch import fnmatchcase
+from pathlib import PurePosixPath
 
-_CLUSTER_TESTS = ("tests/e2e/chaos/*", "tests/e2e/migration/*", "tests/e2e/durability/*")
-# Patterns of changed files, and of the test files that they select. Every row that matches counts.
-# Shared code, such as the contract, has no row, so a change to it is unclassified.
-AREAS = {
-    ("*.md", "docs/*", ".github/*"): (),
-    ("docs/guide/first-project.md",): ("tests/e2e/cli/test_first_project.py",),
-    ("docs/guide/thermostat.md",): ("tests/e2e/cli/test_thermostat.py",),
-    ("bench/*",): ("tests/bench/*",),
-    ("host/kairon/*", "tests/*kairon/*", "kube32_build/guest*", "kube32_build/cloud_image.py"): (
-        "tests/*kairon/*",
-    ),
-    ("host/kube32/system/*", "tests/portability/*"): ("tests/portability/*",),
-    (
-        "firmware/fuzz/*",
-        "firmware/*/formats/*",
-        "firmware/*/json/*",
-        "firmware/*/mqtt/*",
-        "firmware/*/net/*",
-        "firmware/*/wasm/*",
-    ): ("tests/fuzz/test_fuzz.py",),
-    ("firmware/*/wasm/*", "host/kube32/wasm/*"): ("tests/contract/*", "tests/e2e/pods/*"),
-    ("firmware/*/mqtt/*", "host/kube32/mqtt/*"): ("tests/home_assistant/*",),
-    ("firmware/*/api/*", "host/kube32/api/*"): ("tests/*/api/*",),
-    ("firmware/*/storage/*", "host/kube32/store/*", "host/kube32/backup/*"): (
-        "tests/e2e/durability/*",
-        "tests/unit/store/*",
-    ),
-    ("firmware/*/controllers/*", "host/kube32/controllers/*"): (*_CLUSTER_TESTS, "tests/unit/controllers/*"),
-    ("firmware/*/kubelet/*", "host/kube32/kubelet/*"): (*_CLUSTER_TESTS, "tests/e2e/boards/*"),
-    ("firmware/modules/python/*", "host/kube32/*python/*", "examples/python/*"): ("tests/python/*",),
-    ("firmware/modules/rules/*", "host/kube32/rules/*"): ("tests/*rules*", "tests/e2e/cli/*_projects.py"),
-    ("firmware/modules/drivers/*", "host/kube32/contract/drivers/*"): (
-        "tests/*device*",
-        "tests/e2e/cli/*_projects.py",
-    ),
-    ("host/kube32/cli/*", "host/kube32/sdk/*"): ("tests/e2e/cli/*",),
-    ("host/kube32/bridge/*", "host/kube32/oci/*"): ("tests/fleet/*",),
-    ("host/kube32/conformance/*",): ("tests/conformance/*",),
-}
 _RECENT_S = 12 * 3600
+_IMPORT = re.compile(r"^ *(?:from ([\w.]+) import (\([^)]*\)|.*)|import ([\w.]+))", re.MULTILINE)
+_PATH = re.compile(r"\b(?:boards|docs|examples|firmware|host|kube32_build|scripts)/[\w./-]*\w")
 
 
-def matches(name, patterns):
-    return any(fnmatchcase(name, pattern) for pattern in patterns)
+def tests_for(root, changed):
+    """The test files that are among the `changed` files, use one, or are named after a folder of one."""
+    uses = {}
+    for path in (root / "tests").rglob("*.py"):
+        uses[path.relative_to(root).as_posix()] = _references(path.read_text(encoding="utf-8"))
+    reached = set()
+    added = set(changed)
+    while added:
+        reached |= added
+        names = {name for file in added for name in _names(file)}
+        added = {file for file in uses.keys() - reached if uses[file] & names}
+        added.discard("tests/conftest.py")  # nearly every test imports it, so it distinguishes none
+    subjects = {subject for file in changed for subject in _subjects(file)}
+    tests = [file for file in uses if PurePosixPath(file).name.startswith("test_")]
+    return {file for file in tests if file in reached or subjects.intersection(re.split(r"[/_.]", file))}
 
 
-def classify(names):
-    """The patterns of the affected test files, and the names that no area has."""
-    patterns = set()
-    unclassified = []
-    for name in names:
-        rows = [tests for sources, tests in AREAS.items() if matches(name, sources)]
-        if fnmatchcase(name, "tests/*/test_*.py"):
-            rows = [(name,)]
-        patterns.update(*rows)
-        if not rows:
-            unclassified.append(name)
-    return patterns, unclassified
+def _references(source):
+    """The modules that a source imports, and the paths that it mentions."""
+    found = set(_PATH.findall(source))
+    for package, members, module in _IMPORT.findall(source):
+        found.add(package or module)
+        found.update(f"{package}.{member}" for member in re.findall(r"\w+", members))
+    return found
+
+
+def _names(file):
+    """The references that lead to a file: its path, its folders and its module."""
+    path = PurePosixPath(file)
+    module = file.removeprefix("host/").removesuffix(".py").removesuffix("/__init__")
+    return {file, *map(str, path.parents[:-2]), module.replace("/", ".")}
+
+
+def _subjects(file):
+    """The words of a source file's folders, such as kairon, mqtt or rules."""
+    if file.startswith("tests/"):
+        return []
+    return re.findall(r"[a-z0-9]+", str(PurePosixPath(file).parent))
 
 
 def changed_files(root, base):

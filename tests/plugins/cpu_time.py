@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from _pytest.terminal import TerminalReporter
 
+from tests.plugins import costs
+
 # The tests that cost most are named at the end: so many, and none below so many seconds.
 NAMED = 15
 NAMED_FROM_S = 5
@@ -16,29 +18,47 @@ NAMED_FROM_S = 5
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--cpu-time", action="store_true", help="Report where the CPU time went.")
+    parser.addoption("--record-costs", action="store_true", help=f"Write the CPU times to {costs.TABLE}.")
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    if config.getoption("cpu_time"):
+    selects_tests = any(config.getoption(name, None) for name in ("keyword", "lf", "share"))
+    names_tests = any("::" in argument for argument in config.args)
+    if config.getoption("record_costs") and (selects_tests or names_tests):
+        raise pytest.UsageError(
+            "--record-costs needs whole files, so it excludes -k, --lf, --share and FILE::TEST"
+        )
+    if config.getoption("cpu_time") or config.getoption("record_costs"):
         config.pluginmanager.register(Meter())
 
 
 class Meter:
-    """Adds each test's CPU time to its last report."""
+    """Adds each test's CPU time to its last report, and records the times at the end."""
 
     def __init__(self) -> None:
         self.before_s = 0.0
+        self.reports: list[pytest.TestReport] = []
+
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        self.reports.append(report)
+
+    def pytest_terminal_summary(self, config: pytest.Config) -> None:
+        if config.getoption("record_costs") and not hasattr(config, "workerinput"):
+            costs.record(config.rootpath, self.reports)
 
     def pytest_collection_finish(self) -> None:
         self.before_s = processor_s()
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    def pytest_runtest_makereport(
+        self, item: pytest.Item
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
         if report.when != "teardown":  # once for each test, because it reads /proc for every descendant
             return report
         now_s = processor_s()
         report.user_properties.append(("processor_s", now_s - self.before_s))
+        report.user_properties.append(("group", costs.group_of(item)))
         self.before_s = now_s
         return report
 

@@ -53,7 +53,7 @@ MAX_WORKERS = 8
 def pytest_addoption(parser):
     parser.addoption(
         "--tier",
-        choices=("fast", "slow", "nightly", "all"),
+        choices=("fast", "slow", "nightly", "slow,nightly", "all"),
         default="all",
         help="The tests to run when no path, -k, -m or --lf selects any.",
     )
@@ -92,7 +92,7 @@ def tier_of(item):
 def pytest_xdist_auto_num_workers(config):
     """Two for each usable core, because many tests wait. The slow tier waits more, and gets three."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    per_core = 3 if tier(config) == "slow" else 2
+    per_core = 3 if "slow" in tier(config) else 2
     return min(per_core * cores, MAX_WORKERS)
 
 
@@ -116,10 +116,12 @@ def pytest_collection_modifyitems(config, items):
     if chosen != "all":
         if stale := [entry for entry in MAIN_JOB if not any(item.nodeid.startswith(entry) for item in items)]:
             raise pytest.UsageError(f"{__file__}: no test was collected for {', '.join(stale)}")
-        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) != chosen])
-        items[:] = [item for item in items if tier_of(item) == chosen]
+        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) not in chosen])
+        items[:] = [item for item in items if tier_of(item) in chosen]
     # Unit tests first; in the slow tier they come last, to keep all workers busy until the end.
     # The checksum is a fixed shuffle that mixes files that wait with files that compute.
-    items.sort(key=lambda item: (is_unit(item) == (chosen == "slow"), zlib.crc32(item.path.name.encode())))
+    items.sort(key=lambda item: (is_unit(item) == ("slow" in chosen), zlib.crc32(item.path.name.encode())))
     if chosen == "fast":
         items.sort(key=lambda item: not item.nodeid.startswith(START_FIRST))
+    if chosen == "slow,nightly":  # one that started last would run alone for minutes
+        items.sort(key=lambda item: tier_of(item) != "nightly")

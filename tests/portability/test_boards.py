@@ -1,4 +1,7 @@
-"""The journey's work with boards."""
+"""The journey's work with boards.
+
+Covers host/kube32/system.
+"""
 
 import re
 from contextlib import ExitStack

@@ -1,4 +1,7 @@
-"""The journey's pods in Python and C."""
+"""The journey's pods in Python and C.
+
+Covers host/kube32/system.
+"""
 
 from contextlib import ExitStack
 

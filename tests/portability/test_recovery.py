@@ -1,4 +1,7 @@
-"""The journey's kills, backups and traps."""
+"""The journey's kills, backups and traps.
+
+Covers host/kube32/system.
+"""
 
 import re
 import urllib.request
