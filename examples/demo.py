@@ -1,8 +1,7 @@
-"""make demo: a pod compiled from C serves requests, migrates to another node and keeps its state.
+"""make demo: migrates a pod between simulator nodes, generates firmware, and compares its core with the simulator.
 
-Starts a control plane and two workers as separate processes, drives them with the real kubectl and
-kube32-cli, and exits with 0 only if every check passes. With a C++ toolchain, the last steps run the firmware
-as the control plane.
+Drives separate node processes with the real kubectl and kube32-cli, and exits with 0 only if every check passes.
+If k32node is built, or with --firmware, the last steps run the whole firmware as a worker and as a control plane.
 """
 
 import argparse
@@ -18,21 +17,27 @@ import subprocess
 import sys
 import threading
 import time
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 import yaml
-from kube32_build.build import BuildError, build, need_native
-from kube32_build.system_packages import MissingPackages
+from kube32_build._core import core_variant
+from kube32_build.build import BuildError, build
 
+from kube32.contract import paths
 from kube32.sim.clusters import process_of
+
+sys.path.insert(0, str(Path(__file__).resolve().parent))
+from demo_core import Core, CoreFailed
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = Path(sys.executable).parent
 PROXY = "/api/v1/namespaces/default/pods/counter/proxy"
 START_S = 30.0
-BOARD = ROOT / "build" / "native" / "k32node"
+BOARD = paths.build_dir() / "native" / "k32node"
+COMPUTED = ("count", "global", "mix")
 CONFORMANCE = (
     "configmaps",
     "watch",
@@ -76,21 +81,9 @@ class Progress:
             print(f"  {percent:3}%", end="\r" if in_place and percent < 100 else "\n", flush=True)
 
 
-def compile_firmware() -> Path | None:
-    """The firmware as a Linux program, or None if this computer cannot compile it."""
-    if sys.platform != "linux":
-        print("Skipped: the firmware runs as a process only on Linux.")
-        return None
-    try:
-        need_native()
-        print("Compiling the firmware. The first time takes a few minutes.", flush=True)
-        variant = "release" if BOARD.exists() else "unoptimized"
-        return build("native", variant, "k32node", Progress()) / "k32node"
-    except MissingPackages as missing:
-        print(f"Skipped: {missing}")
-        return None
-    except BuildError as error:
-        raise DemoFailed(str(error)) from None
+def shown(path: Path) -> str:
+    """A path as a command that runs in the repository takes it."""
+    return str(path.relative_to(ROOT) if path.is_relative_to(ROOT) else path)
 
 
 @dataclass
@@ -250,13 +243,13 @@ class Demo:
 
     def cluster(self) -> None:
         """Control plane and two workers."""
-        say("A control plane and two workers, each in its own process")
+        say("1. The simulator: a control plane and two workers, each in its own process")
         begun = time.monotonic()
         facts = self.start("control", "--listen", "127.0.0.1:0")
         print(f"control plane at {facts['url']}, Ready after {(time.monotonic() - begun) * 1000:.0f} ms")
         self.start("node-a", *self.worker, "--resource", "hardware.kube32.io/led=1")
         self.start("node-b", *self.worker)
-        nodes = self.run("kubectl", "get", "nodes", "-o", "wide")
+        nodes = self.run("kubectl", "get", "nodes")
         self.check("three nodes are Ready", nodes.count(" Ready ") == 3)
 
     def deploy(self, access: Access) -> dict[str, Any]:
@@ -266,9 +259,8 @@ class Demo:
         options = ["--node", "node-a", "--tick", "200ms", "--memory", "64Ki"]
         self.run("kube32-cli", "deploy", wasm, "--name", "counter", *options)
         self.run("kubectl", "wait", "--for=condition=Ready", "pod/counter", "--timeout=20s")
-        self.run("kubectl", "get", "pods", "-o", "wide")
-        for _ in range(3):
-            self.run("kubectl", "get", "--raw", f"{PROXY}/")
+        for request in range(3):
+            self.run("kubectl", "get", "--raw", f"{PROXY}/", show=request == 0)
         before = access.state()
         self.check("the count is 3 after three requests", before["count"] == 3)
         return before
@@ -317,9 +309,9 @@ class Demo:
     def refuse(self) -> None:
         """A pod that must not move, and why."""
         say("A refused migration reports every blocker, and the pod keeps running")
-        self.run("kube32-cli", "push", "examples/entry/entry.wasm")
-        self.run("kubectl", "apply", "-f", "examples/demo-entry.yaml")
-        self.run("kubectl", "wait", "--for=condition=Ready", "pod/entry", "--timeout=20s")
+        self.run("kube32-cli", "push", "examples/entry/entry.wasm", show=False)
+        self.run("kubectl", "apply", "-f", "examples/demo-entry.yaml", show=False)
+        self.run("kubectl", "wait", "--for=condition=Ready", "pod/entry", "--timeout=20s", show=False)
         output = self.run("kube32-cli", "move", "entry", "--to", "node-b", expect=1)
         for blocker in ("grant hardware.kube32.io/led", "entry point _start runs on its own thread"):
             self.check(f'blocker "{blocker}" is named', blocker in output)
@@ -330,13 +322,82 @@ class Demo:
 
     def tell(self) -> None:
         """What the cluster says of it afterwards."""
-        say("What kubectl shows afterwards")
-        table = self.run("kubectl", "get", "checkpoints", "-o", "wide")
+        table = self.run("kubectl", "get", "checkpoints", "-o", "wide", show=False)
         self.check(
             "both Completed and Failed checkpoints are listed", "Completed" in table and "Failed" in table
         )
-        events = self.run("kubectl", "get", "events", "--sort-by=.lastTimestamp")
+        events = self.run("kubectl", "get", "events", "--sort-by=.lastTimestamp", show=False)
         self.check("Moved and MoveFailed are among the events", "Moved " in events and "MoveFailed" in events)
+
+    def generate(self) -> None:
+        """The devkit's ESP-IDF project and its flash layout."""
+        say("2. The toolchain: the devkit's ESP-IDF project is generated from templates")
+        project = paths.build_dir() / "demo-devkit"
+        self.run("kube32-build", "render", "board", "devkit", "-o", shown(project))
+        table = self.run("kube32-build", "partitions", shown(project / "partitions.csv"))
+        rows = [line.split() for line in table.lower().splitlines()]
+        self.check("the journal is at 0x6A0000", any({"journal", "0x6a0000"} <= {*row} for row in rows))
+        print(
+            "To flash a connected devkit, with .venv activated: kube32-build build devkit && kube32-build flash devkit"
+        )
+
+    def exchange_snapshots(self, core: Core) -> None:
+        """Both sides continue the counter from one snapshot, and the simulator resumes from the core's."""
+        taken = self.state / "counter.k32s"
+        returned = self.state / "from-core.k32s"
+        self.run("kube32-cli", "checkpoint", "counter", "-o", shown(taken))
+        in_core = core.resume(ROOT / "examples/counter/counter.wasm", taken, returned)
+        in_simulator = self.counter_state("counter", "/")
+        computed = {name: in_core[name] for name in COMPUTED}
+        print(f"next request, simulator: {json.dumps(in_simulator)}")
+        print(f"next request, core:      {json.dumps(computed)}")
+        self.check("the core restored the K32S snapshot and computed the same", computed == in_simulator)
+        self.run("kube32-cli", "restore", shown(returned), "--node", "node-a")
+        resumed = self.counter_state("from-core", "/state")
+        self.check("the simulator resumed from the core's snapshot", resumed == computed)
+
+    def counter_state(self, pod: str, path: str) -> dict[str, int]:
+        """The part of a counter's response that does not depend on time or chance."""
+        url = f"/api/v1/namespaces/default/pods/{pod}/proxy{path}"
+        response = json.loads(self.run("kubectl", "get", "--raw", url, show=False))
+        return {name: response[name] for name in COMPUTED}
+
+    def exchange_journals(self, core: Core) -> None:
+        """Both sides read a copy of the cluster's journal, before and after the core writes to it."""
+        journal = self.state / "journal.img"
+        control_plane = self.processes[0]
+        control_plane.send_signal(signal.SIGSTOP)  # so that the copy is of one moment
+        try:
+            shutil.copy(self.state / "control/kube32/store/journal.img", journal)
+        finally:
+            control_plane.send_signal(signal.SIGCONT)
+        stored = self.journal_objects(journal)
+        is_same = "/registry/pods/default/counter" in stored and core.objects(journal) == stored
+        self.check(f"the core read the same {len(stored)} objects from the simulator's journal", is_same)
+        key = "/registry/configmaps/default/from-core"
+        added = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "from-core"}}
+        core.put(journal, key, added)
+        is_extended = self.journal_objects(journal) == stored | {key: added}
+        self.check("the simulator read them again, with the ConfigMap that the core wrote", is_extended)
+
+    def journal_objects(self, journal: Path) -> dict[str, Any]:
+        """The current objects that the simulator's reader finds, by key."""
+        output = self.run(
+            "kube32-cli", "journal", "dump", "--live", "--show-secrets", str(journal), show=False
+        )
+        records = [json.loads(line) for line in output.splitlines() if line.startswith("{")]
+        return {record["key"]: record["value"] for record in records}
+
+    def compare_core(self, built: Future[Path]) -> None:
+        """Waits for the compiler, and exchanges both formats with the core."""
+        say("3. The comparison: the firmware's C++ core and the simulator exchange their state")
+        if not built.done():
+            print(
+                "Compiling the core, which make test reuses. The first time takes about a minute.", flush=True
+            )
+        core = Core(built.result() / "k32core", self.state)
+        self.exchange_snapshots(core)
+        self.exchange_journals(core)
 
     def firmware_control_plane(self, firmware: Path) -> None:
         """A cluster whose control plane is the firmware: a migration, a power cut and conformance scenarios."""
@@ -367,23 +428,36 @@ class Demo:
         say("The firmware is compared with the simulator (make conformance runs all scenarios)")
         self.run("kube32-cli", "conformance", "--strict", *(f"--only={name}" for name in CONFORMANCE))
 
-    def play(self) -> None:
-        """All steps."""
-        self.cluster()
-        access = Access.read(self.state / "control" / "kubeconfig")
-        before = self.deploy(access)
-        self.move(access, before)
-        self.refuse()
-        self.tell()
+    def run_firmware(self, access: Access) -> None:
+        """The whole firmware as a Linux process: as a worker, and as the control plane of a second cluster."""
         say("The counter migrates to a firmware node and back")
-        if firmware := compile_firmware():
-            self.visit_board(access, firmware)
-            second = Demo(self.state / "firmware")
-            try:
-                second.firmware_control_plane(firmware)
-            finally:
-                second.stop()
-                self.failed += second.failed
+        print("Compiling the firmware. The first time takes a few minutes.", flush=True)
+        firmware = build("native", "release", "k32node", Progress()) / "k32node"
+        self.visit_board(access, firmware)
+        second = Demo(self.state / "firmware")
+        try:
+            second.firmware_control_plane(firmware)
+        finally:
+            second.stop()
+            self.failed += second.failed
+
+    def play(self, with_firmware: bool = False) -> None:
+        """All steps. The core compiles during the first two."""
+        variant = "release" if with_firmware else core_variant()
+        with ThreadPoolExecutor(1) as compiler:
+            built = compiler.submit(build, "native", variant, "k32core")
+            self.cluster()
+            access = Access.read(self.state / "control" / "kubeconfig")
+            before = self.deploy(access)
+            self.move(access, before)
+            self.refuse()
+            self.tell()
+            self.generate()
+            self.compare_core(built)
+        if with_firmware:
+            self.run_firmware(access)
+        else:
+            print("\nTo run the whole firmware as a node too (needs g++ and mbedTLS): make demo FIRMWARE=1")
 
 
 def main() -> int:
@@ -396,6 +470,7 @@ def main() -> int:
         help="directory for the cluster state (default: build/demo); an earlier demo in it is deleted",
     )
     parser.add_argument("--keep", action="store_true", help="leave the cluster running")
+    parser.add_argument("--firmware", action="store_true", help="also build and run the whole firmware")
     options = parser.parse_args()
     state = free_folder(options.state.resolve())
     marker = state / ".kube32-demo"
@@ -410,8 +485,8 @@ def main() -> int:
     demo = Demo(state)
     begun = time.monotonic()
     try:
-        demo.play()
-    except DemoFailed as error:
+        demo.play(options.firmware or BOARD.exists())
+    except (BuildError, CoreFailed, DemoFailed) as error:
         demo.failed.append(str(error))
         print(f"\n{error}", file=sys.stderr)
     except KeyboardInterrupt:
