@@ -24,7 +24,7 @@ if [ ! -x .venv/bin/python ] || ! .venv/bin/python -c '' 2>/dev/null; then
     "$python" -m venv .venv
 fi
 
-echo "installing what Kube32 needs into .venv, once for this checkout: that takes some minutes" >&2
+echo "installing what Kube32 needs into .venv, once for this checkout" >&2
 extras=$(echo "$*" | tr ' ' ',')
 project=".${extras:+[$extras]}"
 constraints=${CONSTRAINTS:-constraints.txt}
@@ -49,6 +49,3 @@ elif ! with_uv; then
     echo "uv failed, so pip installs the packages instead" >&2
     with_pip
 fi
-# Like pip, ignore files that do not compile, such as a package's templates.
-# The excluded packages are large, and few of their sources are ever loaded.
-.venv/bin/python -m compileall -qq -j0 -x '/site-packages/(kubernetes|mypyc?|pygments/lexers)/' .venv/lib || true
