@@ -113,12 +113,13 @@ async def _evaluate(cluster: Cluster, pod: Obj, source: str) -> list[str]:
 
 
 async def _evaluate_last(cluster: Cluster, pod: Obj, statements: list[str]) -> list[str]:
-    from kube32.cli.python.installing import image
+    from kube32.python import runtime
 
     source, evaluate = statements[-1], partial(_evaluate, cluster, pod)
     if _library_paths(statements) or NAMES.label_device in labels_of(pod):
         with suppress(SdkError):  # this installation has no runtime, but the program's own modules still work
-            if any(container["image"] == image() for container in spec_of(pod)["containers"]):
+            images = [NAMES.image_prefix + each.name for each in (runtime.runtime(), runtime.flat_runtime())]
+            if any(container["image"] in images for container in spec_of(pod)["containers"]):
                 source = await _with_library(evaluate, statements)
     return await evaluate(source)
 
