@@ -8,13 +8,12 @@ import pytest
 from kube32.cli import _unused_settings
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _outputs
+from kube32.cli.projects import _folder
 from kube32.cli.python import _sizing
 from kube32.cli.testing import plan
-from kube32.client.devices import RemoteDevice
 from tests.conftest import BIN
 from tests.devices import drivers
-from tests.devices.rig import Driver
+from tests.devices.rig import Driver, turn_off
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
 from tests.python.cluster import write
 
@@ -84,15 +83,6 @@ def test_a_driver_with_an_async_reading_can_be_deployed(tmp_path):
     running = Driver(source, code=device["spec"]["python"].encode())
     running.run(0.5)
     assert running.request("GET /")["readings"] == {"n": 1}
-
-
-async def turn_off(device, monkeypatch):
-    async def send(_, method, path, body=None):
-        device.request(f"{method} /{path}", body and json.loads(body))
-        return device.status, device.reply
-
-    monkeypatch.setattr(RemoteDevice, "_send", send)
-    return await _outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})
 
 
 @pytest.mark.parametrize("kind", ["c-bus", "python-0.4.0-bus"])

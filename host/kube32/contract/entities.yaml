@@ -113,7 +113,7 @@ types:
         fields: {payload_stop: '{"action":"$"}'}
       position_pct:
         fields:
-          value_template: *value
+          value_template: "{{ value_json.get('readings', {}).get('state') | replace('stopped', 'closed' if @ == 0 else 'open') }}"
           position_topic: state
           position_template: "{{ @ | int('') }}"
           set_position_topic: set
