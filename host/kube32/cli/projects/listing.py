@@ -10,7 +10,7 @@ from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.rules_log import local_line
 from kube32.client._exceptions import last_exceptions
-from kube32.contract import NAMES
+from kube32.contract import NAMES, text
 from kube32.formats._projects import WORKLOADS, owners_of
 from kube32.formats.objects import (
     Key,
@@ -62,9 +62,14 @@ def _has_pods(found: Inventory, service: Obj) -> bool:
 
 
 def _restarts(pods: list[Obj]) -> int:
-    return sum(
-        each.get("restartCount", 0) for pod in pods for each in status_of(pod).get("containerStatuses") or ()
-    )
+    containers = [each for pod in pods for each in status_of(pod).get("containerStatuses") or ()]
+    return sum(each.get("restartCount", 0) for each in containers if _has_exited(each))
+
+
+def _has_exited(container: Obj) -> bool:
+    """A reboot restarts every driver, which is no fault of the project."""
+    last = (container.get("lastState") or {}).get("terminated") or {}
+    return bool(last) and last.get("message") != text.statuses.lost()
 
 
 def _status(item: Obj) -> str:
