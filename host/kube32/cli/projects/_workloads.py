@@ -132,7 +132,7 @@ async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -
     _delivery.wrap(manifest, (plan.inventory.nodes or {}).values())
     is_main = plan.program is not None and manifest is plan.program.main
     change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)
-    if is_main and plan.project and change.kind == "Pod":
+    if is_main and plan.steps and change.kind == "Pod":
         _record_home(manifest)
     is_applied = not (
         is_main and plan.program and (plan.program.from_file or (before and change.kind == "Pod"))
