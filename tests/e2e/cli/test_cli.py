@@ -78,7 +78,9 @@ def test_deploy_keeps_a_change_made_between_its_read_and_its_write(cluster, monk
     cluster.kubectl("create", "deployment", "busy", "--image=wasm://busy", "--replicas=0")
     update, rivals = ApiClient.update, ["first=1", "second=2"]
 
-    async def overtaken(*arguments):
+    async def overtaken(*arguments, dry_run=False):
+        if dry_run:
+            return await update(*arguments, dry_run=True)
         if rivals:
             cluster.kubectl("label", "deployment", "busy", rivals.pop())
         return await update(*arguments)
