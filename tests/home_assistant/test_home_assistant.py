@@ -73,6 +73,30 @@ TYPED = {
         rules: [{while: air.temperature_c < goal, if: heating and box.program == "eco", then: heater on}]
     """,
 }
+# An output of each type, on GPIO 4 to 7, 15 and 16.
+SHED = {
+    "devices.yaml": "devices: {shed: {driver: shed.py, intervalMs: 300}}",
+    "shed.py": """
+        from kube32 import driver
+        from machine import Pin
+        pins = [Pin(number, Pin.OUT, value=0) for number in (4, 5, 6, 7, 15, 16)]
+        values = {"mode": "off", "target_c": 20, "temperature_c": 18, "state": "open"}
+        driver.readings(mode="text", target_c="C", temperature_c="C", state="text", wind="")(lambda: values)
+        driver.output(pins[0])
+        driver.outputs("pump", "lawn", "lamp")(lambda index, on: pins[1 + index](on))
+        for name, kind in (("on", "fan"), ("lawn", "valve"), ("lamp", "light")):
+            driver.entity(name, kind)
+        driver.entity("mode", "climate", options=["off", "heat"])
+        driver.entity("state", "cover", "awning")
+        for name, state in (("open", "opening"), ("close", "closing"), ("stop", "stopped")):
+            driver.action(name)(lambda state=state: (pins[5](state != "stopped"), values.update(state=state)))
+
+        @driver.action("set", mode=str, target_c=int)
+        def change(**members):
+            values.update(members)
+            pins[4](values["mode"] == "heat")
+    """,
+}
 
 
 class HomeAssistant:
@@ -291,6 +315,35 @@ async def test_each_type_of_entity(house, tmp_path):
     await operate_built_in_types(cluster, hass)
     await operate_declared_types(hass)
     await hass.shows("climate.room", "heat", hvac_action="idle")  # the rule has read the select
+    check_log(tmp_path)
+
+
+async def test_each_type_of_output_is_turned_off_while_its_sensor_is_unplugged(house, tmp_path):
+    cluster, hass = house
+    runtime.runtime()
+    cluster.cli("deploy", write(tmp_path / "project", SHED), "--node", "card")
+    for service, state in (("close_cover", "closing"), ("stop_cover", "open")):
+        await hass.operate("cover.shed", service)
+        await hass.shows("cover.shed", state)
+    await hass.operate("climate.shed", "set_temperature", temperature=(75 - 32) / 1.8)
+    await hass.shows("climate.shed", "off", temperature=24)
+
+    cluster.cli("board", "card", "unplug", "shed")
+    await hass.shows("sensor.shed_wind", "unavailable")
+    for entity, number, services, states in (
+        ("fan.shed", 4, ("turn_on", "turn_off"), ("on", "off")),
+        ("switch.shed_pump", 5, ("turn_on", "turn_off"), ("on", "off")),
+        ("valve.shed_lawn", 6, ("open_valve", "close_valve"), ("open", "closed")),
+        ("light.shed_lamp", 7, ("turn_on", "turn_off"), ("on", "off")),
+        ("climate.shed", 15, ("turn_on", "turn_off"), ("heat", "off")),
+        ("cover.shed", 16, ("open_cover", "stop_cover"), ("unknown", "unknown")),
+    ):
+        for level, service, state in zip((1, 0), services, states, strict=True):
+            await hass.operate(entity, service)
+            await hass.shows(entity, state)
+            cluster.until(f"{entity} has the level", lambda n=number, to=level: pin(cluster, n)["level"] == to)
+    cluster.processes["card"].stop(signal.SIGKILL)
+    await hass.shows("fan.shed", "unavailable")
     check_log(tmp_path)
 
 
