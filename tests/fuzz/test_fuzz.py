@@ -19,6 +19,7 @@ from cryptography.x509 import load_pem_x509_csr
 from kube32_build.build import ROOT, BuildError, build
 
 from kube32.api.identity.pki import make_request
+from tests.contract import constant_segments
 from tests.contract.modules_gen import generate
 from tests.contract.pods import GOLDEN
 from tests.fuzz.api_seeds import PARSERS
@@ -57,6 +58,7 @@ SEEDS = {
         *(path.read_bytes() for path in sorted(ROOT.glob("examples/*/*.wasm"))),
         *(path.read_bytes() for path in sorted(GOLDEN.glob("*.wasm"))),
         *(generate(seed) for seed in range(30)),
+        *constant_segments.seeds(),
     ],
     "fuzz_k32s": lambda: [path.read_bytes() for path in sorted(GOLDEN.glob("*.k32s"))],
     "fuzz_k32l": lambda: [
