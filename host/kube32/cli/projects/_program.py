@@ -182,4 +182,6 @@ def settle_memory(program: Program, obj: Obj) -> None:
 
 def memory_advice(program: Program, obj: Obj) -> str:
     """What to try if the object's pods do not fit, or ""."""
+    if program.script and program.script.has_default_memory:  # the planner has tried the lower limits
+        return ""
     return memory.fit_advice(limit_of(program, obj), program.minimum)

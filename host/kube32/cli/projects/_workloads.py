@@ -111,8 +111,11 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
         )
     pod, nodes = manifests.pod_of(main.manifest) or {}, list((plan.inventory.nodes or {}).values())
     advice = _program.memory_advice(program, main.manifest)
-    may_shrink = advice and program.script and program.script.has_default_memory
-    if main.before and not may_shrink:
+    if program.script and program.script.has_default_memory:  # the planner may still lower it to this
+        pod = copy.deepcopy(pod)
+        limits = manifests.container_of(pod, program.name)["resources"]["limits"]
+        limits["memory"] = memory.quantity(program.minimum.recommended)
+    if main.before:
         memory.check_capacity(pod, nodes, advice)
     elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):
         plan.warnings.append(f"the pod will stay Pending: it {shortage}")
