@@ -76,6 +76,23 @@ def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised_for_older_nodes(
     assert f"need more than {memory}" in capsys.readouterr().err
 
 
+def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
+    source = """
+        from esp32 import RMT
+        from kube32 import driver
+        from machine import Pin
+        RMT(0, pin=Pin(driver.pin("ir")), tx_carrier=(38000, 50, 1))
+    """
+    write(tmp_path / "a", {"devices.yaml": "devices: {a: {driver: own.py, pins: {ir: 2}}}", "own.py": source})
+    wanted = _folder.read(tmp_path / "a", "", PodFlags())
+    spec = wanted.devices[0]["spec"]
+    assert (spec["hardware"], spec["config"]) == (
+        {"rmt-tx": "pin=2,carrier=38000,duty=50"},
+        {"rmt-pin.ir": "2"},
+    )
+    assert ("pins" in spec, wanted.notes) == (False, [])
+
+
 def test_a_driver_with_an_async_reading_can_be_deployed(tmp_path):
     source = "from kube32 import driver\n@driver.readings(n='')\nasync def read(): return {'n': 1}"
     write(tmp_path / "project", {"devices.yaml": "devices: {a: {driver: own.py}}", "own.py": source})

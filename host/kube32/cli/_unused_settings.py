@@ -21,7 +21,9 @@ _OF_OUTPUTS = ("max-on-s", "initial", "restore")
 def in_python(device: Obj, file: Path) -> list[str]:
     """A warning for each setting. `file` is the driver's main file."""
     patterns = (
-        ["max-age-s", "uart-waits", *_patterns(list(_nodes(file)))] if spec_of(device).get("config") else []
+        ["max-age-s", "rmt-pin.*", "uart-waits", *_patterns(list(_nodes(file)))]
+        if spec_of(device).get("config")
+        else []
     )
     return _warnings(device, lambda key: any(fnmatchcase(setting_key(key), setting_key(p)) for p in patterns))
 

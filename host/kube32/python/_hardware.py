@@ -169,6 +169,9 @@ class Hardware:
             )
         else:
             self._unresolved(call, "the pin or the carrier", "rmt-tx")
+            is_of_device = settings.pop("pin") == {_OF_DEVICE}
+            if is_of_device and all(len(keys) == len(_numbers(keys)) == 1 for keys in settings.values()):
+                self._needs.transmitter = {key: min(_numbers(keys)) for key, keys in settings.items()}
 
     def _deployed(self, name: str, found: dict[str, set[object]]) -> dict[str, int]:
         """A bus starts on its pins if it has one known wiring, which also works on a node of 0.4.0."""

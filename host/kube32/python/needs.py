@@ -60,6 +60,8 @@ class Needs:
     """Each pin of a bus that is unknown, such as ("uart-1", "tx")."""
     silence: str = ""
     """Where a driver with a measurement reports that it has nothing new."""
+    transmitter: dict[str, int] = field(default_factory=dict)
+    """The carrier and the duty of an RMT whose pin is one of the Device's."""
 
 
 def needs_of(trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = False) -> Needs:

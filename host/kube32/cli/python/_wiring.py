@@ -106,6 +106,8 @@ def wire_device(device: Obj, needs: Needs, file: Path) -> None:
             outputs |= needs.bus_pins.get(bus, set())
         else:
             _merge_bus(device, bus, settings, file)
+    if "esp32.RMT" in needs.names:
+        _wire_transmitter(spec, needs)
     if needs.timed_pins:
         hardware["edges"] = ",".join(sorted(needs.timed_pins))
     listed = [*spec.get("pins", {}).values(), *spec.get("adc", {}).values()]
@@ -118,6 +120,23 @@ def wire_device(device: Obj, needs: Needs, file: Path) -> None:
                 spec.setdefault(field, {})[f"gpio{number}"] = number
     if hardware:
         spec["hardware"] = hardware | spec.get("hardware", {})
+
+
+def _wire_transmitter(spec: Obj, needs: Needs) -> None:
+    """Gives RMT the entry of `pins` that hardware.rmt-tx names, or else the only one.
+
+    A pin has one purpose, so its number becomes a setting, in which `driver.pin` also looks.
+    """
+    pins = spec.get("pins", {})
+    if needs.transmitter and len(pins) == 1:
+        wiring = _text({"pin": next(iter(pins.values())), **needs.transmitter})
+        spec.setdefault("hardware", {}).setdefault("rmt-tx", wiring)
+    taken = _pins(_fields({NAMES.ann_rmt_tx: spec.get("hardware", {}).get("rmt-tx")}, "rmt-tx"))
+    for name in [name for name, number in pins.items() if number in [*taken]]:
+        if isinstance(config := spec.setdefault("config", {}), dict):  # the API server refuses any other
+            config[f"rmt-pin.{name}"] = str(pins.pop(name))
+        if not pins:
+            del spec["pins"]
 
 
 def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> None:

@@ -49,7 +49,7 @@ def setting(key: str, default: object = "") -> object:
 
 def pin(name: str = "pin") -> int:
     """The GPIO number of an entry of the Device's `pins` or `adc`."""
-    if (number := _variable("PIN_", name)) is None:
+    if (number := _variable("PIN_", name) or _variable("CONFIG_RMT_PIN_", name)) is None:
         raise ValueError(f"the Device needs '{name}' in its pins or adc")
     return int(number)
 
