@@ -11,15 +11,15 @@ from kube32.contract.devices import DESCRIPTIONS, setting_key
 from kube32.contract.mqtt import BOUNDS, ENTITIES
 from kube32.formats import _outputs
 from kube32.formats._entities import TYPES, Description, is_valid_member
-from kube32.formats.objects import Obj, spec_of
-from kube32.rules.model import quoted, unknown
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.rules.model import RuleSet, quoted, unknown
 
 _CHOICES: Obj = load("entities.yaml")["choices"]
 _LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
 
 
-async def warnings(client: ApiClient, device: Obj) -> list[str]:
-    """For a Device whose driver runs."""
+async def warnings(client: ApiClient, device: Obj, rule_set: RuleSet | None = None) -> list[str]:
+    """For a Device whose driver runs. `rule_set` has its project's rules."""
     if not spec_of(device).get("image"):
         return []
     try:
@@ -28,7 +28,28 @@ async def warnings(client: ApiClient, device: Obj) -> list[str]:
         return []
     config = spec_of(device).get("config", {})
     found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
+    found += unguarded(device, description, rule_set)
     return found if "python" in spec_of(device) else [*found, *unrestored(config, description)]
+
+
+def unguarded(device: Obj, description: Obj, rule_set: RuleSet | None) -> Iterator[str]:
+    """A climate that switches its own pins does so in its reading, which a failed sensor ends early."""
+    name = name_of(device)
+    is_climate = _outputs.further(description.get("entities", {})).get("mode") == "climate"
+    regulates = spec_of(device).get("pins") and "temperature_c" in description["readings"]
+    read = {
+        (each.device, each.name) for rule in (rule_set.rules if rule_set else ()) for each in rule.readings
+    }
+    if (
+        is_climate
+        and regulates
+        and "mode" in description.get("outputs", ())
+        and (name, "healthy") not in read
+    ):
+        yield (
+            "its pins keep their levels while its sensor fails; "
+            f"add the rule {{while: not {name}.healthy, then: block {name}.mode}}"
+        )
 
 
 def unrestored(config: Obj, description: Obj) -> Iterator[str]:

@@ -10,6 +10,7 @@ from tests.devices.drivers import GARDEN
 from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 
+from kube32.cli._entity_checks import unguarded
 from kube32.rules import RulesError, objects
 
 SET = {"action": "set"}
@@ -116,6 +117,17 @@ def test_warnings(rule, start):
 def test_errors(action, error):
     with pytest.raises(RulesError, match=error):
         with_garden(f"rules: [{{when: door.open, then: {action}}}]")
+
+
+def test_deploy_advises_a_rule_for_a_climate_whose_sensor_may_fail():
+    stove = OWN | {"spec": OWN["spec"] | {"pins": {"pin": 4}}}
+    description = {"readings": {"mode": "text", "temperature_c": "C"}, "actions": {"set": {"mode": "string"}}}
+    description |= {"entities": {"mode": {"type": "climate"}}, "outputs": ["mode"]}
+    advised = next(unguarded(stove, description, None)).partition("the rule ")[2]
+    for rule in (advised, advised.replace(".mode", "")):
+        rules = compiled(f"rules: [{rule}]", [stove], {"garden": description}).rule_set
+        assert rules.rules[0].actions[0].device == "garden.mode"
+        assert [*rules.warnings, *unguarded(stove, description, rules)] == []
 
 
 def test_all_is_not_rendered_without_the_running_driver(tmp_path):

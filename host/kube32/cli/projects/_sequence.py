@@ -119,7 +119,7 @@ def _add_devices(actions: Actions, cluster: Cluster, plan: Plan, transfers: dict
         if plan.inventory.is_down(step.node):
             actions.warnings.append(f"device/{step.name} is on node {step.node}, which is not Ready")
         else:
-            actions.add(partial(_wait_for_device, cluster, step, transfers.get(step.name)))
+            actions.add(partial(_wait_for_device, cluster, plan, step, transfers.get(step.name)))
 
 
 def _outcome(step: Step, transfer: Transfer | None) -> str:
@@ -140,10 +140,12 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
     await _objects.apply(cluster, step.manifest, step.before)
 
 
-async def _wait_for_device(cluster: Cluster, step: Step, transfer: Transfer | None) -> None:
+async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> None:
     device = await cluster.client.get("Device", step.name, cluster.namespace)
     await rollout.wait_for_driver(cluster, device)
-    for warning in await _entity_checks.warnings(cluster.client, device):
+    for warning in await _entity_checks.warnings(
+        cluster.client, device, plan.rules.rule_set if plan.rules else None
+    ):
         warn(f"device/{step.name}: {warning}")
     if transfer and not (transfer.is_copied or transfer.obstacle):
         await values.put_back(cluster, transfer.value)
