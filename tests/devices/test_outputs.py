@@ -1,5 +1,8 @@
 """Devices with several outputs, features that belong to a level, and drivers that restore or toggle themselves."""
 
+import json
+from urllib.parse import urlsplit
+
 import pytest
 
 from kube32.cli._entity_checks import unprotected
@@ -12,6 +15,7 @@ from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, turn_off
 from tests.python.cluster import write
+from tests.python.rig import Pod, http_server
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
 ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
@@ -193,6 +197,25 @@ def test_a_cover_may_start_by_itself_and_recovers_from_a_failed_command():
     device.calls.call = working
     device.run(3)
     assert (device.request("GET /")["ok"], device.board.uarts[1].sent) == (True, b"OFF;")
+
+
+@pytest.mark.parametrize(
+    ("kind", "output"), [("switch", ""), ("python-pin", ""), ("python-valve-later-pin", "zone")]
+)
+def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind, output):
+    device, calls = Board(kind), []
+    if kind != "switch":
+        device.sense("absent")
+    device.run(4)
+
+    def respond(_):
+        device.request(f"POST {urlsplit(calls[-1][1]).path}", json.loads(calls[-1][3]))
+        return device.status, device.reply
+
+    for is_on in (True, False):
+        source = f"from kube32 import Device\nprint(Device('fan', {output!r}).set(on={is_on}, for_s=60))"
+        pod = Pod(source, k32_http_call=http_server(calls, respond))
+        assert (pod.log[0], device.is_on) == (str({"on": is_on}), is_on)
 
 
 def test_a_speed_is_applied_and_restored():

@@ -341,7 +341,9 @@ async def test_each_type_of_output_is_turned_off_while_its_sensor_is_unplugged(h
         for level, service, state in zip((1, 0), services, states, strict=True):
             await hass.operate(entity, service)
             await hass.shows(entity, state)
-            cluster.until(f"{entity} has the level", lambda n=number, to=level: pin(cluster, n)["level"] == to)
+            cluster.until(
+                f"{entity} has the level", lambda n=number, to=level: pin(cluster, n)["level"] == to
+            )
     cluster.processes["card"].stop(signal.SIGKILL)
     await hass.shows("fan.shed", "unavailable")
     check_log(tmp_path)

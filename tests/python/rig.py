@@ -52,6 +52,17 @@ def _references(name, text):
         return References()
 
 
+def http_server(calls, respond):
+    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
+        calls.append((pod.text(method, ml), pod.text(url, ul), pod.text(headers, hl), pod.text(body, bl)))
+        status, data = respond(calls[-1])
+        pod.write(out, data)
+        pod.write(length, struct.pack("<I", len(data)))
+        return status
+
+    return call
+
+
 class Pod:
     """Each method whose name is that of a host function implements it. `clock_step_ms` passes at each reading."""
 

@@ -2,13 +2,12 @@
 
 import calendar
 import json
-import struct
 import time
 
 import pytest
 
 from tests.conftest import ROOT
-from tests.python.rig import AGAIN, Pod
+from tests.python.rig import AGAIN, Pod, http_server
 
 SERVER = """
     from kube32 import Response, escape, route
@@ -119,17 +118,6 @@ def test_state_is_saved_later_at_the_write_limit():
     )
     assert (pod.log, pod.state) == (["7 False False [2]"], None)
     assert pod.run(5000).state == b"[2]"
-
-
-def http_server(calls, respond):
-    def call(pod, method, ml, url, ul, headers, hl, body, bl, out, capacity, length, timeout_ms):
-        calls.append((pod.text(method, ml), pod.text(url, ul), pod.text(headers, hl), pod.text(body, bl)))
-        status, data = respond(calls[-1])
-        pod.write(out, data)
-        pod.write(length, struct.pack("<I", len(data)))
-        return status
-
-    return call
 
 
 @pytest.mark.parametrize(

@@ -11,12 +11,14 @@ if False:  # for editors
 class Device:
     """A Device by its name. The calls raise OSError if it is unreachable or unhealthy, or refuses an action."""
 
-    def __init__(self, name: str) -> None:
-        self.name = name
+    def __init__(self, name: str, output: str = "") -> None:
+        """With `output`, it stands for that one of several outputs, as a switch."""
+        self.name, self._output = name, output
 
     def _send(self, action: dict | None) -> dict[str, object]:
         try:
-            response = requests.request("POST" if action else "GET", f"http://{self.name}/", json=action)
+            url = f"http://{self.name}/" + (self._output and "outputs/" + self._output)
+            response = requests.request("POST" if action else "GET", url, json=action)
             report = response.json()
         except (OSError, ValueError) as error:
             report = {"error": error}
@@ -46,6 +48,8 @@ class Device:
         @on("device." + self.name)
         def receive(topic: str, payload: bytes) -> object:
             report = json.loads(payload)
+            if self._output:
+                return handler(self.read())
             return handler(report["readings"]) if report.get("ok") else None
 
         return handler
