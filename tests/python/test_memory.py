@@ -65,6 +65,26 @@ def test_a_constant_string_reaches_the_node():
     assert pod.published == [("append", pod.log[0])]
 
 
+def test_constant_objects_are_never_written():
+    source = """
+        import array, io, struct
+        print(() + (), () * 3, (1,) * 0, (1, 2)[0:0], tuple([]), b"" + b"", b"" * 2, "" * 2, struct.unpack("", b""))
+        stream = io.StringIO("append")
+        stream.write("x")
+        print(stream.getvalue(), "append", array.array("O", [len])[0] is len, list(zip()), {int: 1}[int])
+        def steps():
+            try:
+                yield
+            except GeneratorExit as error:
+                error.__traceback__ = None
+                raise
+        generator = steps()
+        next(generator)
+        generator.close()
+    """
+    assert Pod(source).log == ["() () () () () b'' b''  ()", "xppend append True [] 1"]
+
+
 @pytest.mark.parametrize("kind", ["simulator", "firmware"])
 def test_a_default_limit_is_lowered_until_the_program_fits_its_board(own_cluster, tmp_path, kind):
     own_cluster.control_plane()
@@ -102,6 +122,14 @@ def test_a_program_without_a_node_fits_the_only_one_that_can_run_it(own_cluster,
     own_cluster.cli("deploy", folder)
     assert container_of(pod_of(own_cluster, "app"))[1] == "64Ki"
     assert "configured" not in own_cluster.cli("deploy", folder)
+
+
+def test_no_limit_is_advised_if_none_would_fit(own_cluster, tmp_path):
+    own_cluster.control_plane()
+    own_cluster.worker("small", "--profile", "board", "--hardware", "cardputer", "--memory", "90Ki")
+    folder = write(tmp_path / "app", relays([1, 2]) | {"main.py": LARGE})
+    refusal = own_cluster.cli("deploy", folder, "--node", "small", code=1)
+    assert "bytes of memory" in refusal and "--memory" not in refusal
 
 
 def test_a_cluster_with_an_older_node_gets_the_flat_runtime(own_cluster, tmp_path):

@@ -1,4 +1,9 @@
 // Resumes generators and coroutines without a C frame: see calls.h.
+#include "py/objexcept.h"
+
+// A program can assign its __traceback__, which would trap in the constant segment.
+extern const mp_obj_exception_t mp_const_GeneratorExit_obj __attribute__((section(".data.generator_exit")));
+
 #include "py/objgenerator.c"
 
 #include "py/builtin.h"
