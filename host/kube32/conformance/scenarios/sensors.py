@@ -144,6 +144,36 @@ async def strict_parts(b: Bench) -> None:
     )
 
 
+@on_each_board("display")
+async def scale(b: Bench) -> None:
+    await b.start("a", "esp32.io/gpio-1 esp32.io/gpio-input-0")
+    await b.expect(INVAL, "a", "k32_shift_in", 1, 0, 8, 0)
+    await b.expect(0, "a", "esp32_gpio_set_mode", 1, ABI.constants["K32_GPIO_OUTPUT"])
+    for result, *arguments in (
+        (PERM, 0, 1, 8, 0),
+        (PERM, 1, 2, 8, 0),
+        (INVAL, 1, 1, 8, 0),
+        (INVAL, 1, 0, 0, 0),
+        (INVAL, 1, 0, 32, 0),
+        (ABI.errors["K32_ERR_AGAIN"], 1, 0, 8, 1),
+        (2**31 - 1, 1, 0, 31, 0),  # the board pulls GPIO 0 up
+    ):
+        await b.expect(result, "a", "k32_shift_in", *arguments)
+    await b.delete("a")
+
+    await b.plug(from_option("hx711:2"))
+    await b.put("parts/hx711", {"weight_g": -20})
+    await _start(b, "hx711", pins={"clock": 1, "data": 2})
+    await _report(b, "hx711", "readings", {"weight_g": -20, "raw": -8600, "tare_raw": 0})
+    await b.s.call("POST", b.s.path("Pod", "hx711-driver", "proxy") + "/", {"action": "tare"})
+    await b.put("parts/hx711", {"weight_g": 230})
+    calibration = {"weight_g": {"from": [0, 250], "to": [0, 1000]}}
+    await b.s.patch("Device", "hx711", spec={"calibration": calibration})  # this replaces the pod
+    await _report(b, "hx711", "readings", {"weight_g": 1000, "raw": 98900, "tare_raw": -8600})
+    await b.expect_pin(1, mode="output", level=0)
+    await _stop(b, "hx711")
+
+
 @on_each_board()
 async def single_wires(b: Bench) -> None:
     async def one_wire(result: int, flags: int, command: str, count: int = 0, bits: int = 0) -> str:
