@@ -1,11 +1,15 @@
-"""Seeded random edits of two projects on two boards. KUBE32_EDIT_SEEDS=1,2,3 runs other and longer sequences."""
+"""Seeded random edits of two projects on two boards, and incidents around them.
+
+KUBE32_EDIT_SEEDS=1,2,3 runs other and longer sequences.
+"""
 
 import asyncio
 import copy
 import json
 import os
+import signal
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
 from random import Random
@@ -17,8 +21,13 @@ from click.testing import CliRunner
 
 from kube32.cli.command import app
 from kube32.client.http import HttpTransport
+from kube32.formats.objects import is_deleting, is_true
+from tests.conftest import BIN
 from tests.e2e.support.desk import CORE, DEVICES
-from tests.e2e.support.projects import DEPLOYMENTS, house_with_two_boards, switch
+from tests.e2e.support.devkit import k32node
+from tests.e2e.support.ota_images import NEXT, OLD, image
+from tests.e2e.support.projects import DEPLOYMENTS, House, house_with_two_boards, switch
+from tests.patience import PATIENCE
 
 pytestmark = pytest.mark.both_control_planes
 NODES, PINS, PODS = ("control", "card"), (4, 5, 6, 7, 15, 16, 17), 8
@@ -112,6 +121,27 @@ def edited(files, other, edit, rng):
     return files
 
 
+def invoke(house, *words):
+    done = CliRunner().invoke(
+        app, ["--kubeconfig", str(house.cluster.kubeconfig), *words], catch_exceptions=False
+    )
+    print(done.output)
+    return done
+
+
+def changes_in(done):
+    lines = [line.replace(" would be ", " ", 1) for line in done.stdout.splitlines()]
+    return [line for line in lines if "/" in line.split()[0] and not line.endswith(" unchanged")]
+
+
+def deploy_as_planned(house, files, *flags):
+    """Returns what the command prints, once its actions have proved to be those of --plan."""
+    planned = invoke(house, "deploy", files.write(house), *flags, "--plan")
+    done = invoke(house, "deploy", files.write(house), *flags)
+    assert done.exit_code == 0 and changes_in(done) == changes_in(planned)
+    return done.output
+
+
 def deploy(house, files, writes=None, rival=None):
     """Returns the command's result. After so many `writes`, it is interrupted, or the command `rival` runs."""
     send, made = HttpTransport.send, count(1)
@@ -127,11 +157,8 @@ def deploy(house, files, writes=None, rival=None):
             assert f"another command is changing project {files.name}" in said
         return response
 
-    words = ["--kubeconfig", str(house.cluster.kubeconfig), "deploy", files.write(house), "--prune"]
     with patch.object(HttpTransport, "send", counted):
-        done = CliRunner().invoke(app, words, catch_exceptions=False)
-    print(done.output)
-    return done
+        return invoke(house, "deploy", files.write(house), "--prune")
 
 
 def check_program(house, files, query):
@@ -190,7 +217,9 @@ def test_an_edit_takes_effect_whole_or_changes_nothing(tmp_path, control_plane_k
                     outcomes["deployed"]
                 )
                 try:
-                    assert deploy(house, new, 1 if rival else writes, rival).exit_code == 0
+                    planned = invoke(house, "deploy", new.write(house), "--prune", "--plan")
+                    done = deploy(house, new, 1 if rival else writes, rival)
+                    assert done.exit_code == 0 and changes_in(done) == changes_in(planned)
                 except Interrupted:
                     outcomes["interrupted"] += 1
                     assert deploy(house, new).exit_code == 0
@@ -206,3 +235,244 @@ def test_an_edit_takes_effect_whole_or_changes_nothing(tmp_path, control_plane_k
                 check(house, files)
     assert len(outcomes) == 3, outcomes
     assert all(files.stage >= STAGES.index("drop") for files in projects)
+
+
+BOARDS = ("card", "shed")
+KEEPER = """
+from kube32 import env, route, state
+value = state.load(0)
+
+@route("/")
+def index(request):
+    return [%d, env("TOKEN"), value, stored()]
+
+@route("/add")
+def add(request):
+    global value
+    value += 1
+    store()
+    return [state.save(value)]
+"""
+IN_MEMORY = "stored = store = lambda: value"
+IN_A_FILE = """
+def store():
+    with open("log.txt", "a") as file:
+        file.write("x")
+
+def stored():
+    try:
+        with open("log.txt") as file:
+            return len(file.read())
+    except OSError:
+        return 0
+"""
+PUMP = """
+from machine import Pin
+from kube32 import driver
+coil = Pin(driver.pin(), Pin.OUT, value=0)
+
+@driver.output
+def switch(on):
+    coil(on)
+"""
+
+
+@dataclass
+class Keeper:
+    """A project whose program counts in its saved state. That of "log" also counts in a file."""
+
+    name: str
+    node: str
+    version: int = 0
+    token: str = "first"
+    value: int = 0
+    secrets: str | None = "TOKEN: %s"
+
+    def write(self, house):
+        own = (
+            {"pump": {"driver": "pump.py", "pins": {"pin": 1}}}
+            if self.name == "heat"
+            else {"lamp": switch(2)}
+        )
+        folder = Path(
+            house.write(self.name, json.dumps({"node": self.node, "programNode": self.node, "devices": own}))
+        )
+        (folder / "main.py").write_text(KEEPER % self.version + (IN_MEMORY if "pump" in own else IN_A_FILE))
+        if "pump" in own:
+            (folder / "pump.py").write_text(PUMP)
+        (folder / "secrets.yaml").unlink(missing_ok=True)
+        if self.secrets:
+            (folder / "secrets.yaml").write_text(self.secrets % self.token)
+        return str(folder)
+
+
+class Site(House):
+    """The firmware runs card, and the simulator runs shed and the user's computer. Each on_ method is an incident."""
+
+    def __init__(self, cluster, rng):
+        super().__init__(cluster)
+        self.rng, self.updates = rng, count()
+        self.heat, self.log = self.projects = Keeper("heat", "card"), Keeper("log", "shed")
+        cluster.control_plane()
+        cluster.kubectl("cordon", "control")
+        for name in (*BOARDS, "laptop"):
+            self.start(name)
+
+    def start(self, name):
+        options = ("--hardware", "cardputer") if name in BOARDS else ()
+        if name == "card":
+            self.cluster.board(name, *options, keeps=True)
+        else:
+            access = str(self.cluster.kubeconfig.with_name("worker.kubeconfig"))
+            self.cluster.start(name, "--worker", "--kubeconfig", access, *options, keeps=True)
+        self.wait(f"/api/v1/nodes/{name}", lambda node: not node["spec"].get("taints"))
+
+    def pod(self, files, nodes=None):
+        """Waits until the program has one pod, which is Ready on one of the nodes."""
+
+        def is_settled(pods):
+            states = [(is_true(pod, "Ready"), is_deleting(pod)) for pod in pods["items"]]
+            return states == [(True, False)] and pods["items"][0]["spec"]["nodeName"] in (
+                nodes or [files.node]
+            )
+
+        return self.wait(f"{CORE}/pods?labelSelector=app%3D{files.name}", is_settled)["items"][0]
+
+    def ask(self, files, path=""):
+        def attempt():
+            status, _, body = self.cluster.http("GET", f"{CORE}/services/{files.name}/proxy/{path}")
+            return status == 200 and json.loads(body)
+
+        return self.cluster.until(f"{files.name} responds", attempt)
+
+    def count_on(self, files):
+        assert self.ask(files) == [files.version, files.token, files.value, files.value]
+        files.value += 1
+        assert self.ask(files, "add") == [True]
+
+    def listed(self, files):
+        items = json.loads(invoke(self, "projects", "-o", "json").stdout)["items"]
+        return next(item for item in items if item["name"] == files.name)
+
+    def check(self):
+        for files in self.projects:
+            self.pod(files)
+            self.count_on(files)
+        for name in ("pump", "lamp"):
+            self.readings(name)
+            self.has_health(name, "Healthy")
+        for files in self.projects:
+            assert self.listed(files)["nodes"] == [files.node]
+
+    def drain(self):
+        """Returns the pod of heat, which has counted on the computer."""
+        self.cluster.kubectl("cordon", *BOARDS)
+        self.cluster.kubectl("drain", self.heat.node, "--pod-selector=app=heat", PATIENCE)
+        pod = self.pod(self.heat, ["laptop"])
+        self.count_on(self.heat)
+        return pod["metadata"]["name"]
+
+    def on_edit(self):
+        files = self.rng.choice(self.projects)
+        files.version += 1
+        assert f"on node {files.node}, also offline; it restarts" in deploy_as_planned(self, files)
+
+    def on_move(self):
+        for files in self.projects:
+            files.node = BOARDS[files.node == BOARDS[0]]
+            deploy_as_planned(self, files)
+
+    def on_interrupted_move(self):
+        self.log.node = BOARDS[self.log.node == BOARDS[0]]
+        with pytest.raises(Interrupted):
+            deploy(self, self.log, self.rng.randint(3, 8))
+        assert deploy(self, self.log).exit_code == 0
+
+    def on_restart(self):
+        self.cluster.processes[self.heat.node].stop()
+        self.start(self.heat.node)
+
+    def on_update(self):
+        if self.heat.node != "card":
+            self.on_move()
+        file = image(self.cluster.folder, k32node().read_bytes(), (NEXT, OLD)[next(self.updates) % 2])
+        self.cluster.run(str(BIN / "kube32-build"), "update", "card", "--older", "--image", str(file))
+
+    def on_drain(self):
+        self.drain()
+        assert f"heat unchanged: on node laptop while its home {self.heat.node} is" in deploy_as_planned(
+            self, self.heat
+        )
+        assert f"is on node laptop instead of {self.heat.node}" in str(self.listed(self.heat)["problems"])
+        self.cluster.kubectl("uncordon", *BOARDS)
+
+    def on_stranding_by_0_5_0(self):
+        self.cluster.kubectl("annotate", "pod", self.drain(), "kube32.io/away-")
+        self.cluster.kubectl("uncordon", *BOARDS)
+        problems = self.listed(self.heat)["problems"]
+        assert "heat moved from laptop back to" in deploy_as_planned(self, self.heat)
+        assert "to bring it back, deploy the project" in str(problems)
+
+    def on_move_by_hand(self):
+        self.cluster.cli("move", self.pod(self.heat)["metadata"]["name"], "--to", "laptop")
+        assert "heat unchanged: on node laptop, to which it was moved" in deploy_as_planned(self, self.heat)
+        self.pod(self.heat, ["laptop"])
+        self.count_on(self.heat)
+        deploy_as_planned(self, self.heat, "--node", self.heat.node)
+
+    def on_computer_off(self):
+        self.drain()
+        self.cluster.kubectl("uncordon", *BOARDS)
+        self.pod(self.heat)
+        self.cluster.processes["laptop"].stop(self.rng.choice([signal.SIGTERM, signal.SIGKILL]))
+        self.check()
+        self.start("laptop")
+
+    def on_deleted_pods(self):
+        self.drain()
+        self.delete_pods("-l", "app in (heat, log)")
+        self.cluster.kubectl("uncordon", *BOARDS)
+
+    def on_undo(self):
+        earlier = {files.name: files.node for files in self.projects}
+        self.on_move()
+        self.check()
+        for files in self.projects:
+            self.cluster.kubectl("rollout", "undo", f"deployment/{files.name}")
+            self.pod(files, [earlier[files.name]])
+        self.count_on(self.heat)
+        assert f"without the files of pvc/log on node {self.log.node}" in str(
+            self.listed(self.log)["problems"]
+        )
+        for files in self.projects:
+            deploy_as_planned(self, files)
+
+    def on_new_password(self):
+        self.act("pump", action="set", on=True)
+        self.heat.token += "!"
+        deploy_as_planned(self, self.heat)
+        assert self.is_high(self.heat.node, 1)
+
+    def on_lost_secrets(self):
+        before = self.snapshot()
+        for text, flags in (("TOKEN: %s\nwifi:\n  name: x", ["--prune"]), (None, [])):
+            assert "--prune" not in deploy_as_planned(self, replace(self.heat, secrets=text), *flags)
+            assert self.snapshot() == before
+
+
+INCIDENTS = [name for name in vars(Site) if name.startswith("on_")]
+
+
+@pytest.mark.parametrize("seed", SEEDS.split(",") if SEEDS else ["1"])
+def test_a_program_keeps_its_board_state_files_and_secrets(own_cluster, monkeypatch, seed):
+    monkeypatch.setenv("KUBE32_TRIAL_MS", "500 300000")
+    rng = Random(seed)
+    site = Site(own_cluster, rng)
+    for files in site.projects:
+        assert deploy(site, files).exit_code == 0
+    site.check()
+    for _ in range(ROUNDS // 2):
+        for incident in rng.sample(INCIDENTS, len(INCIDENTS)):
+            print(incident, site.projects)
+            getattr(site, incident)()
+            site.check()
