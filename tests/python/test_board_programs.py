@@ -108,3 +108,9 @@ def test_a_program_without_strftime_or_paths_does_not_carry_them(build):
         "_strftime.py",
         "os/path.py",
     }
+
+
+def test_topics_and_pins_may_be_defined_in_the_boot_file(build):
+    main = "import kube32, machine\ndef send():\n    kube32.mqtt.publish(TOPIC)\nsend(), machine.PWM(LED)"
+    needs = build(main, boot="TOPIC, LED = 'a/b', 4").needs
+    assert (needs.mqtt_topics, needs.outputs, needs.unknown) == ({"a/b"}, {4}, {})

@@ -111,7 +111,10 @@ class Flow:
         owner = self._owner(name, scope)
         if (owner, name) in self._loop_values:
             return self._loop_values[owner, name]
-        return either(self._stored(owner, name) or [one(Named(f"builtins.{name}"))])
+        stored = self._stored(owner, name)
+        if not stored and owner.file == self._main:  # it starts with the variables of boot.py
+            stored = self._stored(self._modules.get("boot"), name)
+        return either(stored or [one(Named(f"builtins.{name}"))])
 
     def _attribute(self, value: object, name: str) -> Values:
         match value:
