@@ -16,6 +16,7 @@ from kube32.contract import resource_of
 from kube32.python import runtime
 from kube32.sdk.new import new_project
 from tests.conftest import ROOT, SimCluster
+from tests.e2e.support import cardputer
 from tests.e2e.support.desk import CORE, DEVICES, HARDWARE
 from tests.e2e.support.projects import DEPLOYMENTS, House, switch
 from tests.python.cluster import ask, pod_of, write
@@ -114,6 +115,39 @@ def test_one_line_gives_a_new_cluster_the_same_defaults(house, project):
     devices.write_text(f"defaults: 0.4.0\n{devices.read_text()}")
     assert "warning" not in deploy(house, folder)
     assert max_age(house, "rain") == "0" and list(house.items(DEPLOYMENTS)) == ["app"]
+
+
+def test_a_freezer_that_restores_itself_stays_on(house, project):
+    deploy(house, project("freezer"))
+    house.act("freezer", action="set", on=True)
+    for _ in range(2):  # the second start shows that the first has kept the saved state
+        house.delete_pods("freezer-driver")
+        assert house.readings("freezer") == {"on": True}
+        assert bytes.fromhex(house.send("GET", HARDWARE)[1]["uart"]["2"]) == b"ON;"
+
+
+def test_a_drivers_own_toggle_is_called(house, project):
+    deploy(house, project("opener"))
+    house.act("bell", action="toggle")
+    house.wait(
+        f"{CORE}/pods/bell-driver/proxy/", lambda report: report["readings"]["calls"].endswith("toggle")
+    )
+
+
+def test_a_history_of_240_lines_fits_the_default_memory(house, project):
+    deploy(house, project("history"))
+    house.wait(f"{CORE}/services/history/proxy/", lambda response: response == {"kept": 240})
+    assert "MemoryError" not in house.cluster.cli("logs", "history")
+
+
+def test_two_short_outputs_share_a_cardputer(own_cluster, project):
+    own_cluster.control_plane()
+    cardputer.provision(own_cluster, "tiny")
+    cardputer.boot(own_cluster, "tiny", "--hardware", "cardputer", keeps=True)
+    deploy(house := House(own_cluster), project("two"), "--node", "tiny")
+    for name in ("amp", "lamp"):
+        house.act(name, action="set", on=True)
+        assert house.readings(name) == {"on": True}
 
 
 def test_a_leftover_boot_file_does_not_run(house, project):
