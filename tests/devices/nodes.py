@@ -31,7 +31,7 @@ class Driver:
         spec = {"driver": "own", "i2c": {"address": drivers.ADDRESS}, **wiring}
         if self.kind not in drivers.PYTHON:
             return spec | {"image": self._pushed(self.kind, drivers.c_module(self.kind)), "memory": "8Ki"}
-        image = self._pushed("python", runtime.flat_runtime().data)
+        image = self._pushed("python", runtime.runtime().data)
         return spec | {
             "image": image,
             "python": packed(drivers.PYTHON[self.kind]).decode(),
