@@ -129,7 +129,7 @@ class Pod:
         return self.now_ms
 
     def esp32_get_time_us(self):
-        return self.now_ms * 1000
+        return int(self.now_ms * 1000)
 
     def k32_unix_time_ms(self):
         return 1_800_000_000_000 + self.now_ms
