@@ -25,7 +25,7 @@ from kube32.python._references import references_of
 from kube32.python.builder import source
 
 MEMORY_BYTES = 256 << 10
-HEAP_BYTES = 212 << 10  # what that leaves beside the runtime's data and stacks
+HEAP_BYTES = 238 << 10  # what that leaves beside the runtime's data and stacks
 AIM = 5.0
 _FOLDER = OUTPUT / "python"
 _SUITE = "tests/perf_bench/"
