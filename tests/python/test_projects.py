@@ -89,3 +89,9 @@ def test_an_example_passes_on_a_devkit(tmp_path, name):
 def test_a_driver_with_scripted_parts_and_a_rule(tmp_path):
     devkit_program()
     passes(write(tmp_path / "peers", PEERS), "--control-plane", "devkit")
+
+
+@pytest.mark.nightly
+def test_the_relay_board_fits_a_cardputer(tmp_path):
+    cardputer()
+    passes(shutil.copytree(EXAMPLES / "relay-board", tmp_path / "garden"), "--board", "cardputer")
