@@ -283,4 +283,8 @@ async def _undo_reload(cluster: Cluster, obj: Obj) -> None:
         # Without the flag, it is a pod of an earlier revision, which its controller replaces.
         code = await plain_program(cluster, running)
         if code is None or archive.flags_of(code) & archive.SURVIVES_ERRORS:
-            await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))
+            try:
+                await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))
+            except ApiError as error:
+                if error.code != HTTPStatus.NOT_FOUND:  # a rollout may have deleted it since the listing
+                    raise
