@@ -7,7 +7,7 @@ import textwrap
 import pytest
 
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder
+from kube32.cli.projects import _folder, _python_memory
 from kube32.cli.python import _sizing
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
@@ -183,6 +183,22 @@ def test_an_output_on_a_bus_runs_in_one_page(deploy, is_flat, name, most_kib, sp
     code, kib = deploy(SOURCES[name])
     assert kib <= (most_kib if is_flat else 38)
     exercise(Driver(SOURCES[name], code=code, memory=(kib << 10) - spare_bytes))
+
+
+def test_declared_outputs_keep_the_limit_of_0_5_0_and_are_named(deploy, is_flat, tmp_path):
+    code, kib = deploy(source := drivers.PYTHON["python-valve-declared-bus"])
+    device = Driver(source, code=code, memory=kib << 10)
+    assert device.send({"action": "set", "zone": True})["ok"] and device.is_on
+    assert ("outputs" not in device.request("GET /describe")) == is_flat
+    (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
+    if is_flat:
+        assert kib <= 64
+        _sizing.use_flat_runtime(pod)
+    (warning,) = _python_memory.output_warnings(pod, {"spec": {"image": "wasm://python-000000000000"}})
+    assert ("leave out zone until" if is_flat else "now turns off zone") in warning
+    assert len([*_python_memory.output_warnings(pod, pod.obj)]) == is_flat
+    code, kib = deploy(source, memory="128Ki")
+    assert Driver(source, code=code, memory=kib << 10).request("GET /describe")["outputs"] == ["zone"]
 
 
 def test_a_limit_of_one_page_is_kept_and_the_part_can_be_simulated(deploy):

@@ -259,6 +259,19 @@ def test_a_driver_that_restores_itself_keeps_its_level_and_its_state(config):
     assert device.is_on is False
 
 
+def test_a_start_spares_a_declared_output_that_the_driver_or_its_part_keeps():
+    source = FREEZER.replace("(on=", "(zone=").replace(" on=", " zone=").replace('"on"', '"zone"')
+    device = Board(
+        source.replace("switch(on):", "switch(zone):\n        on = zone")
+        + "    driver.entity('zone', 'valve')",
+        state=b"true",
+    )
+    device.run(3)
+    assert device.request("GET /outputs/zone")["readings"] == {"on": True}
+    assert (device.board.uarts[1].sent, device.state) == (b"ON;", b"true")
+    assert Board("python-valve-declared-bus", restore="true").board.uarts[1].sent == b""
+
+
 def test_a_driver_of_0_4_0_gets_its_own_toggle_unless_it_is_blocked():
     device = Board(FREEZER + "    driver.action('toggle')(lambda: uart.write('PULSE;'))")
     device.send(TOGGLE)

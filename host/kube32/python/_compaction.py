@@ -5,20 +5,37 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 
-from kube32.python import _library, _memory, _mpy, _omitted, _pruning, runtime
+from kube32.python import _declared, _library, _memory, _mpy, _omitted, _pruning, runtime
 
 DRIVER = "kube32/driver.py"
 _COLLECTION_BYTES = 768
 
 
 def library_for(
-    paths: Iterable[str], trees: Collection[ast.Module], own: Iterable[bytes], *, is_tight: bool
+    paths: Iterable[str],
+    trees: Collection[ast.Module],
+    own: Iterable[bytes],
+    *,
+    is_tight: bool,
+    is_basic: bool = False,
 ) -> dict[str, bytes]:
-    """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled."""
+    """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled.
+
+    With `is_basic`, declared entities do not become outputs.
+    """
     sources = {path: _library.sources()[path] for path in paths}
+    if is_basic:
+        unused = _memory._unused_parts(trees) - {_memory._OUTPUT}
+        sources = {
+            path: _without(text, "not in a basic library")
+            for path, text in sources.items()
+            if path not in unused
+        }
     has_reflection = any(map(_pruning.uses_reflection, trees))
     if not has_reflection:
         sources = _pruning.specialized(sources, trees)
+        if not _declared.may_set_levels(trees, with_entities=not is_basic):
+            sources = {path: _without(text, "only if `set` takes levels") for path, text in sources.items()}
     sources = {path: _library._shortened(text) for path, text in sources.items()}
     if _memory._OUTPUT in sources and _memory.is_output(trees):
         # At the end of the driver's set-up, the heap may have no free block of this module's size.
@@ -40,6 +57,11 @@ def library_for(
     new_names = dict(zip(private, sorted(spare), strict=False))
     renamed = {path: module.renamed(new_names) for path, module in modules.items()}
     return renamed | _omitted.table_for(new_names)
+
+
+def _without(source: str, comment: str) -> str:
+    """Removes each `if` statement whose line ends with the comment."""
+    return re.sub(rf"(?m)^( +)if .*  # {comment}\n(?:\n|\1 .*\n)+", r"\1pass\n", source)
 
 
 @lru_cache(256)

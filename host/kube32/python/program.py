@@ -6,7 +6,17 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.python import _adapting, _compaction, _library, _memory, _mistakes, _mpy, archive, runtime
+from kube32.python import (
+    _adapting,
+    _compaction,
+    _declared,
+    _library,
+    _memory,
+    _mistakes,
+    _mpy,
+    archive,
+    runtime,
+)
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python.needs import Needs, needs_of
@@ -24,6 +34,7 @@ _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
 _INTEGER_BITS = 1 << 18  # a larger literal cannot fit a module, and takes minutes to compile
+_BASIC_GROWTH_BYTES = 450  # of a driver with a main output
 _COMPACTED_BYTES = 12 << 10  # a longer driver cannot fit in one page
 
 
@@ -44,6 +55,10 @@ class Program:
     is_compact: bool = False
     files: tuple[Path, ...] = ()
     """The sources of `modules`."""
+    declared_outputs: tuple[str, ...] = ()
+    """The entities that the library makes outputs."""
+    basic: "Program | None" = None
+    """The compact driver without that part of the library, for the heap that a node of 0.5.0 gives it."""
 
     @property
     def code_bytes(self) -> int:
@@ -118,10 +133,14 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
         heap_bytes,
         (*warnings, *notes),
         files=tuple(trees),
+        declared_outputs=_declared.outputs_in(trees.values()),
     )
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return whole
-    return replace(whole, compact=_compacted(whole, references, list(trees.values())))
+    parsed, basic = list(trees.values()), None
+    if any(_declared.calls_of("entity", parsed)) and not any(_declared.calls_of("outputs", parsed)):
+        basic = _compacted(whole, references, _declared.without_types(parsed), is_basic=True)
+    return replace(whole, compact=_compacted(whole, references, parsed), basic=basic)
 
 
 def _missing_modules(source: _loader.Source) -> list[str]:
@@ -132,11 +151,19 @@ def _missing_modules(source: _loader.Source) -> list[str]:
     ]
 
 
-def _compacted(whole: Program, references: dict[str, References], trees: list[ast.Module]) -> Program:
-    library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=False)
+def _compacted(
+    whole: Program, references: dict[str, References], trees: list[ast.Module], *, is_basic: bool = False
+) -> Program:
+    library = _compaction.library_for(
+        whole.library, trees, whole.modules.values(), is_tight=False, is_basic=is_basic
+    )
     heap_bytes = _memory.other_heap_bytes(references, trees, library)
-    if _memory.is_tight(whole.code_bytes, heap_bytes):
-        library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=True)
+    if is_basic:  # it is slightly larger than in 0.5.0, and more frequent collections make up for that
+        heap_bytes -= _BASIC_GROWTH_BYTES * _memory.is_output(trees)
+    if is_basic or _memory.is_tight(whole.code_bytes, heap_bytes):
+        library = _compaction.library_for(
+            whole.library, trees, whole.modules.values(), is_tight=True, is_basic=is_basic
+        )
     return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 

@@ -1,6 +1,6 @@
 """Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kube32.cli import memory
 from kube32.cli.projects._wanted import Wanted
@@ -9,7 +9,7 @@ from kube32.contract import NAMES
 from kube32.formats._programs import is_constants_runtime
 from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.python import runtime
+from kube32.python import _limits, runtime
 from kube32.python.program import Program
 
 # They are few, so that a small edit seldom changes a limit, which would restart the pod.
@@ -64,8 +64,24 @@ def ceiling_for(pods: list[PythonPod], lacking: int) -> int | None:
     return None
 
 
+def _for_flat_runtime(program: Program, limit: int) -> Program:
+    """The basic form of a driver if the others exceed the limit. 0 stands for the least default."""
+    if not program.basic:
+        return program
+    limit = max(_limits.usable_bytes(limit), _limits.flat_default(program.basic, is_device=True))
+    return program.basic if limit < _limits.flat_default(program, is_device=True) else program
+
+
+def unprotected_outputs(pod: PythonPod) -> tuple[str, ...]:
+    """The entities that are no outputs with the pod's runtime and limit."""
+    is_flat = not is_constants_runtime(installing._image_holder(pod.obj)["image"])
+    is_basic = is_flat and _for_flat_runtime(pod.program, pod.limit) is not pod.program
+    return pod.program.declared_outputs if is_basic else ()
+
+
 def use_flat_runtime(pod: PythonPod) -> None:
     """The pod also gets that runtime's default memory. Raises CliError if its own limit is too small for it."""
+    pod = replace(pod, program=_for_flat_runtime(pod.program, 0 if pod.is_default else pod.limit))
     minimum = installing._minimum_for(pod.program, is_device=pod.is_device, is_flat=True)
     installing._image_holder(pod.obj)["image"] = NAMES.image_prefix + runtime.flat_runtime().name
     memory.check_limit(name_of(pod.obj), None if pod.is_default else pod.limit or None, minimum)
@@ -82,6 +98,8 @@ def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str |
         return code
     container = spec_of(running)["containers"][0]
     limit, is_flat = memory_limit(container) or 0, not is_constants_runtime(container["image"])
+    if is_flat:
+        pod = replace(pod, program=_for_flat_runtime(pod.program, limit))
     minimum = installing._minimum_for(pod.program, is_device=True, is_flat=is_flat)
     if pod.is_default and limit < minimum.recommended:
         return None

@@ -29,11 +29,11 @@ def declare(name: str, function: Callable, members: dict) -> Callable:
 
 def find_switch() -> None:
     """A driver with the reading `on`, and with `on` in its action `set`, is an output. So are some entities."""
-    if "on" in driver._units and members_of("set").get("on") is bool:
+    if "on" in driver._units and members_of("set").get("on") is bool:  # only if `set` takes levels
         from kube32._driver_switch import Output
 
         Output.get("on")
-    if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):
+    if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):  # not in a basic library
         entities.find_outputs(members_of("set"))
 
 

@@ -10,7 +10,7 @@ def declare(name: str, type: str, device_class: str | None, members: dict) -> No
     if device_class:
         members["class"] = device_class
     driver._entities[name] = members
-    if driver._actions:
+    if driver._actions:  # not in a basic library
         sys.modules["kube32._driver_actions"].find_switch()
 
 
@@ -35,15 +35,21 @@ def find_outputs(settable: dict) -> None:
 
 
 def check(members: dict, kinds: dict) -> None:
-    """For `set`. Raises ValueError. Home Assistant does not round a temperature that it has converted, so this does."""
+    """For `set`. Raises ValueError."""
     for key, value in members.items():
         kind, limits = kinds.get(key), driver._entities.get(key, {})
-        is_temperature = driver._units.get(key) in ("C", "F", "°C", "°F")
-        if is_temperature and kind is int and type(value) is float and value % 1 > 0:
-            least, step = limits.get("min", 0), max(1, limits.get("step", 1))
-            members[key] = round(least + round((value - least) / step) * step)
+        if kind is int and type(value) is float:  # not in a basic library
+            members[key] = _rounded(key, value, limits)
         if type(value) is kind or {type(value), kind} == {int, float}:  # the caller refuses any other
             _check_limits(key, members[key], limits)
+
+
+def _rounded(key: str, value: float, limits: dict) -> float:
+    """Home Assistant does not round a temperature that it has converted."""
+    if driver._units.get(key) in ("C", "F", "°C", "°F") and value % 1 > 0:
+        least, step = limits.get("min", 0), max(1, limits.get("step", 1))
+        return round(least + round((value - least) / step) * step)
+    return value
 
 
 def _check_limits(key: str, value: object, limits: dict) -> None:

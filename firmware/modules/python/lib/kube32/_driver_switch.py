@@ -93,12 +93,16 @@ class Output:
         return True
 
     def set(self, percent: int, members: dict) -> None:
-        function, kinds = driver._actions.get("set", (None, ()))
         if _USES_OUTPUT and self.function:
             if members:
-                call(function, **members)
+                call(driver._actions["set"][0], **members)
             call(self.function, percent if self.dimmable else percent > 0)
-            return
+        if not self.function:  # only if `set` takes levels
+            self.put(percent, members)
+
+    def put(self, percent: int, members: dict) -> None:
+        """Gives the level to the driver's action `set`."""
+        function, kinds = driver._actions["set"]
         members.setdefault(self.name, percent > 0)
         if _USES_FOR_S and "for_s" in kinds and (ms := _k32driver.state(self)[2]):
             members["for_s"] = -(-ms // 1000) if kinds["for_s"] is int else ms / 1000
