@@ -341,3 +341,24 @@ def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     assert "node laptop is not Ready" in said and "away moved from laptop to control" in said
     assert ask(own_cluster, "away") == [2, None, 1]
     assert "deployment/away started without its newer saved state on node laptop" in cli("projects")
+
+
+def test_projects_names_saved_state_that_was_out_of_reach(house, tmp_path):
+    house.cluster.cli("deploy", project(tmp_path / "stale", "node: card"))
+    (name,) = [name for name in house.items(f"{CORE}/pods") if name.startswith("stale-")]
+    assert listed(house)["stale"]["problems"] == []
+    # A failover leaves only this Event. A pod that starts without a snapshot also gets the annotation.
+    event = {
+        "apiVersion": "v1",
+        "kind": "Event",
+        "metadata": {"name": f"{name}.1"},
+        "involvedObject": {"kind": "Pod", "namespace": "default", "name": name},
+        "reason": "StaleState",
+        "type": "Warning",
+    }
+    house.cluster.kubectl("create", "-f", "-", stdin=json.dumps(event))
+    (problem,) = listed(house)["stale"]["problems"]
+    assert "started without its newest saved state" in problem
+    house.cluster.kubectl("annotate", "pod", name, "kube32.io/newer-state-on=shed")
+    (problem,) = listed(house)["stale"]["problems"]
+    assert problem.endswith("started without its newer saved state on node shed")

@@ -100,9 +100,11 @@ async def read(cluster: Cluster, *, needs_devices: bool = True) -> Inventory:
     )
 
 
-async def _if_allowed(cluster: Cluster, kind: str, namespace: str = "", label: str = "") -> list[Obj] | None:
+async def _if_allowed(
+    cluster: Cluster, kind: str, namespace: str = "", label: str = "", field: str = ""
+) -> list[Obj] | None:
     try:
-        return (await cluster.client.list(kind, namespace, label_selector=label)).items
+        return (await cluster.client.list(kind, namespace, label_selector=label, field_selector=field)).items
     except ApiError as error:
         if error.code not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):  # a board lacks some kinds
             raise

@@ -43,7 +43,13 @@ def _state(found: Inventory, workload: Obj) -> str:
     return "" if pods or is_true(workload, "Complete") else "not running"
 
 
-def _placement_problems(found: Inventory, workload: Obj, claims: list[Obj]) -> list[str]:
+async def _stale_pods(cluster: Cluster) -> set[str]:
+    """The names of the pods with a StaleState Event, which is all that a failover leaves."""
+    events = await inventory._if_allowed(cluster, "Event", cluster.namespace, field="reason=StaleState")
+    return {(event.get("involvedObject") or {}).get("name", "") for event in events or ()}
+
+
+def _placement_problems(found: Inventory, workload: Obj, claims: list[Obj], stale: set[str]) -> list[str]:
     problems = []
     for pod in found.pods_of(workload):
         if is_deleting(pod) or is_finished(pod):
@@ -52,6 +58,10 @@ def _placement_problems(found: Inventory, workload: Obj, claims: list[Obj]) -> l
             problems.append(f"{short_title(workload)} is {place}")
         if node := annotation(pod, NAMES.ann_newer_state_on):
             problems.append(f"{short_title(workload)} started without its newer saved state on node {node}")
+        elif name_of(pod) in stale:
+            problems.append(
+                f"{short_title(workload)} started without its newest saved state; see kubectl events"
+            )
         problems += [f"{short_title(workload)} {each}" for each in _files.separations(found, pod, claims)]
     return problems
 
@@ -81,7 +91,9 @@ def _status(item: Obj) -> str:
     return "; ".join([*states, *restarts])
 
 
-def _item(found: Inventory, project: str, exceptions: dict[Key, Obj], claims: list[Obj]) -> Obj:
+def _item(
+    found: Inventory, project: str, exceptions: dict[Key, Obj], claims: list[Obj], stale: set[str]
+) -> Obj:
     def is_own(obj: Obj) -> bool:
         return project in (owners_of(obj) or [""])
 
@@ -99,7 +111,7 @@ def _item(found: Inventory, project: str, exceptions: dict[Key, Obj], claims: li
         if not is_true(pod := found.rules_pod(name), "Ready") or is_deleting(pod)
     ]
     problems += [f"{short_title(obj)} is {state}" for obj in programs if (state := _state(found, obj))]
-    problems += [problem for obj in programs for problem in _placement_problems(found, obj, claims)]
+    problems += [problem for obj in programs for problem in _placement_problems(found, obj, claims, stale)]
     if not (devices or rules or programs):
         problems.append(f"nothing runs: it has only {', '.join(map(short_title, found.objects_of(project)))}")
     elif not programs:
@@ -135,7 +147,8 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     names = {owner for obj in found.objects for owner in owners_of(obj) or [""]}
     exceptions = await last_exceptions(cluster.client, cluster.namespace)
     claims = await inventory._if_allowed(cluster, "PersistentVolumeClaim", cluster.namespace) or []
-    items = [_item(found, name, exceptions, claims) for name in sorted(names)]
+    stale = await _stale_pods(cluster)
+    items = [_item(found, name, exceptions, claims, stale) for name in sorted(names)]
     if as_json:
         print_json({"items": items})
         return
