@@ -9,6 +9,7 @@ from contextlib import closing
 
 import pytest
 
+from kube32.formats.objects import is_true
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support import cardputer
@@ -336,7 +337,7 @@ def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     cli("move", pod_of(own_cluster, "away")["metadata"]["name"], "--to", "laptop")
     house.wait("/api/v1/nodes/laptop", lambda node: node["status"].get("volumesInUse"))
     laptop.stop(signal.SIGKILL)
-    house.wait("/api/v1/nodes/laptop", lambda node: node["spec"].get("taints"))
+    house.wait("/api/v1/nodes/laptop", lambda node: not is_true(node, "Ready"))
     said = cli("deploy", folder, "--node", "control", code=None)
     assert "node laptop is not Ready" in said and "away moved from laptop to control" in said
     assert ask(own_cluster, "away") == [2, None, 1]
