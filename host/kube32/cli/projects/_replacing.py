@@ -175,9 +175,18 @@ async def _stop(cluster: Cluster, found: Inventory, change: Change) -> None:
         change.before = await cluster.client.patch("Deployment", name, patch, namespace)
         alive = [pod for pod in change.pods if not is_finished(pod)]
         for pod in alive:
-            if found.is_down(node_of(pod)) and await _objects.stored(cluster, pod):
-                await cluster.client.delete("Pod", name_of(pod), namespace, grace_s=0)
+            if found.is_down(node_of(pod)):
+                await _force_delete(cluster, pod)
         await _objects.wait_until_gone(cluster, alive)
+
+
+async def _force_delete(cluster: Cluster, pod: Obj) -> None:
+    """The control plane also deletes the pods of a lost node, and may be first."""
+    try:
+        await cluster.client.delete("Pod", name_of(pod), namespace_of(pod), grace_s=0)
+    except ApiError as error:
+        if not error.is_not_found:
+            raise
 
 
 async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None) -> None:
