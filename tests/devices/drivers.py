@@ -3,6 +3,7 @@
 The thermometer's register can also tell the driver that there is nothing new, or to take 5 s.
 """
 
+import json
 import tempfile
 import textwrap
 from functools import cache
@@ -144,7 +145,41 @@ _TYPED_PYTHON = {
     for wiring, part in (("pin", _PYTHON_PIN), ("bus", _PYTHON_BUS))
 }
 PYTHON |= _TYPED_PYTHON
-TYPED = (*_TYPED_PYTHON, *(kind.replace("python", "c") for kind in _TYPED_PYTHON if "-later-" in kind))
+TYPED = (*_TYPED_PYTHON, *(kind.replace("python", "c") for kind in _TYPED_PYTHON))
+# Its `act` stores each member of `set` as a reading, and then calls APPLY.
+_C_ENTITIES = r"""
+    #define HAS_ACTIONS
+    #include "runtime/i2c_sensor.h"
+    static const char *const keys[] = {"\"action\"", KEYS, 0};
+    static char values[][16] = {"", VALUES};
+    #define IS(key, text) text_is((Text){values[key], text_length(values[key])}, text)
+
+    static const char *drive(uint32_t percent) { return FAILS ? "failed" : 0; }
+    K32_EXPORT("k32_init") int32_t k32_init(void) { return read_i2c_settings(0x48); }
+    static const char *measure(void) { uint8_t byte = 0; return transfer(&byte, 1, &byte, 1); }
+    static void put_readings(void) {
+        put("\"temperature_c\":21");
+        for (int i = 1; keys[i]; i++)
+            put(","), put(keys[i]), put(":"), put(values[i]);
+    }
+    static const char *act(Text body) {
+        Text given[3] = {0};
+        if (!read_members(body, keys, given) || text_is(given[1], "\"wrong\""))
+            return "refused";
+        if (text_is(given[0], "\"stop\""))
+            given[1] = (Text){"\"stopped\"", 9};
+        else if (!text_is(given[0], "\"set\"") || (IS(1, "\"stopped\"") && given[2].at))
+            given[1] = (Text){"\"opening\"", 9};
+        for (int i = 1; keys[i]; i++)
+            for (uint32_t at = 0; at < given[i].length; at++)
+                values[i][at] = given[i].at[at], values[i][at + 1] = 0;
+        if (text_is(given[0], "\"button\""))
+            return 0;
+        TRY(APPLY);
+        publish();
+        return 0;
+    }
+"""
 PINS = """
     from kube32 import driver
     from machine import Pin
@@ -194,8 +229,47 @@ def compile_c(edit):
         return (folder / "relay.wasm").read_bytes()
 
 
+def c_entity_source(kind):
+    """The source for one of TYPED whose form is `first` or `declared`."""
+    _, entity_type, form, wiring = kind.split("-")
+    values, declared, buttons = {"zone": False}, {}, ()
+    if form == "first":
+        values = {"color": "#ffffff", "speed_pct": 100}
+    elif entity_type == "climate":
+        values, declared = {"mode": "off", "target_c": 20}, {"options": ["off", "heat", "cool"]}
+    elif entity_type == "cover":
+        values, declared = {"state": "stopped", "position_pct": 0}, {"class": "awning"}
+        buttons = ("open", "close", "stop")
+    name = "on" if form == "first" else next(iter(values))
+    types = {key: {bool: "bool", int: "number", str: "string"}[type(each)] for key, each in values.items()}
+    settable = {key: each for key, each in types.items() if key != "state"}
+    description = {
+        "readings": types | {"temperature_c": "C"},
+        "actions": [{"action": "set", **settable}, *({"action": each} for each in buttons)],
+        "entities": {name: {"type": entity_type, **declared}},
+    }
+
+    def literals(items):
+        return ",".join(json.dumps(json.dumps(each)) for each in items)
+
+    macros = {
+        "DESCRIPTION": json.dumps(json.dumps(description, separators=(",", ":"))[1:-1]),
+        "KEYS": literals(values),
+        "VALUES": literals(values.values()),
+        "FAILS": _C_LEVELS[f"c-{wiring}"],
+    }
+    if form == "first":
+        macros |= {"HAS_OUTPUT": "", "APPLY": "0", "drive": "set_level"}
+    else:
+        macros |= {"OUTPUT_ENTITIES": f'"{name}"', "APPLY": f"drive(!IS(1, {literals([values[name]])}))"}
+    return "".join(f"#define {key} {text}\n" for key, text in macros.items()) + _C_ENTITIES
+
+
 @cache
 def c_module(kind):
+    if kind in TYPED and "-later-" not in kind:
+        return compile_c(lambda _: c_entity_source(kind))
+
     def name_outputs(text):
         _, entity_type, _, wiring = kind.split("-")
         head = f'#define OUTPUT_NAMES "other", "zone"\n#define OUTPUT_TYPE "{entity_type}"\n'

@@ -18,6 +18,7 @@ BLOCK, RELEASE = {"action": "block", "rule": "dry run"}, {"action": "release", "
 HOLD = {"action": "hold", "on": True, "for_s": 600, "rule": "frost"}
 ON_NODES = ("switch", "sht4x", "c-pin", "python-0.4.0-pin", "python-bus")
 ON_NODES += ("c-valve-later-pin", "python-valve-later-bus", "python-climate-declared-pin")
+ON_NODES += ("c-climate-declared-bus",)
 
 
 def everywhere(*kinds):

@@ -5,7 +5,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from kube32.cli._entity_checks import unprotected
+from kube32.cli._entity_checks import unprotected, unserved
 from kube32.cli.device_actions import _act, _addressed, action_of
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
@@ -15,7 +15,7 @@ from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, turn_off
 from tests.python.cluster import write
-from tests.python.rig import Pod, http_server
+from tests.python.rig import Exit, Pod, http_server
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
 ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
@@ -51,6 +51,12 @@ FREEZER = """
     uart.write("ON;" if state.load(False) else "OFF;")
     driver.readings(on="bool")(lambda: {"on": state.load(False)})
 """
+
+
+def edited(kind, old, new):
+    if kind in drivers.PYTHON:
+        return drivers.PYTHON[kind].replace(old, new)
+    return drivers.compile_c(lambda _: drivers.c_entity_source(kind).replace(old, new))
 
 
 @pytest.fixture(scope="module", params=GARDEN)
@@ -146,8 +152,11 @@ async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypa
 
 
 @pytest.mark.parametrize(("device_class", "sent"), [("awning", b"OFF;ON;OFF;"), ("garage", b"ON;")])
-async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(device_class, sent, monkeypatch):
-    device = Board(drivers.PYTHON["python-cover-declared-bus"].replace("awning", device_class))
+@pytest.mark.parametrize("language", ["python", "c"])
+async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(
+    language, device_class, sent, monkeypatch
+):
+    device = Board(edited(f"{language}-cover-declared-bus", "awning", device_class))
     device.send({"action": "open"})
     warnings = await turn_off(device, monkeypatch)
     device.run(3)
@@ -227,6 +236,75 @@ def test_a_speed_is_applied_and_restored():
     device = Board(FAN, state=device.state, restore="true")
     assert (device.levels, device.request("GET /")["readings"]) == ("010", {"on": True, "speed_pct": 80})
     assert device.state.startswith(b"1\0")
+
+
+def test_a_c_driver_restores_its_speed_and_color():
+    device = Board("c-fan-first-bus", state=b"7\0out\1", restore="true")  # as 0.5.0 has saved it
+    device.send(SET, speed_pct=20)
+    device.send(SET, color="#ff0000")
+    assert not device.send(SET, color="wrong", speed_pct=90)["ok"]
+    assert device.state == b'7\0out:features{"speed_pct":20,"color":"#ff0000"}\0out\1'
+    device = device.restarted(restore="true")
+    expected = {"on": True, "speed_pct": 20, "color": "#ff0000", "temperature_c": 21}
+    assert (device.request("GET /")["readings"], device.board.uarts[1].sent) == (expected, b"ON;")
+    assert device.restarted().state == b"7"
+    device = Board(device.kind, state=device.state.replace(b"#ff0000", b"wrong"), restore="true")
+    assert device.request("GET /")["readings"] == expected | {"color": "#ffffff"}
+    assert "color is not restored: refused" in device.log
+
+
+def test_a_c_climate_restores_its_target_and_mode():
+    device = Board("c-climate-declared-bus", restore="true")
+    device.expect_pulse({"mode": "cool", "for_s": 1} | SET | {"target_c": 18}, 1)
+    for mode in ("wrong", 1, "long" * 30):
+        assert (device.send(SET, mode=mode)["ok"], device.is_on) == (False, False)
+    device.request("POST /outputs/mode", ON)
+    device.sense("absent")
+    device.run(4)
+    report = device.send(SET, target_c=24)
+    assert (device.status, report["output"]) == (200, {"mode": "cool", "target_c": 24})
+    device = device.restarted(restore="true")
+    assert device.is_on
+    assert device.request("GET /")["readings"] == {"mode": "cool", "target_c": 24, "temperature_c": 21}
+    assert (device.send(SET, mode="off", other=1)["ok"], device.is_on) == (False, False)
+    device.request("POST /outputs/mode", BLOCK)
+    assert (device.send(SET, mode="heat", target_c=19)["error"], device.is_on) == ("blocked by leak", False)
+
+
+def test_a_c_cover_is_limited_however_it_starts():
+    device = Board("c-cover-declared-bus", all_max_on_s=1)
+    device.expect_pulse(SET | {"position_pct": 40}, 1)
+    device.run(2)
+    device.send({"action": "button"})
+    device.run(4)
+    assert device.board.uarts[1].sent == b"OFF;ON;OFF;OFF;"
+    device = Board("c-cover-declared-pin", all_max_on_s=1)
+    device.send({"action": "open"})
+    assert device.is_on
+    device.now += 1.2  # the driver hangs
+    assert not device.is_on
+
+
+@pytest.mark.parametrize("is_output", [True, False])
+@pytest.mark.parametrize(
+    ("entity_type", "on"),
+    [("valve", SET | {"zone": True}), ("climate", SET | {"mode": "heat"}), ("cover", {"action": "open"})],
+)
+async def test_a_removal_turns_a_c_entity_off_and_deploy_names_one_that_is_no_output(
+    entity_type, on, is_output, monkeypatch
+):
+    kind = f"c-{entity_type}-declared-bus"
+    device = Board(kind if is_output else edited(kind, "OUTPUT_ENTITIES", "UNUSED"))
+    assert device.send(on)["ok"] and device.is_on
+    assert (await turn_off(device, monkeypatch), device.is_on) == ([], False)
+    warnings = [*unserved(await RemoteDevice(None, {}).description())]
+    assert len(warnings) == (not is_output)
+    assert all(each.partition(", add ")[2] + "\n" in drivers.c_entity_source(kind) for each in warnings)
+
+
+def test_a_c_driver_stops_if_an_output_is_not_declared():
+    with pytest.raises(Exit, match="zoen in OUTPUT_ENTITIES must be"):
+        Board(edited("c-valve-declared-bus", 'ENTITIES "zone"', 'ENTITIES "zoen"'))
 
 
 def test_the_node_ends_the_limit_of_every_pin_of_an_output():

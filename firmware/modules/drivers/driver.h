@@ -6,7 +6,7 @@
 #include "answer.h"
 #include "request.h"
 
-#if defined(HAS_OUTPUT) || defined(OUTPUT_NAMES)
+#if defined(HAS_OUTPUT) || defined(OUTPUT_NAMES) || defined(OUTPUT_ENTITIES)
 #define HAS_ANY_OUTPUT
 #endif
 

@@ -53,7 +53,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     int32_t next = DONE;
 #ifdef HAS_ANY_OUTPUT
     start_output();
-    next = tick_parts();
+    next = tick_outputs();
 #endif
     const int64_t now_ms = k32_time_ms();
     if (!sensing.interval_ms)
@@ -63,8 +63,12 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
             sensing.due_at_ms = now_ms + sensing.interval_ms;
         resume_at_ms = 0;
         const char *result = measure();
-        if (result != nothing_new && take_result(result) == DONE && !result)
+        if (result != nothing_new && take_result(result) == DONE && !result) {
             sensing.measured_at_ms = k32_time_ms();
+#ifdef OUTPUT_ENTITIES
+            observe_entities();
+#endif
+        }
     }
     const int is_old = sensing.max_age_ms && now_ms - sensing.measured_at_ms >= sensing.max_age_ms;
     if (is_old && (!failure || failure == no_reading)) {

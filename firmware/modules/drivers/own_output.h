@@ -1,5 +1,5 @@
-// Gives a user's driver its outputs. own_driver.h includes this file if the driver defines HAS_OUTPUT or
-// OUTPUT_NAMES (docs/reference/own-drivers.md).
+// Gives a user's driver its outputs. own_driver.h includes this file if the driver defines HAS_OUTPUT,
+// OUTPUT_NAMES or OUTPUT_ENTITIES (docs/reference/own-drivers.md).
 #ifndef OWN_OUTPUT_H
 #define OWN_OUTPUT_H
 
@@ -23,8 +23,18 @@ static const char *set_output(uint32_t index, int is_on);
 #include "json.h"
 #include "output_part.h"
 #include "output_text.h"
+#include "own_entities.h"
 
-// The main output, if there is one, has the index 0.
+// Only the driver's own `act` can take features, so other drivers get no code for them.
+#ifdef HAS_ACTIONS
+#define HAS_FEATURES 1
+#elif defined(OUTPUT_ENTITIES)
+#error "OUTPUT_ENTITIES needs HAS_ACTIONS and the function act"
+#else
+#define HAS_FEATURES 0
+#endif
+
+// The main output, if there is one, has the index 0. The entities come last.
 static const char *const output_names[] = {
 #ifdef HAS_OUTPUT
 #define FIRST_NAMED 1
@@ -33,10 +43,17 @@ static const char *const output_names[] = {
 #define FIRST_NAMED 0
 #endif
 #ifdef OUTPUT_NAMES
-    OUTPUT_NAMES
+    OUTPUT_NAMES,
+#endif
+#ifdef OUTPUT_ENTITIES
+#define ENTITY_PARTS (sizeof (const char *[]){OUTPUT_ENTITIES} / sizeof(char *))
+    OUTPUT_ENTITIES,
+#else
+#define ENTITY_PARTS 0
 #endif
 };
 enum { OUTPUT_PARTS = sizeof output_names / sizeof *output_names, OUTPUT_VARIABLE_BYTES = 80 };
+enum { FIRST_ENTITY = OUTPUT_PARTS - ENTITY_PARTS };
 _Static_assert(OUTPUT_PARTS <= 16, "a Device has at most 16 outputs");
 
 static OutputPart output_parts[OUTPUT_PARTS];
@@ -44,29 +61,48 @@ static const char *write_failures[OUTPUT_PARTS];
 // A command that also has members for the driver's own `act`, until the level is written.
 static Text mixed_command;
 
-static Text text_from(const char *string) {
-    return (Text){string, text_length(string)};
+static int is_entity_output(int32_t index) {
+    return ENTITY_PARTS > 0 && index >= FIRST_ENTITY;
+}
+
+static int is_cover_output(int32_t index) {
+    return is_entity_output(index) && &output_parts[index] == cover_output.part;
+}
+
+// A climate is the main output of a Device without `on`.
+static int is_main_output(int32_t index) {
+    return FIRST_NAMED ? index == 0
+                       : is_entity_output(index) && &output_parts[index] == output_features.climate;
+}
+
+static const char *call_own_action(Text body) {
+    return HAS_FEATURES ? act_and_remember(body) : act(body);
 }
 
 static const char *set_part(int32_t index, uint32_t percent) {
-#if defined(HAS_OUTPUT) && defined(OUTPUT_NAMES)
-    return index ? set_output(index - 1, percent > 0) : set_level(percent);
-#elif defined(OUTPUT_NAMES)
-    return set_output(index, percent > 0);
-#else
-    (void)index;
-    return set_level(percent);
+#ifdef HAS_OUTPUT
+    if (index == 0)
+        return set_level(percent);
 #endif
+#ifdef OUTPUT_NAMES
+    if (!is_entity_output(index))
+        return set_output(index - FIRST_NAMED, percent > 0);
+#endif
+    return is_entity_output(index)
+               ? write_entity_level(&output_parts[index], output_names[index], percent > 0)
+               : 0;
 }
 
 static uint32_t write_level(OutputPart *part, uint32_t percent) {
     const int32_t index = part - output_parts;
     const Text body = mixed_command;
     mixed_command.length = 0;
-    if (body.length && (write_failures[index] = act(body)))
+    if (body.length && (write_failures[index] = call_own_action(body)))
         return WRITE_REFUSED;
     write_failures[index] = set_part(index, percent);
-    return write_failures[index] ? WRITE_FAILED : WRITE_DONE;
+    if (!write_failures[index])
+        return WRITE_DONE;
+    return is_entity_output(index) && percent ? WRITE_REFUSED : WRITE_FAILED;
 }
 
 static int claim_bus(OutputPart *part, int is_repetition) {
@@ -94,6 +130,11 @@ NOINLINE static void observe_named_output(uint32_t index, int is_seen_on) {
     observe_part(&output_parts[FIRST_NAMED + index], is_seen_on);
 }
 
+NOINLINE static void observe_entities(void) {
+    for (int32_t i = FIRST_ENTITY; i < OUTPUT_PARTS; i++)
+        observe_entity(&output_parts[i], output_names[i]);
+}
+
 // Writes the variable of the setting OWNER.KEY, given that of KEY.
 NOINLINE static void name_variable(char *into, const char *owner, const char *bare) {
     out_length = 0;
@@ -111,7 +152,7 @@ NOINLINE static const char *variable_of_output(int32_t index, const char *bare, 
     name_variable(buffer, output_names[index], bare);
     if (variable(buffer, &first, 1))
         return buffer;
-    if (index < FIRST_NAMED && variable(bare, &first, 1))
+    if (is_main_output(index) && variable(bare, &first, 1))
         return bare;
     name_variable(buffer, "all", bare);
     return buffer;
@@ -123,9 +164,21 @@ NOINLINE static void configure_output(int32_t index) {
     const int is_dimmable = index < FIRST_NAMED ? IS_DIMMABLE : 0;
     if (is_dimmable)
         output->brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
-    read_output_settings(output, is_dimmable, variable_of_output(index, "CONFIG_INITIAL", names[0]),
-                         variable_of_output(index, "CONFIG_RESTORE", names[1]),
+    if (is_entity_output(index))
+        configure_entity(&output_parts[index], output_names[index]);
+    const char *initial = variable_of_output(index, "CONFIG_INITIAL", names[0]);
+    const char *restore = variable_of_output(index, "CONFIG_RESTORE", names[1]);
+    if (is_cover_output(index)) // no setting can start the motor
+        initial = restore = "NO_SETTING";
+    read_output_settings(output, is_dimmable, initial, restore,
                          variable_of_output(index, "CONFIG_MAX_ON_S", names[2]));
+}
+
+// As tick_parts.
+static int tick_outputs(void) {
+    if (HAS_FEATURES)
+        save_features();
+    return tick_parts();
 }
 
 // The driver has its own k32_init, so the first tick or request starts the outputs.
@@ -141,7 +194,13 @@ static void start_output(void) {
             start_part(&output_parts[i], text_from(i < FIRST_NAMED ? "" : output_names[i]));
     if (is_misconfigured)
         k32_exit(1);
-    tick_parts();
+    if (HAS_FEATURES) {
+        output_features.main = FIRST_NAMED ? output_parts : 0;
+        restore_features();
+    }
+    if (ENTITY_PARTS > 0)
+        start_entities();
+    tick_outputs();
 }
 
 static const char *failure_of_output(int32_t index) {
@@ -163,39 +222,45 @@ static void put_control(void) {
         put_control_of(&output_parts->state);
 }
 
-// Each known level, followed by a comma. Returns their number.
-static uint32_t put_levels(void) {
-    uint32_t count = 0;
-    for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
-        if (output_parts[i].written == UNKNOWN_LEVEL && write_failures[i])
+// Each known level of the outputs before `end`, followed by a comma. Only the driver knows a cover's state.
+static void put_levels(int32_t end) {
+    for (int32_t i = 0; i < end; i++) {
+        const OutputPart *part = &output_parts[i];
+        if (is_cover_output(i) || (part->written == UNKNOWN_LEVEL && write_failures[i]))
             continue;
         if (i < FIRST_NAMED) {
-            put_level(&output_parts[i].state);
+            put_level(&part->state);
         } else {
+            const char *switched = part->state.is_on ? "true" : "false";
             put("\"");
             put(output_names[i]);
-            put(output_parts[i].state.is_on ? "\":true" : "\":false");
+            put("\":");
+            put(is_entity_output(i) ? value_of_level(part, part->state.is_on) : switched);
         }
         put(",");
-        count++;
     }
-    return count;
 }
 
 static void put_output_state(void) {
     const uint32_t start = out_length;
     put(",\"output\":{");
-    if (put_levels())
-        out[out_length - 1] = '}';
-    else
+    put_levels(OUTPUT_PARTS);
+    if (out[out_length - 1] != ',' && output_failure()) {
         out_length = start;
+        return;
+    }
+    for (uint32_t i = 0; i < FEATURE_COUNT * HAS_FEATURES; i++)
+        if (i != FEATURE_MODE)
+            put_feature(i);
+    out_length -= out[out_length - 1] == ',';
+    put("}");
 }
 
 static void put_all_readings(void) {
-    put_levels();
+    put_levels(FIRST_ENTITY);
     const uint32_t start = out_length;
     put_calibrated_readings();
-    out_length -= out_length == start;
+    out_length -= FIRST_ENTITY > 0 && out_length == start;
 }
 
 // Inserts members or items into `out` after the first `mark`, and a comma if others follow. Returns whether
@@ -216,7 +281,6 @@ static int insert_after(const char *mark, const char *text) {
     return 0;
 }
 
-#define SET_ACTION "{\"action\":\"set\","
 #define TIME_MEMBER "\"for_s\":\"s\""
 
 // As insert_after, for an output's name in quotes and the text that follows it.
@@ -231,12 +295,6 @@ static void insert_output(const char *mark, int32_t index, const char *rest) {
     insert_after(mark, text);
 }
 
-// A member of a JSON object. One that is absent has no address.
-static Text member_named(Text object, const char *name) {
-    select_member(&object, text_from(name));
-    return object.length ? object : (Text){0};
-}
-
 // The declarations in the unfinished description that `out` holds.
 static Text described_entities(void) {
     put("}");
@@ -247,7 +305,7 @@ static void put_whole_description(void) {
     put_calibrated_description();
     if (FIRST_NAMED)
         insert_after("\"actions\":[", "{\"action\":\"toggle\"}");
-    if (!insert_after(SET_ACTION, TIME_MEMBER))
+    if (!insert_after(SET_ACTION, TIME_MEMBER) && FIRST_ENTITY > 0)
         insert_after("\"actions\":[", SET_ACTION TIME_MEMBER "}");
     if (IS_DIMMABLE) {
         insert_after(SET_ACTION, "\"brightness_pct\":\"0-100\"");
@@ -255,9 +313,13 @@ static void put_whole_description(void) {
     }
     if (OUTPUT_PARTS > FIRST_NAMED)
         put(described_entities().at ? ",\"outputs\":[]" : ",\"entities\":{},\"outputs\":[]");
+    else if (HAS_FEATURES) // it tells `deploy` that they are restored
+        put(",\"outputs\":[]");
     for (int32_t i = OUTPUT_PARTS; i--;) {
-        insert_output(SET_ACTION, i, ":\"bool\"");
-        insert_output("\"readings\":{", i, ":\"bool\"");
+        if (!is_entity_output(i)) {
+            insert_output(SET_ACTION, i, ":\"bool\"");
+            insert_output("\"readings\":{", i, ":\"bool\"");
+        }
         if (i < FIRST_NAMED)
             continue;
         insert_output("\"outputs\":[", i, "");
@@ -295,21 +357,33 @@ static const char *send_to_output(int32_t index, const Text *members, const char
     return refusal;
 }
 
-#ifdef OUTPUT_NAMES
+// The level that a `set` asks of one output.
+static int take_level(int32_t index, Text body) {
+    if (is_entity_output(index))
+        return take_entity_level(&output_parts[index], output_names[index], body);
+    const Text value = member_named(body, output_names[index]);
+    return text_is(value, "true") ? 1 : text_is(value, "false") ? 0 : LEVEL_ABSENT;
+}
+
 // For a `set` that names outputs: turns them off, and then on. It sets no status if the command names none.
 static const char *set_named_outputs(Text body, Text *members, uint32_t others, int32_t *status) {
     uint32_t by_level[2] = {0}; // a bit for each output
+    const char *refusal = 0;
     for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
-        const Text value = member_named(body, output_names[i]);
-        if (text_is(value, "true") || text_is(value, "false")) {
-            by_level[text_is(value, "true")] |= 1u << i;
+        const int level = take_level(i, body);
+        if (level == LEVEL_INVALID)
+            refusal = "the value for an output is invalid";
+        if (level != LEVEL_ABSENT) {
+            by_level[level != 0] |= 1u << i;
             others -= i >= FIRST_NAMED;
         }
     }
-    if (!((by_level[0] | by_level[1]) >> FIRST_NAMED))
+    const uint32_t named = by_level[0] | by_level[1];
+    if (!(named >> FIRST_NAMED))
         return 0;
-    const int has_main = FIRST_NAMED & (by_level[0] | by_level[1]);
-    const char *refusal = !has_main && (members[MEMBER_ON].at || members[MEMBER_BRIGHTNESS].at) ? USAGE : 0;
+    const int has_main = FIRST_NAMED & named;
+    if (!has_main && (members[MEMBER_ON].at || members[MEMBER_BRIGHTNESS].at))
+        refusal = USAGE;
     char copies[128], *end = copies; // each report overwrites the request
     for (Text *member = members; member < members + MEMBER_COUNT; member++) {
         if (end + member->length > copies + sizeof copies) {
@@ -320,8 +394,12 @@ static const char *set_named_outputs(Text body, Text *members, uint32_t others, 
             member->at = end - member->length;
         }
     }
+    if (ENTITY_PARTS > 0 && named >> FIRST_ENTITY) {
+        erase_member(body, "for_s");
+        erase_member(body, "rule");
+    }
     if (others && !refusal)
-        refusal = act(body);
+        refusal = call_own_action(body);
     const Text seconds = members[MEMBER_FOR_S];
     for (uint32_t level = 0; level <= 1; level++)
         for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
@@ -332,36 +410,64 @@ static const char *set_named_outputs(Text body, Text *members, uint32_t others, 
         }
     return refusal;
 }
-#endif
+
+// For open, close and stop. It sets no status for another action.
+static const char *move_cover_output(Text body, Text action, int32_t *status) {
+    const int moves = text_is(action, "\"open\"") || text_is(action, "\"close\"");
+    if (!moves && !text_is(action, "\"stop\""))
+        return 0;
+    Text members[MEMBER_COUNT] = {0};
+    members[MEMBER_ACTION] = text_from("\"set\"");
+    members[MEMBER_ON] = text_from(moves ? "true" : "false");
+    const int fits = append_whole(entity_actions.for_cover, SET_ACTION_BYTES, body);
+    return send_to_output(cover_output.part - output_parts, members, fits ? 0 : "the action is too long",
+                          status);
+}
 
 // Whether a `set` changes how the main output runs, so that its level must be written again.
 static int sets_feature(Text body) {
-    return member_named(body, "speed_pct").at || member_named(body, "preset").at ||
-           member_named(body, "color").at || member_named(body, "effect").at;
+    for (uint32_t i = 0; i < FEATURE_MODE; i++)
+        if (member_named(body, feature_names[i]).at)
+            return 1;
+    return 0;
 }
 
-static const char *act_on_output(Text body, int32_t *status) {
+static const char *route_action(Text body, int32_t *status) {
     Text members[MEMBER_COUNT] = {0};
     const uint32_t others = read_output_members(body, 0, members);
     const int sets = text_is(members[MEMBER_ACTION], "\"set\"");
     const char *refusal = 0;
-#ifdef OUTPUT_NAMES
-    refusal = sets ? set_named_outputs(body, members, others, status) : 0;
+    if (sets && OUTPUT_PARTS > FIRST_NAMED)
+        refusal = set_named_outputs(body, members, others, status);
+    else if (ENTITY_PARTS > 0 && cover_output.part)
+        refusal = move_cover_output(body, members[MEMBER_ACTION], status);
     if (*status)
         return refusal;
-#endif
     const int has_level = members[MEMBER_ON].at || members[MEMBER_FOR_S].at || members[MEMBER_BRIGHTNESS].at;
     const int changes_level = sets && (has_level || (output_parts->state.is_on && sets_feature(body)));
     const int is_for_main =
         changes_level || members[MEMBER_RULE].at || text_is(members[MEMBER_ACTION], "\"toggle\"");
-    if (!is_for_main || FIRST_NAMED == 0)
-        return act(body);
+    if (!is_for_main || FIRST_NAMED == 0) {
+        refusal = call_own_action(body);
+        if (sets && !refusal && !output_failure())
+            *status = 200;
+        return refusal;
+    }
 #ifndef HAS_ACTIONS
     if (others)
         refusal = USAGE;
 #endif
     mixed_command = others ? body : (Text){0};
     return send_to_output(0, members, refusal, status);
+}
+
+static const char *act_on_output(Text body, int32_t *status) {
+    const char *refusal = route_action(body, status);
+    if (ENTITY_PARTS > 0)
+        *entity_actions.for_cover = *entity_actions.for_climate = 0;
+    if (HAS_FEATURES)
+        save_features();
+    return refusal;
 }
 
 // Under /outputs/NAME, a named output responds like a Device that has nothing else.

@@ -29,7 +29,9 @@ async def warnings(client: ApiClient, device: Obj, rule_set: RuleSet | None = No
     config = spec_of(device).get("config", {})
     found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
     found += unguarded(device, description, rule_set)
-    return found if "python" in spec_of(device) else [*found, *unrestored(config, description)]
+    if "python" not in spec_of(device):
+        found += [*unrestored(config, description), *unserved(description)]
+    return found
 
 
 def unguarded(device: Obj, description: Obj, rule_set: RuleSet | None) -> Iterator[str]:
@@ -53,8 +55,8 @@ def unguarded(device: Obj, description: Obj, rule_set: RuleSet | None) -> Iterat
 
 
 def unrestored(config: Obj, description: Obj) -> Iterator[str]:
-    """For a compiled driver, whose template saves only the level and the brightness."""
-    if str(config.get("restore")).lower() not in ("true", "on", "1"):
+    """For a compiled driver. One without `outputs` in its description saves only the level and the brightness."""
+    if "outputs" in description or str(config.get("restore")).lower() not in ("true", "on", "1"):
         return
     for entity in Description.of_remote(description).entities():
         if entity.name == _outputs.MAIN and (names := sorted({*entity.features} - {"brightness_pct"})):
@@ -64,10 +66,24 @@ def unrestored(config: Obj, description: Obj) -> Iterator[str]:
             )
 
 
+def unserved(description: Obj) -> Iterator[str]:
+    """The entities of a compiled driver that a user can turn on, but that are not outputs."""
+    if plain := _plain_entities(description):
+        listed = ", ".join(f'"{name}"' for name in plain)
+        yield (
+            f"time limits, blocks and restore do not apply to {', '.join(plain)}; "
+            f"with this release's C template, add #define OUTPUT_ENTITIES {listed}"
+        )
+
+
+def _plain_entities(description: Obj) -> list[str]:
+    further = _outputs.further(description.get("entities", {}))
+    return [name for name in further if name not in description.get("outputs", ())]
+
+
 def unprotected(config: Obj, description: Obj) -> Iterator[str]:
     """The outputs that a setting leaves out, and the settings that name no output."""
     main, named = _outputs.main_of(description), description.get("outputs", [])
-    further = _outputs.further(description.get("entities", {}))
     outputs = [*[main] * (main == _outputs.MAIN), *named]
     for key in config:
         owner, _, setting = key.partition(".")
@@ -84,11 +100,11 @@ def unprotected(config: Obj, description: Obj) -> Iterator[str]:
                 f"{key} leaves out {', '.join(left_out)}; write all.{key} for every output, "
                 f"or name those that you mean, as in {main or left_out[0]}.{key}"
             )
-    plain = [name for name in further if name not in named]
+    plain = _plain_entities(description)
     if plain and settings.keys() & {"max-on-s", "all-max-on-s"}:
         yield (
             f"max-on-s leaves out {', '.join(plain)}, which the driver does not serve as outputs; "
-            "use @driver.outputs in Python or OUTPUT_NAMES in C, or write on.max-on-s"
+            "use @driver.outputs in Python or OUTPUT_ENTITIES in C, or write on.max-on-s"
         )
 
 

@@ -77,6 +77,7 @@ def test_deploy_names_the_speed_that_a_compiled_driver_does_not_restore():
     fan = {"readings": members, "actions": {"set": members}, "entities": {"on": {"type": "fan"}}}
     assert next(unrestored({"restore": "true"}, fan)).startswith("restore leaves out speed_pct")
     assert [*unrestored({"on.restore": "true"}, fan)] == []
+    assert [*unrestored({"restore": "true"}, fan | {"outputs": []})] == []
 
 
 def test_the_command_line():
