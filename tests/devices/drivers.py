@@ -216,6 +216,28 @@ GARDEN = {
     static const char *set_output(uint32_t index, int on) { return drive(4 + index, on); }
     """,
 }
+DIMMERS = {
+    "python": """
+    from kube32 import driver
+    uart = driver.uart()
+    driver.outputs("lawn", "beds", type="light", dimmable=True)(lambda *sent: uart.write(bytes(sent)))
+    """,
+    "c": """
+    #define OUTPUT_NAMES "lawn", "beds"
+    #define OUTPUTS_ARE_DIMMABLE 1
+    #include "runtime/sensor.h"
+    static const char *set_output(uint32_t index, int level) {
+        return esp32_uart_write(1, (char[]){index, level}, 2) < 0 ? "failed" : 0;
+    }
+    """,
+}
+
+
+def dimmer_levels(device):
+    """The latest level that each channel of one of DIMMERS has received."""
+    sent = device.board.uarts[1].sent
+    levels = dict(zip(sent[::2], sent[1::2], strict=True))
+    return levels[0], levels[1]
 
 
 def compile_c(edit):

@@ -5,12 +5,13 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from kube32.cli._entity_checks import unprotected, unserved
+from kube32.cli._entity_checks import problems, unprotected, unserved
 from kube32.cli.device_actions import _act, _addressed, action_of
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
 from kube32.client.devices import RemoteDevice
+from kube32.formats._entities import Description
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, turn_off
@@ -225,6 +226,29 @@ def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind
         source = f"from kube32 import Device\nprint(Device('fan', {output!r}).set(on={is_on}, for_s=60))"
         pod = Pod(source, k32_http_call=http_server(calls, respond))
         assert (pod.log[0], device.is_on) == (str({"on": is_on}), is_on)
+
+
+@pytest.mark.parametrize("language", drivers.DIMMERS)
+async def test_a_named_output_is_dimmed_and_restored(language, monkeypatch):
+    source = drivers.DIMMERS[language]
+    device = Board(drivers.compile_c(lambda _: source) if language == "c" else source, all_restore="true")
+    assert await turn_off(device, monkeypatch) == []
+    device.now += 61
+    remote = RemoteDevice(None, {})
+    for name, word, levels in (
+        ("a.beds", "40%", (0, 40)),
+        ("a.lawn", "on", (100, 40)),
+        ("a.all", "off", (0, 0)),
+    ):
+        targets, actions = await _addressed(remote, name, word)
+        await _act(targets, name, action_of(word, [], actions))
+        assert drivers.dimmer_levels(device) == levels
+    assert "dims only" in next(problems(Description.of_remote(await remote.description())))
+    assert not device.send(SET, beds=True, brightness_pct=5)["ok"]
+    device.send(SET, beds=True)
+    device = device.restarted(all_restore="true")
+    assert device.request("GET /outputs/beds")["readings"] == {"on": True, "brightness_pct": 40}
+    assert drivers.dimmer_levels(device) == (0, 40)
 
 
 def test_a_speed_is_applied_and_restored():

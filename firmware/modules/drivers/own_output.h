@@ -9,12 +9,21 @@
 static const char *set_level(uint32_t percent);
 #endif
 #ifdef OUTPUT_NAMES
-// The same for the output with this index in OUTPUT_NAMES.
-static const char *set_output(uint32_t index, int is_on);
+// The same for the output with this index in OUTPUT_NAMES. The level is 0 or 1, or from 0 to 100 if
+// OUTPUTS_ARE_DIMMABLE is 1.
+static const char *set_output(uint32_t index, int level);
 #endif
 
 #ifndef IS_DIMMABLE
 #define IS_DIMMABLE 0
+#endif
+#ifndef OUTPUTS_ARE_DIMMABLE
+#define OUTPUTS_ARE_DIMMABLE 0
+#endif
+enum { IS_MAIN_DIMMABLE = IS_DIMMABLE };
+#if OUTPUTS_ARE_DIMMABLE // for output_logic.h, IS_DIMMABLE means any output
+#undef IS_DIMMABLE
+#define IS_DIMMABLE 1
 #endif
 #ifndef OUTPUT_TYPE
 #define OUTPUT_TYPE "switch"
@@ -86,7 +95,7 @@ static const char *set_part(int32_t index, uint32_t percent) {
 #endif
 #ifdef OUTPUT_NAMES
     if (!is_entity_output(index))
-        return set_output(index - FIRST_NAMED, percent > 0);
+        return set_output(index - FIRST_NAMED, OUTPUTS_ARE_DIMMABLE ? percent : percent > 0);
 #endif
     return is_entity_output(index)
                ? write_entity_level(&output_parts[index], output_names[index], percent > 0)
@@ -161,7 +170,8 @@ NOINLINE static const char *variable_of_output(int32_t index, const char *bare, 
 NOINLINE static void configure_output(int32_t index) {
     char names[3][OUTPUT_VARIABLE_BYTES];
     OutputState *output = &output_parts[index].state;
-    const int is_dimmable = index < FIRST_NAMED ? IS_DIMMABLE : 0;
+    const int is_dimmable =
+        index < FIRST_NAMED ? IS_MAIN_DIMMABLE : OUTPUTS_ARE_DIMMABLE * !is_entity_output(index);
     if (is_dimmable)
         output->brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
     if (is_entity_output(index))
@@ -307,7 +317,7 @@ static void put_whole_description(void) {
         insert_after("\"actions\":[", "{\"action\":\"toggle\"}");
     if (!insert_after(SET_ACTION, TIME_MEMBER) && FIRST_ENTITY > 0)
         insert_after("\"actions\":[", SET_ACTION TIME_MEMBER "}");
-    if (IS_DIMMABLE) {
+    if (IS_MAIN_DIMMABLE) {
         insert_after(SET_ACTION, "\"brightness_pct\":\"0-100\"");
         insert_after("\"readings\":{", "\"brightness_pct\":\"%\"");
     }
@@ -315,6 +325,8 @@ static void put_whole_description(void) {
         put(described_entities().at ? ",\"outputs\":[]" : ",\"entities\":{},\"outputs\":[]");
     else if (HAS_FEATURES) // it tells `deploy` that they are restored
         put(",\"outputs\":[]");
+    if (OUTPUTS_ARE_DIMMABLE)
+        put(",\"dimmable\":[]");
     for (int32_t i = OUTPUT_PARTS; i--;) {
         if (!is_entity_output(i)) {
             insert_output(SET_ACTION, i, ":\"bool\"");
@@ -323,6 +335,8 @@ static void put_whole_description(void) {
         if (i < FIRST_NAMED)
             continue;
         insert_output("\"outputs\":[", i, "");
+        if (can_dim(&output_parts[i].state))
+            insert_output("\"dimmable\":[", i, "");
         if (!member_named(described_entities(), output_names[i]).at)
             insert_output("\"entities\":{", i, ":{\"type\":\"" OUTPUT_TYPE "\"}");
     }
@@ -400,11 +414,12 @@ static const char *set_named_outputs(Text body, Text *members, uint32_t others, 
     }
     if (others && !refusal)
         refusal = call_own_action(body);
-    const Text seconds = members[MEMBER_FOR_S];
+    const Text seconds = members[MEMBER_FOR_S], brightness = members[MEMBER_BRIGHTNESS];
     for (uint32_t level = 0; level <= 1; level++)
         for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
             members[MEMBER_ON] = text_from(level ? "true" : "false");
             members[MEMBER_FOR_S] = has_main && i ? (Text){0} : seconds;
+            members[MEMBER_BRIGHTNESS] = i ? (Text){0} : brightness;
             if (by_level[level] >> i & 1 && !(level && *status == 503))
                 refusal = send_to_output(i, members, refusal, status);
         }

@@ -98,7 +98,7 @@ def _patterns(nodes: list[ast.AST]) -> Iterator[str]:
         yield from (prefix + key for prefix in ("", "on.", "all.") for key in _OF_OUTPUTS)
     if "outputs" in calls or ("entity" in calls and {*texts} & {*OUTPUT_TYPES}):
         yield from (f"*{key}" for key in _OF_OUTPUTS)  # the running driver tells which outputs there are
-    if takes("output", "dimmable"):
+    if takes("output", "dimmable") or takes("outputs", "dimmable"):
         yield "brightness-pct"
 
 

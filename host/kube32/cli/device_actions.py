@@ -157,7 +157,8 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
         raise CliError(str(unknown("output", output, names, f"device {owner}")))
     if output == _outputs.MAIN:
         return {output: device}, actions
-    return {output: device._output(output)}, _outputs.ACTIONS
+    is_dimmable = output in description.get("dimmable", ())
+    return {output: device._output(output)}, _outputs.DIMMER_ACTIONS if is_dimmable else _outputs.ACTIONS
 
 
 async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:

@@ -30,7 +30,8 @@ class RemoteDevice:
     async def description(self) -> Obj:
         """`readings` has the unit of each reading, and `actions` the members of each action by its name.
 
-        It also has `ranges`, `classes` and `entities`, by name, and the list `outputs`, if the driver does.
+        It also has `ranges`, `classes` and `entities`, by name, and the lists `outputs` and `dimmable`,
+        if the driver does.
         """
         status, body = await self._send("GET", "describe")
         if status not in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
@@ -48,7 +49,11 @@ class RemoteDevice:
                 for action in (actions if isinstance(actions, list) else [])
                 if isinstance(action, dict) and "action" in action
             },
-            **({"outputs": [*map(str, found["outputs"])]} if isinstance(found.get("outputs"), list) else {}),
+            **{
+                key: [*map(str, found[key])]
+                for key in ("outputs", "dimmable")
+                if isinstance(found.get(key), list)
+            },
             **{
                 key: found[key]
                 for key in ("ranges", "classes", "entities")

@@ -15,6 +15,8 @@ MAIN, ALL = "on", "all"
 SETTINGS = ("max-on-s", "initial", "restore")
 ACTIONS: Obj = {"set": {"on": "bool", "for_s": "s"}, "toggle": {}}
 """Those of a named output."""
+DIMMER_ACTIONS: Obj = ACTIONS | {"set": ACTIONS["set"] | {"brightness_pct": "0-100"}}
+"""Those of one that the description lists as `dimmable`."""
 # The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
 _DOORS = ("door", "garage", "gate", None)
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")

@@ -26,6 +26,8 @@ class Known:
     is_built_in: bool = True
     outputs: tuple[str, ...] = ()
     """Those beside `on` that its running driver serves by name."""
+    dimmable: tuple[str, ...] = ()
+    """Those of them that have a brightness."""
 
     @property
     def _main_output(self) -> str:
@@ -37,12 +39,13 @@ class Known:
         """One of its outputs, which the rules treat like a Device with a switch."""
         if name == _outputs.MAIN:
             return self
+        may_dim = name in self.dimmable or self.actions is None
         return replace(
             self,
             name=f"{self.name}.{name}",
             config=_outputs.settings_of(self.config, name, is_main=name == self._main_output),
             readings={"on": "bool"},
-            actions=_outputs.ACTIONS,
+            actions=_outputs.DIMMER_ACTIONS if may_dim else _outputs.ACTIONS,
             has_control=True,
             entities={"on": _mapping(self.entities.get(name))},
             outputs=(),
@@ -122,6 +125,7 @@ def known(device: Obj, description: Obj | None = None) -> Known:
         entities,
         not spec.get("image"),
         tuple((description or {}).get("outputs", ())),
+        tuple((description or {}).get("dimmable", ())),
     )
 
 

@@ -6,7 +6,7 @@ import struct
 from urllib.parse import urlsplit
 
 import pytest
-from tests.devices.drivers import GARDEN
+from tests.devices.drivers import DIMMERS, GARDEN, dimmer_levels
 from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 
@@ -85,6 +85,16 @@ def test_a_dropped_sequence_sends_its_off(form):
     assert rig.driver.levels == "000"
 
 
+def test_a_rule_dims_a_named_output(monkeypatch):
+    monkeypatch.setitem(GARDEN, "python", DIMMERS["python"])
+    monkeypatch.setitem(DESCRIPTION, "dimmable", ["lawn", "beds"])
+    rig = Garden("rules: [{when: button.pressed, then: garden.lawn 40% for 3s}]")
+    rig.click()
+    assert dimmer_levels(rig.driver) == (40, 0)
+    rig.run(4)
+    assert dimmer_levels(rig.driver) == (0, 0)
+
+
 def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
     rig = Garden("rules: [{when: door.open, then: garden set lawn=on}]", door={"open": True})
     assert rig.driver.levels == "010"
@@ -111,6 +121,7 @@ def test_warnings(rule, start):
         ("garden.lwan on", "did you mean 'lawn'"),
         ("garden.all on", "only 'off' and 'block'"),
         ("garden.beds on for 6s", "exceeds the max-on-s of garden.beds"),
+        ("garden.lawn 40%", "garden.lawn has no brightness"),
         ("air.lawn on", "air has no output"),
     ],
 )

@@ -2,8 +2,12 @@
 
 import sys
 
+from micropython import const
+
 from kube32 import driver
 from kube32._driver_switch import outputs
+
+_USES_DIMMABLE = const(1)  # as in _driver_switch.py
 
 features = set_named = None  # set by the modules that implement them
 
@@ -43,7 +47,11 @@ def add_level(report: dict) -> None:
 def describe(units: dict, actions: dict) -> str:
     for output in outputs.values():
         output.describe(units, actions)
-    return ',"outputs":' + driver._json(sorted(set(outputs) - {"on"})) if set_named else ""
+    names = sorted(set(outputs) - {"on"})
+    further = ',"outputs":' + driver._json(names) if set_named else ""
+    if _USES_DIMMABLE and (dimmable := [name for name in names if outputs[name].dimmable]):
+        further += ',"dimmable":' + driver._json(dimmable)
+    return further
 
 
 driver._output = sys.modules[__name__]

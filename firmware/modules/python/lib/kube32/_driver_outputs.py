@@ -16,6 +16,7 @@ if False:  # for editors
 
 _MOST = const(16)
 _SHARED = const(3)  # WRITE_SHARED in output_part.h
+_USES_DIMMABLE = const(1)  # as in _driver_switch.py
 _RESERVED = ("action", "all", "for_s", "on", "rule")
 
 
@@ -44,6 +45,8 @@ class Named(Output):
         """Only a change, because the rules read each output after an event."""
         control = _control_of(self)
         news = self.is_on(), control["manual_at"], "blocked_by" in control, self.failure()
+        if _USES_DIMMABLE and self.dimmable:
+            news += (_k32driver.state(self)[1],)
         if news != self._published:
             self._published = news
             super().publish()
@@ -77,6 +80,8 @@ class Named(Output):
         elif method != b"GET":
             status, error = 400, "use GET or POST"
         report = {"ok": False, "error": error} if error else {"ok": True, "readings": {"on": self.is_on()}}
+        if _USES_DIMMABLE and self.dimmable and not error:
+            report["readings"]["brightness_pct"] = _k32driver.state(self)[1]
         return status, report | _control_of(self)
 
     def _post(self, body: bytes) -> tuple[int, str]:
@@ -85,7 +90,10 @@ class Named(Output):
         except (ValueError, TypeError):
             return 400, "send a JSON object"
         name = str(members.pop("action", ""))
-        if surplus := [key for key in members if key not in ("on", "for_s", "rule")]:
+        known = ("on", "for_s", "rule")
+        if _USES_DIMMABLE and self.dimmable:
+            known += ("brightness_pct",)
+        if surplus := [key for key in members if key not in known]:
             if members.get("on") is False:
                 self.send(name, {"on": False})
             return 400, f"{name} has no member {surplus[0]}"
@@ -110,13 +118,13 @@ def _handle(head: bytes, body: bytes) -> None:
     driver._handle(head, body)
 
 
-def declare(names: tuple[str, ...], type: str, function: Callable) -> Callable:
+def declare(names: tuple[str, ...], type: str, function: Callable, dimmable: bool) -> Callable:
     if type not in ("switch", "valve", "light", "fan"):
         raise ValueError("the type of an output is switch, valve, light or fan")
     for index, name in enumerate(names):
         if not is_free(name):
             raise ValueError(f"an output cannot be named {name!r}, or the Device has {_MOST} already")
-        Named.get(name).attach(lambda on, index=index: function(index, on))
+        Named.get(name).attach(lambda on, index=index: function(index, on), dimmable)
         driver._entities.setdefault(name, {"type": type})
     return function
 

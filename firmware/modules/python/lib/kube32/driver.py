@@ -134,14 +134,14 @@ def output(function: Callable | None = None, *, dimmable: bool = False) -> Calla
     return register(function) if function else register
 
 
-def outputs(*names: str, type: str = "switch") -> Callable:
-    """Decorates the function that sets several outputs. It gets the index of a name, and True or False.
+def outputs(*names: str, type: str = "switch", dimmable: bool = False) -> Callable:
+    """Decorates the function that sets several outputs. It gets the index of a name, and a level as for `output`.
 
     Each is a `type` of entity: switch, valve, light or fan. Rules and commands call it DEVICE.NAME.
     """
     from kube32._driver_outputs import declare
 
-    return lambda function: declare(names, type, function)
+    return lambda function: declare(names, type, function, dimmable)
 
 
 def entity(name: str, type: str = "sensor", device_class: str | None = None, **members: object) -> None:
