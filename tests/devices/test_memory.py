@@ -201,6 +201,17 @@ def test_declared_outputs_keep_the_limit_of_0_5_0_and_are_named(deploy, is_flat,
     assert Driver(source, code=code, memory=kib << 10).request("GET /describe")["outputs"] == ["zone"]
 
 
+def test_a_temperature_from_fahrenheit_is_rounded_or_deploy_says_so(deploy, is_flat, tmp_path):
+    code, kib = deploy(source := drivers.PYTHON["python-climate-declared-bus"])
+    device = Driver(source, code=code, memory=kib << 10)
+    is_rounded = device.send({"action": "set", "target_c": 23.888889})["ok"]
+    (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
+    if is_flat:
+        _sizing.use_flat_runtime(pod)
+    is_named = any("target_c refuses" in each for each in _python_memory.output_warnings(pod, {}))
+    assert (is_rounded, is_named) == (not is_flat, is_flat)
+
+
 def test_a_limit_of_one_page_is_kept_and_the_part_can_be_simulated(deploy):
     code, kib = deploy(source := SOURCES["two-buses"], memory="64Ki")
     assert kib == 64

@@ -6,6 +6,8 @@ from collections.abc import Collection, Iterator
 
 from kube32.python import _memory
 
+_TEMPERATURE_UNITS = ("C", "F", "°C", "°F")  # as in _driver_entities.py
+
 
 def calls_of(function: str, trees: Collection[ast.Module]) -> Iterator[ast.Call]:
     """The calls of a function of kube32.driver."""
@@ -25,6 +27,15 @@ def outputs_in(trees: Collection[ast.Module]) -> tuple[str, ...]:
                 str(ast.literal_eval(call.args[0])) if is_literal else f"the entities of line {call.lineno}"
             )
     return tuple(names)
+
+
+def whole_temperatures_in(trees: Collection[ast.Module]) -> tuple[str, ...]:
+    """The readings with a unit of temperature that an action takes as `int`."""
+    units = (each for call in calls_of("readings", trees) for each in call.keywords)
+    temperatures = {each.arg for each in units if getattr(each.value, "value", "") in _TEMPERATURE_UNITS}
+    members = (each for call in calls_of("action", trees) for each in call.keywords)
+    integers = {each.arg for each in members if getattr(each.value, "id", "") == "int"}
+    return tuple(sorted(map(str, temperatures & integers)))
 
 
 def may_set_levels(trees: Collection[ast.Module], *, with_entities: bool) -> bool:

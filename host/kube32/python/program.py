@@ -59,6 +59,8 @@ class Program:
     """The entities that the library makes outputs."""
     basic: "Program | None" = None
     """The compact driver without that part of the library, for the heap that a node of 0.5.0 gives it."""
+    whole_temperatures: tuple[str, ...] = ()
+    """The members of `set` that the library rounds, except in its basic form."""
 
     @property
     def code_bytes(self) -> int:
@@ -134,6 +136,7 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
         (*warnings, *notes),
         files=tuple(trees),
         declared_outputs=_declared.outputs_in(trees.values()),
+        whole_temperatures=_declared.whole_temperatures_in(trees.values()),
     )
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return whole

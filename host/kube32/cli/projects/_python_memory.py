@@ -46,13 +46,14 @@ async def choose_runtime(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 def output_warnings(pod: PythonPod, before: Obj) -> Iterator[str]:
     """What a driver's runtime means for its declared outputs. `before` is the stored Device, or {}."""
     title, spec = f"device/{name_of(pod.obj)}", spec_of(pod.obj)
-    if unprotected := _sizing.unprotected_outputs(pod):
-        names = ["the speed or color of on" if name == "on" else name for name in unprotected]
+    if _sizing.has_basic_library(pod):
         enough = quantity(_limits.flat_default(pod.program, is_device=True))
-        yield (
-            f"{title}: time limits, blocks and restore leave out {', '.join(names)} "
-            f"until you update the nodes, or give it memory: {enough}"
-        )
+        remedy = f"until you update the nodes, or give it memory: {enough}"
+        if unprotected := pod.program.declared_outputs:
+            names = ["the speed or color of on" if name == "on" else name for name in unprotected]
+            yield f"{title}: time limits, blocks and restore leave out {', '.join(names)} {remedy}"
+        for name in pod.program.whole_temperatures:
+            yield f"{title}: {name} refuses the fractions that Home Assistant sends after converting a unit, {remedy}"
         return
     image = spec_of(before).get("image", spec["image"])
     is_upgraded = image != spec["image"] and not is_constants_runtime(image)

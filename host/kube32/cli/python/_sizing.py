@@ -72,11 +72,10 @@ def _for_flat_runtime(program: Program, limit: int) -> Program:
     return program.basic if limit < _limits.flat_default(program, is_device=True) else program
 
 
-def unprotected_outputs(pod: PythonPod) -> tuple[str, ...]:
-    """The entities that are no outputs with the pod's runtime and limit."""
+def has_basic_library(pod: PythonPod) -> bool:
+    """Whether the pod's runtime and limit allow only the basic form of its driver."""
     is_flat = not is_constants_runtime(installing._image_holder(pod.obj)["image"])
-    is_basic = is_flat and _for_flat_runtime(pod.program, pod.limit) is not pod.program
-    return pod.program.declared_outputs if is_basic else ()
+    return is_flat and _for_flat_runtime(pod.program, pod.limit) is not pod.program
 
 
 def use_flat_runtime(pod: PythonPod) -> None:
