@@ -210,7 +210,8 @@ def test_a_cover_may_start_by_itself_and_recovers_from_a_failed_command():
 
 
 @pytest.mark.parametrize(
-    ("kind", "output"), [("switch", ""), ("python-pin", ""), ("python-valve-later-pin", "zone")]
+    ("kind", "output"),
+    [("switch", ""), ("python-pin", ""), ("python-pin", ".on"), ("python-valve-later-pin", ".zone")],
 )
 def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind, output):
     device, calls = Board(kind), []
@@ -218,14 +219,35 @@ def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind
         device.sense("absent")
     device.run(4)
 
-    def respond(_):
-        device.request(f"POST {urlsplit(calls[-1][1]).path}", json.loads(calls[-1][3]))
+    def respond(call):
+        method, url, _, body = call
+        if urlsplit(url).hostname != "fan":
+            assert url == f"http://fan{output}.svc/"
+            return -2, b""
+        device.request(f"{method} {urlsplit(url).path}", json.loads(body or "null"))
         return device.status, device.reply
 
     for is_on in (True, False):
-        source = f"from kube32 import Device\nprint(Device('fan', {output!r}).set(on={is_on}, for_s=60))"
+        source = f"from kube32 import Device\nprint(Device('fan{output}').set(on={is_on}, for_s=60))"
         pod = Pod(source, k32_http_call=http_server(calls, respond))
         assert (pod.log[0], device.is_on) == (str({"on": is_on}), is_on)
+
+
+def test_a_dot_still_names_a_namespace_also_after_that_device_was_stopped():
+    calls, report = [], (200, b'{"ok":true,"readings":{}}')
+    replies = [(-2, b""), (404, b""), report, report]
+    source = """
+        from kube32 import Device
+        fan = Device("fan.shop")
+        try:
+            fan.set(on=True)
+        except OSError as error:
+            print(error)
+        fan.set(on=True)
+    """
+    pod = Pod(source, k32_http_call=http_server(calls, lambda _: replies.pop(0)))
+    assert pod.log[0] == "device fan.shop: fan has no output shop"
+    assert [url for method, url, *_ in calls if method == "POST"] == ["http://fan.shop.svc/"]
 
 
 @pytest.mark.parametrize("language", drivers.DIMMERS)

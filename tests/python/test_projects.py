@@ -92,6 +92,33 @@ def test_a_driver_with_scripted_parts_and_a_rule(tmp_path):
 
 
 @pytest.mark.nightly
+def test_a_program_operates_a_named_output(tmp_path):
+    files = {
+        "devices.yaml": "devices: {shelf: {driver: shelf.py}}",
+        "shelf.py": """
+            from kube32 import driver
+            driver.outputs("Top_left", "right", type="light", dimmable=True)(print)
+        """,
+        "main.py": """
+            from kube32 import Device
+            left, right = Device("shelf.Top_left"), Device("shelf.right")
+
+            @left.on_reading
+            def follow(readings):
+                print("right has", right.set(**readings)["brightness_pct"])
+        """,
+        "test.yaml": """
+            steps:
+              - device: shelf.Top_left 40%
+              - wait: {log: right has 40}
+              - wait: {reading: shelf.right == true}
+        """,
+    }
+    devkit_program()
+    passes(write(tmp_path / "lights", files), "--control-plane", "devkit")
+
+
+@pytest.mark.nightly
 def test_the_relay_board_fits_a_cardputer(tmp_path):
     cardputer()
     passes(shutil.copytree(EXAMPLES / "relay-board", tmp_path / "garden"), "--board", "cardputer")

@@ -92,7 +92,9 @@ def needs_of(trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = 
 def _result_of(name: str, call: Call) -> Values:
     if name == "kube32.Device":
         given = call.arguments.get(0) or call.arguments.get("name", frozenset())
-        return frozenset(Handle(name, each if isinstance(each, str) else None) for each in given)
+        return frozenset(
+            Handle(name, each.partition(".")[0] if isinstance(each, str) else None) for each in given
+        )
     return one(Handle(_CLIENTS[0])) if name in _CLIENTS else _hardware.result_of(name, call)
 
 

@@ -121,5 +121,6 @@ def _uses(obj: Obj, used: Obj) -> bool:
                 *spec_of(obj).get("inputs", ()),
                 *(annotation(obj, NAMES.ann_uses_devices) or "").split(","),
             ]
+            named = [each.partition(".")[0] for each in named]  # as for DEVICE.OUTPUT
             return name in named or NAMES.device_topic_prefix + name in manifests.topics_of(obj).split(",")
     return False

@@ -107,7 +107,8 @@ def run_program(device: Obj, program: Program) -> None:
     spec["image"] = installing.image()
     spec["python"] = _form_for(device, program).packed()
     _wiring.wire_device(device, needs, program.file)
-    named = needs.devices | {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
+    named = {name.partition(".")[0] for name in needs.devices}
+    named |= {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
     if "kube32.Device" in needs.names and not (named or spec.get("inputs")):
         raise CliError(
             f"{name_of(device)}: list the Devices that {program.file.name} reads in inputs: [NAME]"

@@ -11,14 +11,19 @@ if False:  # for editors
 class Device:
     """A Device by its name. The calls raise OSError if it is unreachable or unhealthy, or refuses an action."""
 
-    def __init__(self, name: str, output: str = "") -> None:
-        """With `output`, it stands for that one of several outputs, as a switch."""
-        self.name, self._output = name, output
+    def __init__(self, name: str) -> None:
+        """DEVICE.OUTPUT is one of several outputs, unless a namespace with that name has such a Device."""
+        self.name, self._url = name, ""
 
     def _send(self, action: dict | None) -> dict[str, object]:
         try:
-            url = f"http://{self.name}/" + (self._output and "outputs/" + self._output)
-            response = requests.request("POST" if action else "GET", url, json=action)
+            if "." in self.name and not self._url:
+                from kube32._device_names import url_of
+
+                self._url = url_of(self.name)
+            response = requests.request(
+                "POST" if action else "GET", self._url or f"http://{self.name}/", json=action
+            )
             report = response.json()
         except (OSError, ValueError) as error:
             report = {"error": error}
@@ -45,10 +50,10 @@ class Device:
         """Decorates a function that gets the readings whenever the Device publishes them."""
         from kube32 import on
 
-        @on("device." + self.name)
+        @on("device." + self.name.split(".")[0])
         def receive(topic: str, payload: bytes) -> object:
             report = json.loads(payload)
-            if self._output:
+            if "." in self.name:
                 return handler(self.read())
             return handler(report["readings"]) if report.get("ok") else None
 
