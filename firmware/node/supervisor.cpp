@@ -49,7 +49,8 @@ void Supervisor::tick() {
         wants_restart_ = true;
     }
     // Starting the radio may be what crashes the board, or what browns out its supply.
-    if (has_console_ && (!is_safe_ || is_settled || network_.was_reconfigured())) {
+    const bool is_prepared = has_console_ && !is_network_held_;
+    if (is_prepared && (!is_safe_ || is_settled || network_.was_reconfigured())) {
         network_.tick(now_ms);
         has_started_network_ = true;
         if (!is_safe_) { // a safe boot renews no Lease, and ends with a restart

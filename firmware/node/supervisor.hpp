@@ -29,6 +29,9 @@ class Supervisor {
 
     // --- the node's task
 
+    // The radio does not start between these calls. Together with a lit strip, it could overload the supply.
+    void hold_network() { is_network_held_ = true; }
+    void release_network() { is_network_held_ = false; }
     // Its loop is running, so the console answers.
     void heartbeat();
     // It has a control plane, which last answered at this uptime; 0: not yet.
@@ -70,6 +73,7 @@ class Supervisor {
     std::atomic<uint32_t> heard_s_ = 0;
     std::atomic<bool> is_control_plane_ = false;
     std::atomic<bool> has_console_ = false;
+    std::atomic<bool> is_network_held_ = false;
     std::atomic<bool> has_control_plane_ = false;
     std::atomic<bool> has_started_network_ = false;
     std::atomic<bool> wants_restart_ = false;

@@ -12,6 +12,7 @@
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
@@ -306,9 +307,17 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
 
 } // namespace
 
+async::Task<void> recover_outputs(const Options &options) {
+    if (options.hardware != nullptr) {
+        options.hardware->recover_outputs(options.data_dir + "/outputs");
+        co_await options.hardware->wait_for_scan(); // the recovery holds the same lock as a scan
+    }
+}
+
 async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Commands &commands) {
     commands.note_name(options.name);
     machine.heard(0);
+    co_await recover_outputs(options);
     Agent agent;
     Error error = co_await enter_cluster(loop, options, machine, commands, agent);
     if (kubelet::Kubelet *kubelet = agent.running()) {
@@ -354,12 +363,14 @@ async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &
 }
 
 async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &machine, Commands &commands,
-                                  const Supervisor &supervisor) {
+                                  Supervisor &supervisor) {
     commands.note_state(words(text::board::no_network));
     if (supervisor.is_safe_boot()) {
         commands.note_state(safe_boot_state());
         machine.report(safe_boot_state());
     }
+    co_await recover_outputs(options);
+    supervisor.release_network();
     while (!supervisor.has_started_network() && !is_over(machine, commands)) {
         co_await loop.sleep(worker_look_ms);
     }

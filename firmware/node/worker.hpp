@@ -6,6 +6,10 @@
 
 namespace kube32::node {
 
+// Turns off the LED strips that were in use before this boot, and waits until they are dark. The node's files
+// must be open. Further calls change nothing.
+async::Task<void> recover_outputs(const Options &options);
+
 // One life. Error: it could not join, or not listen.
 async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Commands &commands);
 
@@ -13,8 +17,8 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
 // do not say.
 async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &machine, Commands &commands);
 
-// The same on a chip: once the network driver has started.
+// The same on a chip. It recovers the outputs, releases the network, and waits until that has started.
 async::Task<void> work_supervised(async::Loop &loop, Options options, Machine &machine, Commands &commands,
-                                  const Supervisor &supervisor);
+                                  Supervisor &supervisor);
 
 } // namespace kube32::node

@@ -151,7 +151,7 @@ node::Options options() {
 async::Task<void> run_role(async::Loop &loop, node::Options &&told, Chip &chip, node::Commands &commands) {
     if constexpr (has_control_plane) {
         if (is_control_plane) {
-            return serve_cluster(loop, std::move(told), chip, commands);
+            return serve_cluster(loop, std::move(told), chip, commands, chip.supervisor());
         }
     }
     return node::work_supervised(loop, std::move(told), chip, commands, chip.supervisor());
@@ -193,6 +193,7 @@ void live(void *argument) {
     told.firmware = &updates;
     told.hardware = &start_hardware(loop, chip, commands);
     told.card = start_card(loop, *told.hardware);
+    chip.supervisor().hold_network(); // until the role has turned off the strips
     async::Tasks background(loop);
     background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));

@@ -6,6 +6,7 @@
 #include "tasks.hpp"
 
 #include "node/control_plane_boot.hpp"
+#include "node/worker.hpp"
 
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages_roles.hpp"
@@ -52,9 +53,11 @@ void start_crypto_task() {
 }
 
 async::Task<void> serve_cluster(async::Loop &loop, node::Options options, node::Machine &machine,
-                                node::Commands &commands) {
+                                node::Commands &commands, node::Supervisor &supervisor) {
     size_t psram = psram_bytes();
     const auto storage = co_await open_storage(loop, options.card, psram, machine);
+    co_await node::recover_outputs(options);
+    supervisor.release_network();
     if (!storage) {
         const std::string state = words(text::roles::unreadable, storage.error().text());
         commands.note_state(state, names::console_unreadable);

@@ -91,9 +91,6 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                                  return deliver_locally(space, topic, payload, only);
                              }}) {
         node_.hardware = options_.hardware;
-        if (node_.hardware != nullptr) {
-            node_.hardware->recover_outputs(options_.folder + "/outputs");
-        }
         node_.stack = &stack_;
         node_.roster = &roster_;
         node_.max_pods = options_.pods;

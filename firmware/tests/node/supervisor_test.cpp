@@ -112,6 +112,17 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
 
 } // namespace
 
+TEST_CASE("the radio does not start while the network is held") {
+    FakeBoard board;
+    board.supervisor.hold_network();
+    board.run(10);
+    CHECK(board.opens == 0);
+    CHECK(!board.supervisor.has_started_network());
+    board.supervisor.release_network();
+    board.run(10);
+    CHECK(board.has_address());
+}
+
 TEST_CASE("a slow driver does not make a running node look hung or its link silent") {
     for (const uint64_t driver_ms : {0u, 450u, 1500u, 20000u}) {
         FakeBoard board;

@@ -194,6 +194,7 @@ async::Task<Error> run_worker(async::Loop &loop, const node::CommandLine &line, 
     }
     // After a power failure a node and its control plane come back in any order.
     options.is_patient = platform::exists(options.data_dir + "/credentials.json");
+    co_await node::recover_outputs(options);
     // Without settings a worker tries only once, so the model's Wi-Fi must have had its first attempt.
     while (process.chip != nullptr && process.chip->network().state() == node::Network::State::connecting &&
            signals == 0) {
