@@ -8,14 +8,17 @@ import subprocess
 from contextlib import closing
 
 import pytest
+from click.testing import CliRunner
 
+from kube32.cli.command import app
+from kube32.cli.errors import CliError
 from kube32.formats.objects import is_true
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support import cardputer
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.newcomer import Newcomer
-from tests.e2e.support.projects import DEPLOYMENTS, House
+from tests.e2e.support.projects import DEPLOYMENTS, House, switch
 from tests.python.cluster import ask, pod_of, write
 
 pytestmark = pytest.mark.both_control_planes
@@ -179,7 +182,8 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
     cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine\nUNREAD: x"}))
     assert uids(house) == pods
     write(tmp_path / "safe", {"secrets.yaml": "TOKEN:"})
-    assert "the value must be text" in house.refusal("deploy", folder, "--prune")
+    said = house.refusal("deploy", folder, "--prune")
+    assert "the value must be text" in said and "left out" not in said
     (tmp_path / "safe/secrets.yaml").unlink()
     assert "deployment/safe will restart without its values" in cli(
         "deploy", folder, "--prune", "--plan", code=None
@@ -260,8 +264,10 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     replaced = re.search(r"kubectl get --raw (\S+/replaced)", said)[1]
     (entry,) = json.loads(own_cluster.http("GET", replaced)[2])["entries"]
     assert own_cluster.http("GET", f"{replaced}/{entry['name']}/log.txt")[2] == b"other"
-    assert "its files stay in the volume notes" in own_cluster.cli("remove", folder, "--yes")
+    said = own_cluster.cli("remove", folder, "--yes")
+    assert "its files stay in the volume notes (to delete them: kubectl delete pvc notes)" in said
     said = move("control")
+    assert "storage/replaced" not in said
     assert ask(own_cluster, "notes") == ["xxx"] and "special character) stay on node card" in said
 
 
@@ -342,6 +348,103 @@ def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     assert "node laptop is not Ready" in said and "away moved from laptop to control" in said
     assert ask(own_cluster, "away") == [2, None, 1]
     assert "deployment/away started without its newer saved state on node laptop" in cli("projects")
+
+
+@pytest.mark.parametrize("step", ["_sequence._wait_for_device", "_files._copy"])
+def test_a_program_with_files_follows_its_devices_after_an_interruption(
+    own_cluster, tmp_path, monkeypatch, step
+):
+    async def interrupt(*_):
+        raise CliError("interrupted", 1)
+
+    own_cluster.control_plane("control", "--hardware", "cardputer")
+    own_cluster.board("card", "--hardware", "cardputer")
+    cli, folder = own_cluster.cli, project(tmp_path / "notes", device="rain: {driver: flag}")
+    cli("deploy", write(tmp_path / "notes", {"main.py": NOTES}), "--node", "card")
+    assert ask(own_cluster, "notes") == ["x"]
+    monkeypatch.setattr(f"kube32.cli.projects.{step}", interrupt)
+    words = ["--kubeconfig", str(own_cluster.kubeconfig), "deploy", folder, "--node", "control"]
+    assert "interrupted" in CliRunner().invoke(app, words).output
+    assert "deploy the project again with --node control" in cli("projects")
+    assert "notes moved from card to control" in cli("deploy", folder)
+    assert ask(own_cluster, "notes") == ["xx"]
+    item = listed(House(own_cluster))["notes"]
+    assert (item["nodes"], item["problems"]) == (["control"], [])
+
+
+SETPOINT = """
+    import kube32
+
+    @kube32.route("/")
+    def index(request):
+        return [kube32.state.load(0)]
+
+    @kube32.route("/set/<value>")
+    def change(request, value):
+        kube32.state.save(int(value))
+        return "ok"
+"""
+
+
+@pytest.mark.nightly
+def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
+    def start_card():
+        return own_cluster.board("card", "--hardware", "devkit", "--profile", "board-psram", keeps=True)
+
+    def deploy(node, *options):
+        return own_cluster.cli("deploy", folder, "--node", node, *options, code=None)
+
+    def save(value):
+        assert ask(own_cluster, "garden")
+        assert own_cluster.http("GET", f"{CORE}/services/garden/proxy/set/{value}")[0] == 200
+        for name in ("kept", "edited"):
+            house.act(name, action="set", value=value)
+
+    own_cluster.long_leases = False
+    own_cluster.control_plane("control", "--hardware", "devkit")
+    house, card = House(own_cluster), start_card()
+    devices = "kept: {driver: number}, edited: {driver: number}, rain: {driver: flag}"
+    folder = project(tmp_path / "garden", device=devices)
+    write(tmp_path / "garden", {"main.py": SETPOINT})
+    deploy("control")
+    save(34)
+    deploy("card")
+    save(35)
+    house.act("rain", action="set", on=True)
+    card.stop(signal.SIGKILL)
+    house.wait("/api/v1/nodes/card", lambda node: not is_true(node, "Ready"))
+    first = deploy("control")
+    assert ask(own_cluster, "garden") == [34]
+    house.act("edited", action="set", value=36)
+    start_card()
+    house.wait("/api/v1/nodes/card", lambda node: is_true(node, "Ready"))
+
+    outputs = deploy("card", "--plan"), deploy("card")
+    assert ask(own_cluster, "garden") == [35]
+    readings = [house.readings(name) for name in ("kept", "edited", "rain")]
+    assert readings == [{"value": 35}, {"value": 36}, {"on": True}]
+    assert "the program resumes from the earlier copy of its saved state on node control" in first
+    for said in outputs:
+        assert said.count("that it had left on card") == 3 and "value false" not in said
+        assert re.findall(r"(\S+) has saved different values.*replaces that of card", said) == [
+            "device/edited"
+        ]
+    assert "newer-state-on" not in own_cluster.kubectl("get", "devices,deployments", "-o", "json")
+
+
+@pytest.mark.nightly
+def test_a_board_that_was_shut_down_is_reported(own_cluster):
+    own_cluster.long_leases = False
+    own_cluster.control_plane()
+    cli, house, card = own_cluster.cli, House(own_cluster), own_cluster.board("card", "--hardware", "devkit")
+    for name, pin in (("early", 4), ("late", 5)):
+        cli("deploy", house.write(name, {name: switch(pin)}), "--node", "card")
+    card.stop(signal.SIGTERM)
+    assert "node card was shut down" in listed(house)["early"]["problems"]
+    said = cli("remove", "early", "--yes", code=None)
+    assert 'device/early: "off" cannot be sent' in said and "has not confirmed" not in said
+    house.wait("/api/v1/nodes/card", lambda node: not is_true(node, "Ready"))
+    assert '"off" cannot be sent, because node card is not Ready' in cli("remove", "late", "--yes", code=None)
 
 
 def test_projects_names_saved_state_that_was_out_of_reach(house, tmp_path):

@@ -8,7 +8,25 @@ from kube32.formats.objects import Obj, annotation, is_finished, is_true, labels
 from kube32.formats.template_hash import template_hash
 
 STOPPED = NAMES.ann_stopped_for_deploy
-"""REPLICAS,NODE of a Deployment that a command has scaled to zero, so that the next can resume it."""
+"""REPLICAS,NODE[,DESTINATION] of a Deployment that a command stops or moves, so that the next can continue.
+
+REPLICAS and NODE are empty until it is scaled to zero.
+"""
+
+
+def _progress(obj: Obj) -> list[str]:
+    return f"{annotation(obj, STOPPED) or ''},,".split(",")[:3]
+
+
+def stop_of(obj: Obj) -> tuple[int, str] | None:
+    """The replicas and the node from before an unfinished command stopped a Deployment."""
+    count, node, _ = _progress(obj)
+    return (int(count), node) if count.isdecimal() and spec_of(obj).get("replicas") == 0 else None
+
+
+def destination_of(obj: Obj) -> str:
+    """The node to which an unfinished command was moving a Deployment, or ""."""
+    return _progress(obj)[2]
 
 
 @dataclass(slots=True)
@@ -38,8 +56,7 @@ class Change:
     @property
     def stopped(self) -> tuple[int, str] | None:
         """The replicas and the node from before an interrupted command stopped it."""
-        count, _, node = (annotation(self.before, STOPPED) or "").partition(",")
-        return (int(count), node) if count.isdecimal() and spec_of(self.before).get("replicas") == 0 else None
+        return stop_of(self.before)
 
     @property
     def replicas(self) -> int:

@@ -55,9 +55,14 @@ def reporter(*, quiet: bool) -> deploying.Report:
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
     wanted = await _adoption.resolved(home(cluster, wanted), wanted)
+    # The planner may refuse a faulty secrets.yaml instead of leaving it out.
+    deferred = [note for note in wanted.notes if wanted.secrets_error and note.endswith(wanted.secrets_error)]
     for note in wanted.notes:
-        _objects.warn(note)
-    return await planning._make(home(cluster, wanted), copy.deepcopy(wanted), options)
+        if note not in deferred:
+            _objects.warn(note)
+    planned = await planning._make(home(cluster, wanted), copy.deepcopy(wanted), options)
+    planned.warnings += deferred
+    return planned
 
 
 @asynccontextmanager

@@ -16,6 +16,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.projects import inventory
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import Change
+from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import Inventory
 from kube32.client.api import ApiError
 from kube32.contract import ABI, NAMES, limits_for, resource_of
@@ -164,8 +165,8 @@ async def _add_copy(
         )
     if present:
         actions.warnings.append(
-            f"node {new.node} has earlier files of {subject} ({_listed(list(present))}); those with other content "
-            f"are kept: kubectl get --raw {_Folder(new.cluster, new.node, _REPLACED).url}"
+            f"the copy replaces earlier files of {subject} ({_listed(list(present))}) on node {new.node}; "
+            "any whose content would be lost is set aside and named"
         )
     detail = f"copied from {old.node} to {new.node} with {_listed(names) or 'no files'}; the originals stay"
     actions.add(partial(_copy, claim, old, new), subject, detail)
@@ -208,16 +209,21 @@ async def _copy(claim: Obj, old: _Folder, new: _Folder) -> None:
     await old.cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))
 
 
+async def _set_aside(aside: _Folder, name: str, content: bytes) -> None:
+    await aside.request("PUT", name, content)
+    warn(f"the earlier {name} of node {aside.node} is set aside: kubectl get --raw {aside.url}/{name}")
+
+
 async def _mirror(old: _Folder, new: _Folder) -> None:
     """Sets a file of the new node aside, unless the copy starts with its content."""
     aside = _Folder(new.cluster, new.node, f"{_REPLACED}/{datetime.now(UTC):%Y%m%d-%H%M%S-%f}")
     names, present = old.copyable(await old.sizes()), await new.sizes()
     for name in new.copyable(present):
         if name not in names:
-            await aside.request("PUT", name, await new.request("GET", name))
+            await _set_aside(aside, name, await new.request("GET", name))
             await new.request("DELETE", name)
     for name in names:
         content = await old.request("GET", name)
         if name in present and not content.startswith(earlier := await new.request("GET", name)):
-            await aside.request("PUT", name, earlier)
+            await _set_aside(aside, name, earlier)
         await new.request("PUT", name, content)

@@ -1,7 +1,5 @@
 """Turns a Device's outputs off before its driver stops. Pins are released anyway, but a part on a bus stays on."""
 
-from contextlib import suppress
-
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract.devices import DESCRIPTIONS
@@ -9,24 +7,38 @@ from kube32.formats import _outputs
 from kube32.formats.devices import problem_of, readings_of
 from kube32.formats.objects import Obj, name_of, spec_of
 
+_BUSES = {"i2c", "uart", "hardware"}
 _SWITCHED = ("switch", "valve", "light", "fan")
 # A block, so that nothing turns the output on again before the driver stops.
 _BLOCK = {"action": "block", "rule": "its removal from this node"}
 
 
+def _may_have_outputs(device: Obj) -> bool:
+    spec = spec_of(device)
+    if spec.get("image"):
+        return bool(spec.get("pins") or spec.keys() & _BUSES)
+    return bool(spec.get("pins")) and "on" in DESCRIPTIONS.get(spec["driver"], {}).get("readings", ())
+
+
+def unsent_off(device: Obj, cause: str) -> list[str]:
+    """The warning for a Device that is out of reach, unless it is known to have no outputs."""
+    if not _may_have_outputs(device):
+        return []
+    has_bus = spec_of(device).keys() & _BUSES
+    result = "its part stays as it is" if has_bus else "an output may stay on while the driver runs"
+    return [f'device/{name_of(device)}: "off" cannot be sent, because {cause}; {result}']
+
+
 async def turn_off(client: ApiClient, device: Obj) -> list[str]:
     """Returns a warning for each output that may still be on."""
-    spec, remote = spec_of(device), RemoteDevice(client, device)
-    if not spec.get("image"):
-        if spec.get("pins") and "on" in DESCRIPTIONS.get(spec["driver"], {}).get("readings", ()):
-            with suppress(ApiError, OSError):
-                await remote.act({"action": "set", "on": False})
-        return []
+    remote, problems = RemoteDevice(client, device), []
     try:
-        problems = await _turn_own_off(remote)
+        if spec_of(device).get("image"):
+            problems = await _turn_own_off(remote)
+        elif _may_have_outputs(device):
+            await remote.act({"action": "set", "on": False})
     except (ApiError, OSError):
-        has_bus = spec.keys() & {"i2c", "uart", "hardware"}
-        problems = ["its driver does not respond, so its part stays as it is"] if has_bus else []
+        return unsent_off(device, "its driver does not respond")
     return [f"device/{name_of(device)}: {problem}" for problem in problems]
 
 

@@ -8,6 +8,7 @@ from kube32.cli import device_file, manifests
 from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
 from kube32.cli.projects import _alias, _objects, _program
+from kube32.cli.projects._change import destination_of
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, rules_of
 from kube32.contract import NAMES
@@ -104,7 +105,7 @@ async def _name(
 def pin(main: Obj, homes: list[str], before: Obj, running_on: list[str]) -> str:
     """Puts a single pod on the node with most of the Devices, unless the user has chosen. Returns that node, or "".
 
-    `homes` has the node of each Device. A program with a PVC stays with its files.
+    `homes` has the node of each Device. A program with a PVC stays with its files, unless its move was interrupted.
     """
     pod, counts = manifests.pod_of(main), Counter(filter(None, homes))
     replicas = spec_of(main).get("replicas", spec_of(before).get("replicas", 1))
@@ -115,7 +116,8 @@ def pin(main: Obj, homes: list[str], before: Obj, running_on: list[str]) -> str:
         return ""
     node = max(counts, key=lambda name: (counts[name], name == node_of(earlier), name in running_on))
     volumes = spec_of(earlier).get("volumes") or []
-    if any("persistentVolumeClaim" in volume or NAMES.volume_sd in volume for volume in volumes):
+    has_files = any("persistentVolumeClaim" in volume or NAMES.volume_sd in volume for volume in volumes)
+    if has_files and node != destination_of(before):
         node = next(iter(running_on), node_of(earlier))
     if node:
         spec["nodeName"] = node

@@ -2,6 +2,7 @@
 
 import asyncio
 import sys
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from http import HTTPStatus
@@ -9,13 +10,12 @@ from http import HTTPStatus
 from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _files, _homing, _objects, _workloads
+from kube32.cli.projects import _files, _homing, _objects, _saved_state, _workloads
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import STOPPED, Change
 from kube32.cli.projects._ownership import claim
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan
-from kube32.client import saved_states
 from kube32.client.api import ApiError
 from kube32.formats._homes import returns_home
 from kube32.formats.objects import (
@@ -29,37 +29,44 @@ from kube32.formats.objects import (
     spec_of,
     uid_of,
 )
-from kube32.formats.state_records import MAX_GENERATION, StateRecord
-from kube32.formats.workloads import NO_UID, Workload, state_generation
 
 _UPDATE_ATTEMPTS = 10
 
 
 @dataclass(frozen=True, slots=True)
 class Move:
-    """A program leaves the node `source`. With an `obstacle`, it loses any saved state."""
+    """A program leaves the node `source`. With an `obstacle`, the saved state there cannot be copied."""
 
     source: str
-    has_state: bool = False
+    choice: _saved_state.Choice | None = None
     obstacle: str = ""
 
-
-def _workload(obj: Obj) -> Workload:
-    path = f"{namespace_of(obj)}/{obj['kind'].lower()}s/{name_of(obj)}"
-    return Workload(path, NO_UID if obj["kind"] == "Pod" else uid_of(obj))
+    @property
+    def state(self) -> str:
+        """Describes the saved state that moves with it, or is ""."""
+        if self.obstacle or not (self.choice and self.choice.record):
+            return ""
+        return self.choice.recovery("saved state") or "its saved state"
 
 
 def state_node(found: Inventory, obj: Obj) -> str:
     """The node that reports the newest saved state of a workload, or ""."""
-    generations = {name: state_generation(node, _workload(obj)) for name, node in (found.nodes or {}).items()}
-    return max(
-        (name for name in generations if generations[name] >= 0), key=generations.__getitem__, default=""
-    )
+    return next(iter(_saved_state.holders(found, obj)), "")
 
 
-async def _record(cluster: Cluster, obj: Obj, node: str) -> StateRecord | None:
-    records = await saved_states.read(cluster.client, node)
-    return next((record for record in records if record.workload == _workload(obj)), None)
+def add_destination(actions: Actions, cluster: Cluster, plan: Plan) -> None:
+    """Records where a program follows its Devices. After an interruption it would otherwise stay with its files."""
+    main = plan.main
+    if not (main and main.kind == "Deployment" and _files.claims_in(main.before)):
+        return
+    if main.node not in main.homes and any(step.moves and step.node == main.node for step in plan.steps):
+        actions.add(partial(_record_destination, cluster, main))
+
+
+async def _record_destination(cluster: Cluster, change: Change) -> None:
+    replicas, source = change.stopped or ("", "")
+    patch = {"metadata": {"annotations": {STOPPED: f"{replicas},{source},{change.node}"}}}
+    await cluster.client.patch("Deployment", name_of(change.before), patch, namespace_of(change.before))
 
 
 async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Change) -> None:
@@ -69,10 +76,12 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     subject = _objects.title(change.manifest)
     if move:
         warn_if_down(actions, found, move.source)
+        actions.warnings += move.choice.warnings if move.choice else []
     if move and move.obstacle:
-        actions.warnings.append(f"the program will lose any saved state, because {move.obstacle}")
+        what = "its saved state" if move.choice and move.choice.record else "any saved state"
+        actions.warnings.append(f"the program {_saved_state.loss(move.choice, what, move.obstacle)}")
     # Without an edit, nothing else would replace the pod.
-    needs_stop = move and (move.has_state or files.items or found.is_down(move.source) or not change.restarts)
+    needs_stop = move and (move.state or files.items or found.is_down(move.source) or not change.restarts)
     if not change.stops_first and (needs_stop or _is_replaced(change)):
         add_stop(actions, cluster, found, change, "until it has moved")
     actions.items += files.items
@@ -113,8 +122,8 @@ def _is_replaced(change: Change) -> bool:
 
 def _detail(plan: Plan, change: Change, move: Move | None) -> str:
     is_away = bool(_homing.away_pod(plan, change))
-    if move and (plan.steps or move.has_state or is_away):
-        return f"moved from {move.source} to {change.node}{' with its saved state' if move.has_state else ''}"
+    if move and (plan.steps or move.state or is_away):
+        return f"moved from {move.source} to {change.node}" + (f" with {move.state}" if move.state else "")
     if _is_replaced(change):
         text = "created"
     else:
@@ -146,10 +155,13 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
     if source in ("", change.node) or change.node in change.homes[: change.replicas]:
         return None
     if down := next(filter(found.is_down, (source, change.node)), ""):
-        return Move(source, obstacle=f"node {down} is not Ready")
+        choice = None
+        with suppress(ApiError, OSError):
+            if not found.is_down(change.node):
+                choice = await _saved_state.choose(cluster, found, change.before, source, change.node)
+        return Move(source, choice, f"node {down} is not Ready")
     try:
-        record = await _record(cluster, change.before, source)
-        await saved_states.read(cluster.client, change.node)
+        choice = await _saved_state.choose(cluster, found, change.before, source, change.node)
     except (ApiError, OSError) as error:
         if not isinstance(error, ApiError) or error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
             raise CliError(
@@ -159,7 +171,7 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
             ) from None
         cause = "a node needs a firmware update" if error.is_not_found else "you may not use nodes/proxy"
         return Move(source, obstacle=cause)
-    return Move(source, has_state=record is not None)
+    return Move(source, choice)
 
 
 async def _stop(cluster: Cluster, found: Inventory, change: Change) -> None:
@@ -171,6 +183,8 @@ async def _stop(cluster: Cluster, found: Inventory, change: Change) -> None:
         print(f"pod/{name} deleted, with its state", file=sys.stderr)
     elif change.kind == "Deployment":
         note = f"{change.replicas},{next(iter(change.homes), '')}"
+        if change.node not in ("", *change.homes):
+            note += f",{change.node}"
         patch = {"metadata": {"annotations": {STOPPED: note}}, "spec": {"replicas": 0}}
         change.before = await cluster.client.patch("Deployment", name, patch, namespace)
         alive = [pod for pod in change.pods if not is_finished(pod)]
@@ -189,11 +203,13 @@ async def _force_delete(cluster: Cluster, pod: Obj) -> None:
             raise
 
 
-async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None) -> None:
-    """Sets `change.after` to the stored object."""
-    if move and not move.obstacle and (record := await _record(cluster, change.before, move.source)):
-        newer = replace(record, generation=min(record.generation + 1, MAX_GENERATION))
-        await saved_states.write(cluster.client, change.node, newer)
+async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None) -> str | None:
+    """Sets `change.after` to the stored object. Returns a new detail if a late save has changed the move."""
+    detail = None
+    if move and move.choice:
+        choice = await _saved_state.hand_over(cluster, plan.inventory, change.before, move.choice)
+        if choice.node != move.choice.node:
+            detail = _detail(plan, change, replace(move, choice=choice))
     if change.is_main and change.kind == "Deployment" and plan.program and plan.program.from_file:
         stored = await _update(cluster, plan, change)
     else:
@@ -202,6 +218,7 @@ async def _apply(cluster: Cluster, plan: Plan, change: Change, move: Move | None
         patch = {"metadata": {"annotations": {STOPPED: None}}, "spec": {"replicas": change.replicas}}
         stored = await cluster.client.patch("Deployment", name_of(stored), patch, namespace_of(stored))
     change.after = stored
+    return detail
 
 
 async def _update(cluster: Cluster, plan: Plan, change: Change) -> Obj:

@@ -1,12 +1,13 @@
 """The planner's last step: puts a plan's changes in order. A second run completes an interrupted one."""
 
+from dataclasses import replace
 from functools import partial
 
 from kube32.cli import _entity_checks, rollout, rules_files
 from kube32.cli import _rule_pods as rule_sets
 from kube32.cli.cluster import Cluster
 from kube32.cli.modules import push
-from kube32.cli.projects import _objects, _outputs, _replacing, planning, removal, values
+from kube32.cli.projects import _objects, _outputs, _replacing, _saved_state, planning, removal, values
 from kube32.cli.projects._actions import Actions, Report
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import home_of, rules_of
@@ -34,6 +35,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     stops_rules_first = plan.deletes_first or (bool(transfers) and restarts_rules)
 
     actions.add(partial(_push_modules, cluster, plan))
+    _replacing.add_destination(actions, cluster, plan)
     for change in sorted(first, key=lambda change: change.kind != "Namespace"):
         await _replacing.add_change(actions, cluster, plan, change)
     removal._add_others(actions, cluster, found, old_workloads)
@@ -70,10 +72,10 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
             continue
         found[step.name] = transfer
+        actions.warnings += transfer._choice.warnings if transfer._choice else []
         if transfer.obstacle:
-            actions.warnings.append(
-                f"device/{step.name} will lose {transfer.value}, because {transfer.obstacle}"
-            )
+            loss = _saved_state.loss(transfer._choice, str(transfer.value), transfer.obstacle)
+            actions.warnings.append(f"device/{step.name} {loss}")
         elif not transfer.is_copied:
             actions.warnings.append(
                 f"device/{step.name} gets {transfer.value} only once it runs; if this command fails, set it again"
@@ -124,20 +126,25 @@ def _add_devices(actions: Actions, cluster: Cluster, plan: Plan, transfers: dict
 
 def _outcome(step: Step, transfer: Transfer | None) -> str:
     if step.moves:
-        value = f" with {transfer.value}" if transfer and not transfer.obstacle else ""
+        value = ""
+        if transfer and not transfer.obstacle:
+            recovery = transfer._choice and transfer._choice.recovery(transfer.value.noun)
+            value = f" with {recovery or transfer.value}"
         return f"moved from {home_of(step.before)} to {step.node or 'another node'}{value}"
     if step.before and step.restarts:
         return f"{step.outcome}; its driver restarts"
     return step.outcome
 
 
-async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> None:
-    if transfer and transfer.is_copied:
-        await values.copy(cluster, step)
+async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> str:
+    if transfer and transfer._choice:
+        choice = await _saved_state.hand_over(cluster, plan.inventory, step.before, transfer._choice)
+        transfer = replace(transfer, _choice=choice)
     if step.moves and step.before["spec"].get("image") and not plan.inventory.is_down(home_of(step.before)):
         for warning in await _outputs.turn_off(cluster.client, step.before):
             warn(warning)
     await _objects.apply(cluster, step.manifest, step.before)
+    return _outcome(step, transfer)
 
 
 async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> None:

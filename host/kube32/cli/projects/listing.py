@@ -6,6 +6,7 @@ from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.cli.projects import _files, _homing, inventory
+from kube32.cli.projects._change import destination_of, stop_of
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.rules_log import local_line
@@ -32,6 +33,11 @@ from kube32.formats.objects import (
 def _state(found: Inventory, workload: Obj) -> str:
     """Why a workload does not run as deployed, or ""."""
     pods = [pod for pod in found.pods_of(workload) if not is_deleting(pod)]
+    destination = destination_of(workload)
+    if destination or stop_of(workload):
+        state = "stopped" if stop_of(workload) else "being moved"
+        option = f" with --node {destination}" if destination else ""
+        return f"{state} by an unfinished deploy (if that was interrupted, deploy the project again{option})"
     if spec_of(workload).get("replicas") == 0:
         return "scaled to zero"
     for pod in [pod for pod in pods if status_of(pod).get("phase") != "Failed"] or pods:
@@ -121,6 +127,11 @@ def _item(
     restarts |= {f"rules/{name}": _restarts([found.rules_pod(name)]) for name in rules}
     nodes = {home_of(device) for device in devices.values()}
     nodes |= {node_of(pod) for obj in programs for pod in found.pods_of(obj) if not is_finished(pod)}
+    # A node that has shut down stays Ready until its lease expires.
+    stopped = [
+        name for name, node in (found.nodes or {}).items() if annotation(node, NAMES.ann_left) == "true"
+    ]
+    problems += [f"node {name} was shut down" for name in stopped if name in nodes]
     raised = [
         {"object": short_title(obj)} | {key: last[key] for key in ("message", "count", "time")}
         for obj in (*programs, *devices.values())

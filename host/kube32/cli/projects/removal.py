@@ -27,7 +27,7 @@ from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_
 from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, name_of, node_of, uid_of
+from kube32.formats.objects import Obj, name_of, namespace_of, node_of, uid_of
 from kube32.rules import RulesError, pod_name
 from kube32.rules.objects import name_in
 from kube32.sdk.errors import SdkError
@@ -168,7 +168,9 @@ def _fate_of_other(found: Inventory, obj: Obj) -> str:
         return f"deleted with {', '.join(sorted(obj['data']))}"
     fate = "deleted with its saved state" if _replacing.state_node(found, obj) else "deleted"
     if claims := _files.claims_in(obj):
-        return f"{fate}; its files stay in the volume {', '.join(claims)}"
+        option = "" if namespace_of(obj) == "default" else f" -n {namespace_of(obj)}"
+        command = f"kubectl{option} delete pvc {' '.join(claims)}"
+        return f"{fate}; its files stay in the volume {', '.join(claims)} (to delete them: {command})"
     return fate
 
 
@@ -225,6 +227,7 @@ async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, dev
         subject, node = f"device/{name_of(device)}", home_of(device)
         if found.is_down(node) and node in (found.nodes or ()):
             actions.warnings.append(f"{subject} may run until node {node} reconnects")
+            actions.warnings += _outputs.unsent_off(device, f"node {node} is not Ready")
         else:
             actions.add(partial(_turn_off, cluster, device))
         actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))

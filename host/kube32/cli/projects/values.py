@@ -7,15 +7,15 @@ from http import HTTPStatus
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.projects import _saved_state, inventory
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.projects.plan import Step
 from kube32.client import saved_states
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.formats.devices import readings_of
-from kube32.formats.objects import Obj, name_of, spec_of, uid_of
-from kube32.formats.state_records import VALUE_DRIVERS, StateRecord
-from kube32.formats.workloads import Workload
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.state_records import VALUE_DRIVERS
 
 # The action that sets the value of each of VALUE_DRIVERS, and its member.
 _SETTERS = {
@@ -48,6 +48,7 @@ class Transfer:
     value: Value
     is_copied: bool = False
     obstacle: str = ""
+    _choice: _saved_state.Choice | None = None
 
 
 async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | None:
@@ -55,7 +56,9 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
     spec, is_down = spec_of(device), found.is_down(home_of(device))
     if spec.get("image") or spec["driver"] not in VALUE_DRIVERS:
         with suppress(ApiError, OSError):
-            if not spec.get("image") or not (is_down or await _record(cluster, device)):
+            if not spec.get("image") or not (
+                is_down or await _saved_state.read(cluster, device, home_of(device))
+            ):
                 return None
         return Value(device, "saved state")
     readings: Obj = {}
@@ -66,27 +69,18 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
     return Value(device, VALUE_DRIVERS[spec["driver"]], next(reversed(readings.values()), None))
 
 
-async def _record(cluster: Cluster, device: Obj, node: str = "") -> StateRecord | None:
-    workload = Workload(f"{cluster.namespace}/devices/{name_of(device)}", uid_of(device))
-    records = await saved_states.read(cluster.client, node or home_of(device))
-    return next((record for record in records if record.workload == workload), None)
-
-
 async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:
     """None unless a Device with a value moves. Changes nothing. Raises CliError if a Ready node does not respond."""
-    if not step.moves or (value := await value_of(cluster, found, step.before)) is None:
+    if not step.moves:
         return None
     source = home_of(step.before)
+    if (value := await value_of(cluster, found, step.before)) is None:
+        return await _earlier_state(cluster, found, step)
     if spec_of(step.before)["driver"] != spec_of(step.after)["driver"]:
         return Transfer(value, obstacle="its driver changes")
     if found.is_down(source):
-        obstacle = f"node {source} is not Ready"
-        with suppress(ApiError, OSError):
-            if step.node and await _record(cluster, step.before, step.node):
-                obstacle += (
-                    f"; it resumes from the one that node {step.node} has from a backup or an earlier stay"
-                )
-        return Transfer(value, obstacle=obstacle)
+        obstacle, choice = f"node {source} is not Ready", await _choice_if_readable(cluster, found, step)
+        return Transfer(value, obstacle=obstacle, _choice=choice)
     obstacle = "its nodeSelector matches several nodes"
     try:
         for node in (source, step.node) if step.node else ():
@@ -101,13 +95,32 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
             ) from None
         is_old = error.code == HTTPStatus.NOT_FOUND
         obstacle = f"node {node} needs a firmware update" if is_old else "you may not use nodes/proxy"
-    return Transfer(value, is_copied=not obstacle, obstacle=obstacle if value.reading is None else "")
+    if obstacle:
+        return Transfer(value, obstacle=obstacle if value.reading is None else "")
+    choice = await _saved_state.choose(cluster, found, step.before, source, step.node)
+    return Transfer(value, is_copied=True, _choice=choice)
+
+
+async def _choice_if_readable(cluster: Cluster, found: Inventory, step: Step) -> _saved_state.Choice | None:
+    with suppress(ApiError, OSError):
+        if step.node:
+            return await _saved_state.choose(cluster, found, step.before, home_of(step.before), step.node)
+    return None
+
+
+async def _earlier_state(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:
+    """A user's driver that has saved nothing on its node may have left state on another."""
+    choice = await _choice_if_readable(cluster, found, step) if spec_of(step.before).get("image") else None
+    if choice is None or choice.record is None:
+        return None
+    return Transfer(Value(step.before, "saved state"), is_copied=True, _choice=choice)
 
 
 async def copy(cluster: Cluster, step: Step) -> None:
     """Call it just before the Device gets its new node, so that the driver starts with the value."""
-    if record := await _record(cluster, step.before):
-        await saved_states.write(cluster.client, step.node, record)
+    found = await inventory.read(cluster)
+    choice = await _saved_state.choose(cluster, found, step.before, home_of(step.before), step.node)
+    await _saved_state.hand_over(cluster, found, step.before, choice)
 
 
 async def put_back(cluster: Cluster, value: Value) -> None:
