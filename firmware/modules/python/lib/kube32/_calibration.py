@@ -2,7 +2,8 @@
 
 from micropython import const
 
-from kube32.driver import _entities, _variable
+if False:  # for editors
+    from types import ModuleType
 
 _PLACES = const(18)
 
@@ -28,18 +29,18 @@ def _fixed(text: str) -> int:
     return int(whole + fraction) * 10 ** max(shift, 0) // 10 ** max(-shift, 0)
 
 
-def calibrate(values: dict, name: str) -> None:
+def calibrate(driver: ModuleType, values: dict, name: str) -> None:
     """Corrects one reading in place."""
-    kind, declared = type(values[name]), _entities.get(name, {})
+    kind, declared = type(values[name]), driver._entities.get(name, {})
     if kind not in (int, float):
         return
     if declared.get("scaled"):
         values[name] = _Decimal(round(values[name]), declared.get("decimals", 0))
-    if not (entry := _variable("CALIBRATION_", name)):
+    if not (entry := driver._variable("CALIBRATION_", name)):
         return
     *numbers, added, unit = entry.split(",", 6)
     value = _fixed(repr(values[name]))
-    if valid := _variable("VALID_", name):
+    if valid := driver._variable("VALID_", name):
         first, second = map(_fixed, valid.split(","))
         if (value - first) * (value - second) > 0:
             raise ValueError("a reading is outside its valid range: check the sensor and its wires")

@@ -7,10 +7,9 @@ import _k32
 import _k32driver
 from micropython import const
 
-from kube32 import driver
-
 if False:  # for editors
     from collections.abc import Callable
+    from types import ModuleType
 
 # How long an action waits for the reading before it, and for that after it. Rules give up after 2 s.
 _BEFORE_MS = const(250)
@@ -21,31 +20,31 @@ _QUIET_MS = const(50)
 _USES_ENTITY = const(1)  # as in _driver_switch.py
 
 
-def declare(name: str, function: Callable, members: dict) -> Callable:
+def declare(driver: ModuleType, name: str, function: Callable, members: dict) -> Callable:
     driver._actions[name] = (function, members)
-    find_switch()
+    find_switch(driver)
     return function
 
 
-def find_switch() -> None:
+def find_switch(driver: ModuleType) -> None:
     """A driver with the reading `on`, and with `on` in its action `set`, is an output. So are some entities."""
-    if "on" in driver._units and members_of("set").get("on") is bool:  # only if `set` takes levels
+    if "on" in driver._units and members_of(driver, "set").get("on") is bool:  # only if `set` takes levels
         from kube32._driver_switch import Output
 
-        Output.get("on")
+        Output.get(driver, "on")
     if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):  # not in a basic library
-        entities.find_outputs(members_of("set"))
+        entities.find_outputs(driver, members_of(driver, "set"))
 
 
-def members_of(name: str) -> dict:
+def members_of(driver: ModuleType, name: str) -> dict:
     return driver._actions.get(name, (None, {}))[1]
 
 
-def check(name: str, members: dict) -> None:
+def check(driver: ModuleType, name: str, members: dict) -> None:
     """Converts the numbers in place. Raises ValueError."""
-    kinds = members_of(name)
+    kinds = members_of(driver, name)
     if _USES_ENTITY and name == "set" and (entities := sys.modules.get("kube32._driver_entities")):
-        entities.check(members, kinds)
+        entities.check(driver, members, kinds)
     for key, value in members.items():
         if key not in kinds:
             raise ValueError(f"{name} has no member {key}")
@@ -64,7 +63,7 @@ def has_bus() -> bool:
     return any(map(_k32.getenv, ("UART1_BAUD", "UART2_BAUD", "I2C_ADDR")))
 
 
-def free_bus() -> None:
+def free_bus(driver: ModuleType) -> None:
     """Lets a reading that is in progress end, or else cancels it, and discards the reply that it waited for."""
     if driver._is_async() or _k32.join(_BEFORE_MS):
         return
@@ -78,7 +77,7 @@ def free_bus() -> None:
         _k32.sleep(5, False)
 
 
-def act(body: bytes) -> tuple[int, str]:
+def act(driver: ModuleType, body: bytes) -> tuple[int, str]:
     """Returns the status, or 0 if it depends on the readings, and why the action has failed."""
     try:
         members = json.loads(body)
@@ -89,8 +88,8 @@ def act(body: bytes) -> tuple[int, str]:
         if name not in driver._actions:
             names = set(driver._actions) | set(("set", "toggle") if driver._output else ())
             raise ValueError("the actions are: " + ", ".join(sorted(names)))
-        check(name, members)
-        free_bus()
+        check(driver, name, members)
+        free_bus(driver)
         call(driver._actions[name][0], **members)
     except (ValueError, TypeError, OSError) as error:
         return 503 if isinstance(error, OSError) else 400, driver._message(error)

@@ -1,8 +1,6 @@
 """A climate as an output. It is on in any mode but `off`."""
 
-from kube32 import driver
 from kube32._driver_outputs import Named
-from kube32._driver_switch import outputs
 
 
 class Climate(Named):
@@ -10,12 +8,13 @@ class Climate(Named):
 
     def key(self, key: str) -> str:
         """Without a main output, the bare settings are its own."""
+        driver = self.driver
         found = super().key(key)
-        is_free = "on" not in outputs and (key == "max-on-s" or key not in driver._own_settings)
+        is_free = "on" not in driver._outputs and (key == "max-on-s" or key not in driver._own_settings)
         return key if is_free and found.startswith("all.") and driver._variable("CONFIG_", key) else found
 
     def value(self, is_on: bool) -> str:
-        modes = [mode for mode in driver._entities["mode"]["options"] if mode != "off"]
+        modes = [mode for mode in self.driver._entities["mode"]["options"] if mode != "off"]
         return (self.mode or modes[0]) if is_on else "off"
 
     def level_in(self, members: dict) -> bool | None:

@@ -1,6 +1,5 @@
 """A cover as an output. It is on while it moves, and `stop` is its "off"."""
 
-from kube32 import driver
 from kube32._driver_actions import call, check, has_bus
 from kube32._driver_outputs import Named
 
@@ -17,16 +16,16 @@ class Cover(Named):
 
     def start(self) -> None:
         if not self._has_started:
-            self._may_move = driver._entities["state"].get("class") not in _DOORS and has_bus()
+            self._may_move = self.driver._entities["state"].get("class") not in _DOORS and has_bus()
             super().start(not self._may_move)
 
     def level_in(self, members: dict) -> bool | None:
         return "position_pct" in members or None
 
     def command(self, name: str, members: dict) -> tuple[int, str] | None:
-        if name not in ("open", "close", "stop") or name not in driver._actions:
+        if name not in ("open", "close", "stop") or name not in self.driver._actions:
             return None
-        check(name, members)
+        check(self.driver, name, members)
         return self.send("set", {"on": name != "stop"}, lambda: self._act(name, members))
 
     def set(self, percent: int, members: dict) -> None:
@@ -38,7 +37,7 @@ class Cover(Named):
             self._act("stop", members)
 
     def _act(self, name: str, members: dict) -> None:
-        call(driver._actions[name][0], **members)
+        call(self.driver._actions[name][0], **members)
         self._may_move = name != "stop"
 
     def observe(self, values: dict) -> None:

@@ -3,10 +3,11 @@
 import _k32
 from _k32 import resp_write
 
-from kube32 import driver
+if False:  # for editors
+    from types import ModuleType
 
 
-def describe() -> None:
+def describe(driver: ModuleType) -> None:
     units, levels, actions = driver._units.copy(), {}, {}
     for name in units:
         fields = (driver._variable("CALIBRATION_", name) or ",,,,,,").split(",", 6)

@@ -2,24 +2,27 @@
 
 import sys
 
-from kube32 import driver
+if False:  # for editors
+    from types import ModuleType
 
 
-def declare(name: str, type: str, device_class: str | None, members: dict) -> None:
+def declare(driver: ModuleType, name: str, type: str, device_class: str | None, members: dict) -> None:
     members["type"] = type
     if device_class:
         members["class"] = device_class
     driver._entities[name] = members
     if driver._actions:  # not in a basic library
-        sys.modules["kube32._driver_actions"].find_switch()
+        sys.modules["kube32._driver_actions"].find_switch(driver)
 
 
-def find_outputs(settable: dict) -> None:
+def find_outputs(driver: ModuleType, settable: dict) -> None:
     """Makes an output of each entity that a user can turn on. `settable` has the members of `set`."""
     for name, declared in driver._entities.items():
         kind, options = declared["type"], declared.get("options", ())
         if (name, kind) in (("on", "fan"), ("on", "light"), ("mode", "climate")):
-            import kube32._driver_features  # noqa: F401
+            from kube32._driver_features import enable
+
+            enable(driver)
         if name == "on" or name not in driver._units or "category" in declared:
             continue
         if kind in ("switch", "valve", "light", "fan") and settable.get(name) is bool:
@@ -30,21 +33,20 @@ def find_outputs(settable: dict) -> None:
             from kube32._driver_cover import Cover as Kind
         else:
             continue
-        if sys.modules["kube32._driver_outputs"].is_free(name):
-            Kind.get(name)
+        Kind.add(driver, name)
 
 
-def check(members: dict, kinds: dict) -> None:
+def check(driver: ModuleType, members: dict, kinds: dict) -> None:
     """For `set`. Raises ValueError."""
     for key, value in members.items():
         kind, limits = kinds.get(key), driver._entities.get(key, {})
         if kind is int and type(value) is float:  # not in a basic library
-            members[key] = _rounded(key, value, limits)
+            members[key] = _rounded(driver, key, value, limits)
         if type(value) is kind or {type(value), kind} == {int, float}:  # the caller refuses any other
             _check_limits(key, members[key], limits)
 
 
-def _rounded(key: str, value: float, limits: dict) -> float:
+def _rounded(driver: ModuleType, key: str, value: float, limits: dict) -> float:
     """Home Assistant does not round a temperature that it has converted."""
     if driver._units.get(key) in ("C", "F", "°C", "°F") and value % 1 > 0:
         least, step = limits.get("min", 0), max(1, limits.get("step", 1))

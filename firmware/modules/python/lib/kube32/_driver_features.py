@@ -10,50 +10,98 @@ import _k32
 import _k32driver
 from micropython import const
 
-import kube32._driver_group as group
-from kube32 import driver
 from kube32._driver_actions import call, check, free_bus
-from kube32._driver_switch import outputs
+from kube32._driver_group import Group
+
+if False:  # for editors
+    from types import ModuleType
 
 _RETRY_MS = const(2000)
 _MARK = b"\0out:features"
 _BY_OUTPUT = {"on": ("speed_pct", "preset", "color", "effect"), "mode": ("mode", "target_c", "fan_mode")}
 
-_chosen, _saved_keys, _is_unsaved = {}, (), False
+
+def enable(driver: ModuleType) -> None:
+    group = Group.of(driver)
+    group.features = group.features or Features(driver)
 
 
-def command(members: dict, result: tuple[int, str] | None) -> tuple[int, str] | None:
-    """Completes a `set`. `result` is None if no output has taken it."""
-    main = outputs.get("on")
-    is_running = main and main.function and _k32driver.state(main)[0]
-    if not result and is_running and any(key in members for key in _BY_OUTPUT["on"]):
-        result = main.send("set", members)  # so that its function runs again
-    if not result and "set" in driver._actions:
-        check("set", members)
-        free_bus()
-        call(driver._actions["set"][0], **members)
-        driver._due_ms, result = 0, (200, "")
-    if result and not result[1]:
-        _remember(members)
-    return result
+class Features:
+    """The latest values that the driver has accepted."""
 
+    def __init__(self, driver: ModuleType) -> None:
+        self.driver = driver
+        self._chosen, self._saved_keys, self._is_unsaved = {}, (), False
 
-def _remember(members: dict) -> None:
-    global _is_unsaved
-    for key in _BY_OUTPUT["on"] + _BY_OUTPUT["mode"]:
-        if key in members and (key, members[key]) != ("mode", "off"):
-            _is_unsaved = _is_unsaved or (key in _saved_keys and _chosen.get(key) != members[key])
-            _chosen[key] = members[key]
-            if driver._error and key in driver._units:
-                driver._readings[key] = members[key]
+    def command(self, members: dict, result: tuple[int, str] | None) -> tuple[int, str] | None:
+        """Completes a `set`. `result` is None if no output has taken it."""
+        driver = self.driver
+        main = driver._outputs.get("on")
+        is_running = main and main.function and _k32driver.state(main)[0]
+        if not result and is_running and any(key in members for key in _BY_OUTPUT["on"]):
+            result = main.send("set", members)  # so that its function runs again
+        if not result and "set" in driver._actions:
+            check(driver, "set", members)
+            free_bus(driver)
+            call(driver._actions["set"][0], **members)
+            driver._due_ms, result = 0, (200, "")
+        if result and not result[1]:
+            self._remember(members)
+        return result
 
+    def _remember(self, members: dict) -> None:
+        driver = self.driver
+        for key in _BY_OUTPUT["on"] + _BY_OUTPUT["mode"]:
+            if key in members and (key, members[key]) != ("mode", "off"):
+                if key in self._saved_keys and self._chosen.get(key) != members[key]:
+                    self._is_unsaved = True
+                self._chosen[key] = members[key]
+                if driver._error and key in driver._units:
+                    driver._readings[key] = members[key]
 
-def add_to(level: dict) -> None:
-    """Completes the `output` of a report whose readings fail."""
-    for name, keys in _BY_OUTPUT.items():
-        for key in keys:
-            if name in level and key in driver._readings:
-                level.setdefault(key, driver._readings[key])
+    def add_to(self, level: dict) -> None:
+        """Completes the `output` of a report whose readings fail."""
+        for name, keys in _BY_OUTPUT.items():
+            for key in keys:
+                if name in level and key in self.driver._readings:
+                    level.setdefault(key, self.driver._readings[key])
+
+    def restore(self, output: object) -> None:
+        """Gives the driver the saved members, before the output gets its first level."""
+        driver = self.driver
+        keys = _BY_OUTPUT.get(output.name, ())
+        if not keys or driver._variable("CONFIG_", output.key("restore")) not in ("true", "on", "1"):
+            return
+        self._saved_keys += keys
+        try:
+            members = {}
+            for key, value in json.loads(_stored()[1]).items():
+                if key in keys:
+                    members.update(_if_valid(driver, {key: value}))
+            self._chosen.update(members)
+            if "mode" in members:
+                output.mode = members.pop("mode")
+            if members:
+                call(driver._actions["set"][0], **members)
+        except Exception as error:
+            print("cannot restore", ", ".join(keys))
+            sys.print_exception(error)
+
+    def save(self) -> None:
+        """At the flash's write limit, it brings the next reading forward, whose tick calls it again."""
+        driver = self.driver
+        if self._is_unsaved:
+            text = driver._json(
+                {key: value for key, value in self._chosen.items() if key in self._saved_keys}
+            )
+            try:
+                own, _, records = _stored()
+                self._is_unsaved = _k32.state_save(own + _MARK + text.encode() + records) is None
+            except OSError as error:
+                self._is_unsaved = False
+                print("cannot save", text, error)
+        if self._is_unsaved:
+            driver._due_ms = min(driver._due_ms, _k32.uptime_ms() + _RETRY_MS)
 
 
 def _stored() -> tuple[bytes, bytes, bytes]:
@@ -67,51 +115,11 @@ def _stored() -> tuple[bytes, bytes, bytes]:
     return own, text, mark + rest
 
 
-def restore(output: object) -> None:
-    """Gives the driver the saved members, before the output gets its first level."""
-    global _saved_keys
-    keys = _BY_OUTPUT.get(output.name, ())
-    if not keys or driver._variable("CONFIG_", output.key("restore")) not in ("true", "on", "1"):
-        return
-    _saved_keys += keys
-    try:
-        members = {}
-        for key, value in json.loads(_stored()[1]).items():
-            if key in keys:
-                members.update(_if_valid({key: value}))
-        _chosen.update(members)
-        if "mode" in members:
-            output.mode = members.pop("mode")
-        if members:
-            call(driver._actions["set"][0], **members)
-    except Exception as error:
-        print("cannot restore", ", ".join(keys))
-        sys.print_exception(error)
-
-
-def _if_valid(members: dict) -> dict:
+def _if_valid(driver: ModuleType, members: dict) -> dict:
     """An edit of the driver may have removed a member or an option."""
     try:
-        check("set", members)
+        check(driver, "set", members)
     except ValueError as error:
         print("not restored:", error)
         return {}
     return members
-
-
-def save() -> None:
-    """At the flash's write limit, it brings the next reading forward, whose tick calls it again."""
-    global _is_unsaved
-    if _is_unsaved:
-        text = driver._json({key: value for key, value in _chosen.items() if key in _saved_keys})
-        try:
-            own, _, records = _stored()
-            _is_unsaved = _k32.state_save(own + _MARK + text.encode() + records) is None
-        except OSError as error:
-            _is_unsaved = False
-            print("cannot save", text, error)
-    if _is_unsaved:
-        driver._due_ms = min(driver._due_ms, _k32.uptime_ms() + _RETRY_MS)
-
-
-group.features = sys.modules[__name__]

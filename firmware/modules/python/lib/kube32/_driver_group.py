@@ -1,57 +1,62 @@
-"""Takes the place of the main output in a driver that has named outputs or features, and has the same functions."""
-
-import sys
+"""Takes the place of the main output in a driver that has named outputs or features."""
 
 from micropython import const
 
-from kube32 import driver
-from kube32._driver_switch import outputs
+if False:  # for editors
+    from types import ModuleType
+
 
 _USES_DIMMABLE = const(1)  # as in _driver_switch.py
 
-features = set_named = None  # set by the modules that implement them
 
+class Group:
+    """It has the methods of an output that the driver calls."""
 
-def start() -> None:
-    for output in outputs.values():
-        if features and not output._has_started:
-            features.restore(output)
-        output.start()
-    if features:
-        features.save()
+    features = set_named = None  # set by the modules that implement them
 
+    def __init__(self, driver: ModuleType) -> None:
+        self.driver = driver
 
-def observe(values: dict) -> None:
-    for output in outputs.values():
-        output.observe(values)
+    @classmethod
+    def of(cls, driver: ModuleType) -> "Group":
+        """The driver's group. It is created if there is none."""
+        if not isinstance(driver._output, cls):
+            driver._output = cls(driver)
+        return driver._output
 
+    def start(self) -> None:
+        for output in self.driver._outputs.values():
+            if self.features and not output._has_started:
+                self.features.restore(output)
+            output.start()
+        if self.features:
+            self.features.save()
 
-def command(name: str, members: dict) -> tuple[int, str] | None:
-    result = name == "set" and set_named and set_named(members)
-    for output in outputs.values():
-        result = result or output.command(name, members)
-    return features.command(members, result) if features and name == "set" else result
+    def observe(self, values: dict) -> None:
+        for output in self.driver._outputs.values():
+            output.observe(values)
 
+    def command(self, name: str, members: dict) -> tuple[int, str] | None:
+        result = name == "set" and self.set_named and self.set_named(self.driver, members)
+        for output in self.driver._outputs.values():
+            result = result or output.command(name, members)
+        return self.features.command(members, result) if self.features and name == "set" else result
 
-def failure() -> str:
-    return next(filter(None, [output.failure() for output in outputs.values()]), "")
+    def failure(self) -> str:
+        return next(filter(None, [output.failure() for output in self.driver._outputs.values()]), "")
 
+    def add_level(self, report: dict) -> None:
+        for output in self.driver._outputs.values():
+            output.add_level(report)
+        if self.features and "output" in report:
+            self.features.add_to(report["output"])
 
-def add_level(report: dict) -> None:
-    for output in outputs.values():
-        output.add_level(report)
-    if features and "output" in report:
-        features.add_to(report["output"])
-
-
-def describe(units: dict, actions: dict) -> str:
-    for output in outputs.values():
-        output.describe(units, actions)
-    names = sorted(set(outputs) - {"on"})
-    further = ',"outputs":' + driver._json(names) if set_named else ""
-    if _USES_DIMMABLE and (dimmable := [name for name in names if outputs[name].dimmable]):
-        further += ',"dimmable":' + driver._json(dimmable)
-    return further
-
-
-driver._output = sys.modules[__name__]
+    def describe(self, units: dict, actions: dict) -> str:
+        driver = self.driver
+        for output in driver._outputs.values():
+            output.describe(units, actions)
+        names = sorted(set(driver._outputs) - {"on"})
+        further = ',"outputs":' + driver._json(names) if self.set_named else ""
+        if _USES_DIMMABLE and (dimmable := [name for name in names if driver._outputs[name].dimmable]):
+            further += ',"dimmable":' + driver._json(dimmable)
+        return further

@@ -3,10 +3,11 @@
 import _k32
 from _k32 import resp_write
 
-from kube32 import driver
+if False:  # for editors
+    from types import ModuleType
 
 
-def serve() -> None:
+def serve(driver: ModuleType) -> None:
     report = driver._report()
     _k32.resp_begin(200, "text/plain; version=0.0.4")
     resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))

@@ -6,13 +6,13 @@ import _k32
 import _k32driver
 from micropython import const
 
-import kube32._driver_group as group
-from kube32 import driver
 from kube32._driver_actions import check
-from kube32._driver_switch import Output, earlier, outputs
+from kube32._driver_group import Group
+from kube32._driver_switch import Output
 
 if False:  # for editors
     from collections.abc import Callable
+    from types import ModuleType
 
 _MOST = const(16)
 _SHARED = const(3)  # WRITE_SHARED in output_part.h
@@ -25,14 +25,23 @@ class Named(Output):
 
     _published = None
 
+    @classmethod
+    def add(cls, driver: ModuleType, name: str) -> "Named | None":
+        """As `get`, or None if the Device cannot have it."""
+        if not _is_free(driver, name):
+            return None
+        Group.of(driver).set_named = _set
+        _k32.hook(0, lambda head, body: _handle(driver, head, body))
+        return cls.get(driver, name)
+
     def key(self, key: str) -> str:
         own = f"{self.name}.{key}"
-        return own if driver._variable("CONFIG_", own) else "all." + key
+        return own if self.driver._variable("CONFIG_", own) else "all." + key
 
     def start(self, keeps_level: bool = False) -> None:
         """A Device whose main output is restored expects the rest of its part to stay as it is."""
         if not self._has_started:
-            super().start(keeps_level or driver._variable("CONFIG_", "restore") in ("true", "on", "1"))
+            super().start(keeps_level or self.driver._variable("CONFIG_", "restore") in ("true", "on", "1"))
 
     def value(self, is_on: bool) -> object:
         """A level as its reading, and as its member of `set`."""
@@ -53,8 +62,9 @@ class Named(Output):
 
     def observe(self, values: dict) -> None:
         super().observe(values)
-        if self._seen is False and self.name in earlier:  # another output's "off" may repeat these members
-            earlier[self.name] = self.value(False)
+        # Another output's "off" may repeat these members.
+        if self._seen is False and self.name in self.driver._earlier:
+            self.driver._earlier[self.name] = self.value(False)
 
     def add_level(self, report: dict) -> None:
         if not self._has_failed:
@@ -97,7 +107,7 @@ class Named(Output):
             if members.get("on") is False:
                 self.send(name, {"on": False})
             return 400, f"{name} has no member {surplus[0]}"
-        _k32driver.set_timer(driver._tick, 0)
+        _k32driver.set_timer(self.driver._tick, 0)
         return self.send(name, members)
 
 
@@ -106,11 +116,11 @@ def _control_of(output: Output) -> dict:
     return control
 
 
-def _handle(head: bytes, body: bytes) -> None:
+def _handle(driver: ModuleType, head: bytes, body: bytes) -> None:
     method, target = head.split(None, 2)[:2]
-    for name, output in outputs.items():
+    for name, output in driver._outputs.items():
         if name != "on" and target == b"/outputs/" + name:
-            group.start()
+            driver._output.start()
             status, report = output.serve(method, body)
             _k32.resp_begin(status, "application/json")
             _k32.resp_write(driver._json(report))
@@ -118,35 +128,37 @@ def _handle(head: bytes, body: bytes) -> None:
     driver._handle(head, body)
 
 
-def declare(names: tuple[str, ...], type: str, function: Callable, dimmable: bool) -> Callable:
+def declare(
+    driver: ModuleType, names: tuple[str, ...], type: str, function: Callable, dimmable: bool
+) -> Callable:
     if type not in ("switch", "valve", "light", "fan"):
         raise ValueError("the type of an output is switch, valve, light or fan")
     for index, name in enumerate(names):
-        if not is_free(name):
+        if not (output := Named.add(driver, name)):
             raise ValueError(f"an output cannot be named {name!r}, or the Device has {_MOST} already")
-        Named.get(name).attach(lambda on, index=index: function(index, on), dimmable)
+        output.attach(lambda on, index=index: function(index, on), dimmable)
         driver._entities.setdefault(name, {"type": type})
     return function
 
 
-def is_free(name: str) -> bool:
+def _is_free(driver: ModuleType, name: str) -> bool:
     """Whether the Device can have one more output, with this name."""
     is_word = type(name) is str and all(each.isalpha() or each in "0123456789_-" for each in name)
-    return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(outputs) < _MOST
+    return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(driver._outputs) < _MOST
 
 
-def _set(members: dict) -> tuple[int, str] | None:
+def _set(driver: ModuleType, members: dict) -> tuple[int, str] | None:
     """Takes a `set` that names outputs. Those that it turns off are off even if the rest is refused."""
     levels = {}
-    for name, output in outputs.items():
+    for name, output in driver._outputs.items():
         if (level := members.get(name) if name == "on" else output.level_in(members)) is not None:
             levels[output] = level
     if all(output.name == "on" for output in levels):
-        if "on" not in outputs and "set" not in driver._actions:
-            raise ValueError("the outputs are: " + ", ".join(sorted(outputs)))
+        if "on" not in driver._outputs and "set" not in driver._actions:
+            raise ValueError("the outputs are: " + ", ".join(sorted(driver._outputs)))
         return None
     try:
-        result = _set_levels(levels, members.copy())
+        result = _set_levels(driver, levels, members.copy())
     except ValueError as error:
         result = 400, str(error)
     for output, level in levels.items():
@@ -155,10 +167,10 @@ def _set(members: dict) -> tuple[int, str] | None:
     return result
 
 
-def _set_levels(levels: dict[Output, object], members: dict) -> tuple[int, str]:
+def _set_levels(driver: ModuleType, levels: dict[Output, object], members: dict) -> tuple[int, str]:
     """`for_s` is the main output's if the command has `on`, and otherwise that of each output."""
     common = {key: members.pop(key) for key in ("for_s", "rule") if key in members}
-    commands, main = {}, outputs.get("on")
+    commands, main = {}, driver._outputs.get("on")
     for output, level in levels.items():
         if type(level) is not bool:
             raise ValueError(f"{output.name} must be of type bool")
@@ -171,7 +183,7 @@ def _set_levels(levels: dict[Output, object], members: dict) -> tuple[int, str]:
             del members[output.name]
     if main and main.dimmable and "brightness_pct" in members:
         commands.setdefault(main, {})["brightness_pct"] = members.pop("brightness_pct")
-    check("set", members)
+    check(driver, "set", members)
 
     # The driver's own action gets all its members in one call. An output that is turned on makes that call,
     # because only such a command can be refused.
@@ -205,7 +217,3 @@ def _set_together(shared: list[Output], commands: dict[Output, dict], members: d
             output.send("set", {"on": False})
             result = own
     return result
-
-
-group.set_named = _set
-_k32.hook(0, _handle)

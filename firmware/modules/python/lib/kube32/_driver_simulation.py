@@ -1,27 +1,29 @@
 """Stands in for the part of a driver on a simulated board, for `kube32-cli board set`, `unplug` and `plug`."""
 
 import json
-import sys
 
-from kube32 import driver
+if False:  # for editors
+    from types import ModuleType
+
 
 _values, _is_plugged = {}, True
-_read_part, _is_async = driver._read, driver._is_async()
+_read_part = None
 
 
-def apply(change: str) -> None:
+def apply(driver: ModuleType, change: str) -> None:
     """The change is JSON: readings, or whether the part is plugged in."""
-    global _is_plugged
+    global _is_plugged, _read_part
+    if not _read_part:
+        _read_part, is_async = driver._read, driver._is_async()
+        driver._is_async = lambda: is_async
     change = json.loads(change)
     if type(change) is bool:
         _is_plugged = change
     else:
         for name, text in change.items():
             _values[name] = _value(text, driver._entities.get(name, {}))
-    if driver._output:
-        sys.modules["kube32._driver_switch"].excused = (OSError,) if _values and _is_plugged else ()
+    driver._excused = (OSError,) if _values and _is_plugged else ()
     driver._read, driver._due_ms = _read, 0
-    driver._is_async = lambda: _is_async
     driver._tick()
     print("the part is simulated")
 

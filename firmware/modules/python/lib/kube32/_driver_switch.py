@@ -6,11 +6,11 @@ import _k32
 import _k32driver
 from micropython import const
 
-from kube32 import driver
 from kube32._driver_actions import call, check, free_bus, has_bus, members_of
 
 if False:  # for editors
     from collections.abc import Callable
+    from types import ModuleType
 
 # The results of a write, as in output_part.h.
 _DONE = const(0)
@@ -24,10 +24,6 @@ _USES_OUTPUT = const(1)
 _USES_STATE = const(1)
 _USES_TOGGLE = const(1)
 
-outputs = {}  # by name
-excused = ()  # the exceptions of a part that is only simulated
-earlier = {}  # the latest value of each member that an output has given the action `set`
-
 
 class Output:
     """The main output has the name `on`. Without a function, the driver's action `set` takes the name."""
@@ -39,13 +35,14 @@ class Output:
     _error = ""
 
     @classmethod
-    def get(cls, name: str) -> "Output":
+    def get(cls, driver: ModuleType, name: str) -> "Output":
         """The output with this name. It is created if there is none."""
-        if name not in outputs:
-            outputs[name] = output = cls()
-            output.name, driver._output = name, driver._output or output
+        if name not in driver._outputs:
+            driver._outputs[name] = output = cls()
+            output.driver, output.name = driver, name
+            driver._output = driver._output or output
             _k32driver.set_timer(driver._tick, 0)
-        return outputs[name]
+        return driver._outputs[name]
 
     def attach(self, function: Callable, dimmable: bool = False) -> Callable:
         if self.function:
@@ -55,9 +52,9 @@ class Output:
 
     def key(self, key: str) -> str:
         """The setting that applies. A driver without @output may give `initial` and `restore` its own meaning."""
-        is_own = not self.function and key != "max-on-s" and key in driver._own_settings
+        is_own = not self.function and key != "max-on-s" and key in self.driver._own_settings
         for found in ("on." + key, "" if is_own else key, "all." + key):
-            if driver._variable("CONFIG_", found):
+            if self.driver._variable("CONFIG_", found):
                 break
         return found
 
@@ -66,6 +63,7 @@ class Output:
         if self._has_started:
             return
         self._has_started = True
+        driver = self.driver
         try:
             initial = driver.setting(self.key("initial"), False)
             restore = driver.setting(self.key("restore"), False)
@@ -80,28 +78,29 @@ class Output:
             limit = driver._variable("CONFIG_", self.key("max-on-s"))
             _k32driver.start(self, self.name, keeps_level, brightness, initial, restore, limit)
         except ValueError as error:
-            for output in outputs.values():
+            for output in driver._outputs.values():
                 output.write(0)
             raise SystemExit(str(error))
 
     def claim(self, is_repetition: bool, is_on_pins: bool) -> bool:
         """A rule's renewal does not cancel a reading, or a slow one might never end."""
-        if is_repetition and self._is_renewal and not (self._others or driver._failures):
+        if is_repetition and self._is_renewal and not (self._others or self.driver._failures):
             return _k32.join(-1)
         if self._others or not is_on_pins:
-            free_bus()
+            free_bus(self.driver)
         return True
 
     def set(self, percent: int, members: dict) -> None:
         if _USES_OUTPUT and self.function:
             if members:
-                call(driver._actions["set"][0], **members)
+                call(self.driver._actions["set"][0], **members)
             call(self.function, percent if self.dimmable else percent > 0)
         if not self.function:  # only if `set` takes levels
             self.put(percent, members)
 
     def put(self, percent: int, members: dict) -> None:
         """Gives the level to the driver's action `set`."""
+        driver = self.driver
         function, kinds = driver._actions["set"]
         members.setdefault(self.name, percent > 0)
         if _USES_FOR_S and "for_s" in kinds and (ms := _k32driver.state(self)[2]):
@@ -111,16 +110,17 @@ class Output:
         except TypeError as error:  # it may require members that only a user knows
             if percent or "argument" not in str(error):
                 raise
-            if not earlier:
-                if _k32driver.writes() > len(outputs) or driver._readings.get(self.name) is True:
+            if not driver._earlier:
+                if _k32driver.writes() > len(driver._outputs) or driver._readings.get(self.name) is True:
                     raise
                 return  # the start goes ahead without its "off"
-            function(**(earlier | members))
-        earlier.update(members)
-        if _USES_FOR_S and "for_s" in earlier:
-            earlier["for_s"] = 0
+            function(**(driver._earlier | members))
+        driver._earlier.update(members)
+        if _USES_FOR_S and "for_s" in driver._earlier:
+            driver._earlier["for_s"] = 0
 
     def write(self, percent: int, is_repetition: bool = False) -> int:
+        driver = self.driver
         others, self._others = self._others, None
         if not is_repetition or (others is not None and not self._is_renewal):
             self._seen = None
@@ -128,7 +128,7 @@ class Output:
         result = None
         try:
             result = others() if callable(others) else self.set(percent, others or {})
-        except excused:
+        except driver._excused:
             pass
         except Exception as error:
             self._error = driver._message(error)
@@ -141,8 +141,8 @@ class Output:
         return result or _DONE
 
     def publish(self) -> None:
-        driver._has_news = True
-        _k32driver.set_timer(driver._tick, 0)
+        self.driver._has_news = True
+        _k32driver.set_timer(self.driver._tick, 0)
 
     def observe(self, values: dict) -> None:
         if (value := values.get(self.name)) is not None:
@@ -151,7 +151,8 @@ class Output:
 
     def command(self, name: str, members: dict) -> tuple[int, str] | None:
         """Takes an action of the Device. As `send`, or None if it is not for this output."""
-        kinds = members_of(name)
+        driver = self.driver
+        kinds = members_of(driver, name)
         if name == "set":
             is_ours = (
                 "on" in members
@@ -168,15 +169,16 @@ class Output:
 
     def send(self, name: str, members: dict, function: Callable | None = None) -> tuple[int, str]:
         """Returns the status, and why it has failed. A refused command still turns the output off, if it asks to."""
+        driver = self.driver
         members, is_off = members.copy(), name == "set" and members.get("on") is False and len(members) > 1
         self._is_renewal = members.get("rule", 0) == _k32driver.state(self)[3]
         keeps_time = False
-        if _USES_FOR_S and "for_s" in members_of(name):
+        if _USES_FOR_S and "for_s" in members_of(driver, name):
             keeps_time = not (members.get("on") is True and members.get("for_s"))
         texts = _k32driver.split(name, members, keeps_time, self.dimmable)
         try:
-            check("set", members)
-            if _USES_FOR_S and texts[2] and not self.function and "for_s" in members_of("set"):
+            check(driver, "set", members)
+            if _USES_FOR_S and texts[2] and not self.function and "for_s" in members_of(driver, "set"):
                 members["for_s"] = 0  # the driver's own timer needs each renewal
             self._others = function or members
             result = _k32driver.send(self, *texts)
@@ -203,9 +205,9 @@ class Output:
             level = report["readings"] if report["ok"] else report.setdefault("output", {})
             level[self.name] = is_on if self._seen is None else self._seen
             if (_USES_DIMMABLE and self.dimmable) or (
-                _USES_BRIGHTNESS_PCT and "brightness_pct" in driver._readings
+                _USES_BRIGHTNESS_PCT and "brightness_pct" in self.driver._readings
             ):
-                level["brightness_pct"] = brightness or driver._readings["brightness_pct"]
+                level["brightness_pct"] = brightness or self.driver._readings["brightness_pct"]
 
     def describe(self, units: dict, actions: dict) -> str:
         """Adds its readings and actions. Returns further members of the description."""

@@ -23,7 +23,11 @@ if not _name:
     raise RuntimeError("kube32.driver works only in a Device: name this file as a driver in devices.yaml")
 _read = dict  # a Device with only actions is healthy
 _units, _actions, _readings, _entities, _own_settings = {}, {}, {}, {}, set()
-_output = _uart = None
+_output = _uart = None  # the first is the main output, or a group
+_outputs = {}  # by name
+_earlier = {}  # the latest value of each member that an output has given the action `set`
+_excused = ()  # the exceptions of a part that is only simulated
+_self = sys.modules[__name__]  # the parts receive it, because an object of its own would take more heap
 _error, _failures, _read_at, _has_news = "no reading yet", 0, 0, False
 _due_ms = _read_ms = _k32.uptime_ms()
 
@@ -105,7 +109,7 @@ def readings(**units: str) -> Callable:
         _units.update(units)
         _k32driver.set_timer(_tick, 0)
         if _actions:
-            sys.modules["kube32._driver_actions"].find_switch()
+            sys.modules["kube32._driver_actions"].find_switch(_self)
         return function
 
     return register
@@ -118,7 +122,7 @@ def action(name: str, **members: type) -> Callable:
     """
     from kube32._driver_actions import declare
 
-    return lambda function: declare(name, function, members)
+    return lambda function: declare(_self, name, function, members)
 
 
 def output(function: Callable | None = None, *, dimmable: bool = False) -> Callable:
@@ -129,7 +133,7 @@ def output(function: Callable | None = None, *, dimmable: bool = False) -> Calla
     from kube32._driver_switch import Output
 
     def register(function: Callable) -> Callable:
-        return Output.get("on").attach(function, dimmable)
+        return Output.get(_self, "on").attach(function, dimmable)
 
     return register(function) if function else register
 
@@ -141,14 +145,14 @@ def outputs(*names: str, type: str = "switch", dimmable: bool = False) -> Callab
     """
     from kube32._driver_outputs import declare
 
-    return lambda function: declare(names, type, function, dimmable)
+    return lambda function: declare(_self, names, type, function, dimmable)
 
 
 def entity(name: str, type: str = "sensor", device_class: str | None = None, **members: object) -> None:
     """Declares what a reading or an action is for Home Assistant and the web UI, such as a number with a range."""
     from kube32._driver_entities import declare
 
-    declare(name, type, device_class, members)
+    declare(_self, name, type, device_class, members)
 
 
 def update() -> None:
@@ -178,7 +182,7 @@ def _checked(values: dict) -> dict:
         if _variable("CALIBRATION_", name) or "scaled" in _entities.get(name, ()):
             from kube32._calibration import calibrate
 
-            calibrate(result, name)
+            calibrate(_self, result, name)
     return result
 
 
@@ -280,18 +284,18 @@ def _handle(head: bytes, body: bytes) -> None:
     if _output:
         _output.start()
     if path == b"describe":
-        _describe()
+        _describe(_self)
         return
     if path == b"metrics":
         from kube32._driver_metrics import serve
 
-        serve()
+        serve(_self)
         return
     status, refusal = 0, ""
     if path:
         status, refusal = 404, "no such path"
     elif method == b"POST" and (_actions or _output):
-        status, refusal = sys.modules["kube32._driver_actions"].act(body)
+        status, refusal = sys.modules["kube32._driver_actions"].act(_self, body)
     elif method != b"GET":
         status, refusal = 400, "the actions are: none" if method == b"POST" else "use GET or POST"
     report = _report(refusal)
@@ -314,7 +318,7 @@ def _handle(head: bytes, body: bytes) -> None:
 def _simulate(change: str) -> None:
     from kube32._driver_simulation import apply
 
-    apply(change)
+    apply(_self, change)
 
 
 if not 0 <= setting("max-age-s", 0.0) <= 604800:
