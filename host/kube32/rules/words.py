@@ -78,7 +78,8 @@ class Words:
             return [device._output(each) for each in names]
         if output in _outputs.further(device.entities) and not device.is_built_in:
             raise RulesError(
-                f"the driver of {name} does not make {output} an output; {device.upgrade_advice}"
+                f"the driver of {name} does not make {output} an output; {device.upgrade_advice}, "
+                "and in C list it in OUTPUT_ENTITIES"
             )
         raise unknown("output", output, names, name)
 
