@@ -37,7 +37,9 @@ def _number(device: Known, driver: str, key: str) -> float:
 
 
 def _in_cover(cover: Known, peers: Mapping[str, Obj]) -> Iterator[str]:
-    if (found := peers.get(str(cover.config.get("opener")))) is None:
+    if "." in (name := str(cover.config.get("opener"))):
+        yield f"opener: a cover cannot pulse {name}; make that the main output of its Device, and name the Device"
+    if (found := peers.get(name)) is None:
         return
     opener, pulse_ms = known(found), _number(cover, "cover", "pulse-ms")
     if not opener.takes("set", "on", "for_s"):

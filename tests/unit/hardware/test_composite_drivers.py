@@ -137,6 +137,11 @@ def test_a_change_of_mode_ends_manual_and_timed_commands():
     assert (room.after(3)["activity"], heater.is_high) == ("off", False)
 
 
+def test_deploy_says_that_an_opener_must_be_a_main_output():
+    door = device("garage", "cover", opener="relay.door")
+    assert "cannot pulse relay.door" in next(_peer_checks.problems(door, DEVICES, None))
+
+
 def test_deploy_checks_what_they_refer_to():
     sources = {"target": "{goal.value}", "temperature": "{air.temperature}", "output": "{heater.on}"}
     room = device("room", "thermostat", enabled="{relay.on}", **sources)
