@@ -22,6 +22,7 @@ DEVICES = f"""devices:
   lamp: {{driver: light, pins: {{pin: {LAMP}}}, config: {{active: low, brightness-pct: 50}}}}
   fan: {{driver: switch, pins: {{pin: {FAN}}}}}
 """
+STRIP = "  shelf: {driver: strip, pins: {pin: 15}, config: {pixels: 8}}\n"
 RULES = """numbers:
   demand: {min: 0, max: 10, initial: 5}
 rules:
@@ -103,6 +104,26 @@ def _container(pod):
 
 def _waits_for_safe_boot(pod):
     return _container(pod).get("state", {}).get("waiting", {}).get("reason") == "SafeBoot"
+
+
+def test_a_safe_boot_without_a_router_turns_a_strip_off(own_cluster):
+    board = Board(own_cluster, "worker")
+    project = own_cluster.folder / "house"
+    (project / "devices.yaml").write_text(DEVICES + STRIP)
+    own_cluster.cli("deploy", str(project), "--node", "card")
+    for _ in range(CONSTANTS.board_crashes - 1):
+        board.crash()
+        board.boot()
+        board.await_ready()
+    board.send("shelf", on=True)
+    board.crash()
+    # The strip's model needs the network. The node deletes this file after the black frame.
+    in_use = board.process.folder / "outputs/strips"
+    assert in_use.exists()
+
+    board.chip.set_access_point(False)
+    board.boot()
+    own_cluster.until("the strip is dark", lambda: not in_use.exists())
 
 
 @pytest.mark.parametrize("role", ["control plane", "worker"])
