@@ -326,5 +326,8 @@ if not 0 <= setting("max-age-s", 0.0) <= 604800:
 # Loaded now, because later the heap may have no free block of its size.
 from kube32._driver_description import describe as _describe  # noqa: E402
 
+# For the same reason, an empty job allocates the stack of the readings now.
+_k32.spawn(dict, False)
+_k32.join(0)
 _k32.hook(0, _handle)
 _k32driver.set_timer(_tick, 0)
