@@ -14,9 +14,9 @@ async def test_a_late_response_is_not_taken_for_that_of_the_next_request(cell):
     await cell.add_pod()
     request = cell.kubelets.request
 
-    async def slow_footprint(node, method, path):
+    async def slow_footprint(node, method, path, **options):
         await asyncio.sleep(4 if path.startswith("/footprint") else 0)
-        return await request(node, method, path)
+        return await request(node, method, path, **options)
 
     cell.kubelets.request = slow_footprint
     await cell.start()

@@ -108,7 +108,8 @@ def test_deploy_prints_its_results_before_its_error_in_one_pipe(user, monkeypatc
         stdout=subprocess.PIPE,
         text=True,
     )
-    lines = done.stdout.splitlines()
+    warning, *lines = done.stdout.splitlines()
+    assert "warning: not all pods can start now" in warning
     assert (lines[0], lines[-1]) == (
         "deployment.apps/hello created",
         "kube32-cli: deployment hello failed to start",
