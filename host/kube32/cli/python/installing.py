@@ -232,7 +232,8 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
     if boards and len(runtimes) >= _BOARD_RUNTIMES:
         raise CliError(
             f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
-            f"{' and '.join(runtimes)} are in use; delete the workloads of one, and deploy them again",
+            f"{' and '.join(runtimes)} are in use; delete the workloads of one, and deploy them again. "
+            "Checkpoints also use a runtime: see kubectl get checkpoints -A",
             1,
         )
     size = len(runtime.runtime().data)
