@@ -264,15 +264,21 @@ class Tls::Session final : public Stream {
                     .with_cause(ErrorCause::tls);
             }
         }
-        WorkTicket ticket;
-        if (!ticket.take(loop_, size_t(limits::tls_handshake_bytes))) {
-            co_await ticket.wait(loop_);
-        }
         // One that runs out of memory is wasted, and starves the others meanwhile.
         const auto work = has_small_records() ? memory::Work::queues : memory::Work::keeps;
-        for (uint32_t waited_ms = 0;
-             waited_ms < heap_wait_ms && !memory::has_free(work, limits::tls_handshake_bytes);
-             waited_ms += heap_poll_ms) {
+        WorkTicket ticket;
+        for (uint64_t until_ms = 0;;) {
+            if (!ticket.take(loop_, size_t(limits::tls_handshake_bytes))) {
+                co_await ticket.wait(loop_);
+            }
+            if (until_ms == 0) {
+                until_ms = loop_.now_ms() + heap_wait_ms;
+            }
+            if (memory::has_free(work, limits::tls_handshake_bytes) || loop_.now_ms() >= until_ms) {
+                break;
+            }
+            // A kept claim would hold up the work that frees memory, and expire as the handshake begins.
+            ticket.release();
             co_await loop_.sleep(heap_poll_ms);
         }
         int code = context_->set_up();
