@@ -20,8 +20,9 @@ from multidict import CIMultiDict, CIMultiDictProxy
 
 from kube32.api.http import BodyCut
 from kube32.api.listener.internals import has_unread_response, never_repeat
+from kube32.api.nodes._reuse import Reuse
 from kube32.api.nodes.names import node_server_name
-from kube32.api.nodes.small_records import IdleLimit, offer_small_records
+from kube32.api.nodes.small_records import offer_small_records
 from kube32.api.status import ApiFailure, not_found
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.formats.abandoned_requests import ResettingResponse
@@ -278,15 +279,16 @@ class _CheckedConnector(aiohttp.TCPConnector):
 
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)
-        self._idle_limit = IdleLimit()
+        self._reuse = Reuse()
         self._used: weakref.WeakSet[object] = weakref.WeakSet()
 
     async def connect(self, *arguments: Any, **options: Any) -> aiohttp.connector.Connection:
         _IS_REUSED.set(False)
         while True:
-            connection = await super().connect(*arguments, **options)
+            async with self._reuse.turn():
+                connection = await super().connect(*arguments, **options)
             if connection.protocol is None or not has_unread_response(connection.protocol):
-                self._idle_limit.watch(connection)
+                self._reuse.watch(connection)
                 if connection.protocol is not None:
                     _IS_REUSED.set(connection.protocol in self._used)
                     self._used.add(connection.protocol)
