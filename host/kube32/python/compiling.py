@@ -8,7 +8,7 @@ from typing import Any
 
 import wasmtime
 
-from kube32.contract import NAMES
+from kube32.contract import NAMES, limits_for
 from kube32.formats.wasm_module import parse_module
 from kube32.sdk.errors import SdkError
 from kube32.wasm._constants import lowered
@@ -36,7 +36,7 @@ def load(runtime: bytes, cache: Path | None = None) -> tuple[Any, Any]:
         except wasmtime.WasmtimeError:  # made for another processor
             pass
     if NAMES.constants_section.encode() in runtime:
-        runtime = lowered(runtime, parse_module(runtime))
+        runtime = lowered(runtime, parse_module(runtime, limits_for("sim")))
     module = wasmtime.Module(engine, runtime)
     files.put(key, bytes(module.serialize()))
     return engine, module
