@@ -13,9 +13,7 @@ static void drive(void) {
     const uint32_t brightness = main_output.brightness;
     uint32_t duty = main_output.is_on * brightness * (is_linear ? 100 : brightness) * FULL_DUTY / 10000;
     int32_t error = k32_pwm_set(pin, hz, is_active_low ? FULL_DUTY - duty : duty);
-    failure = error == K32_ERR_BUSY ? "all PWM outputs of the board are in use"
-              : error               ? "the pin cannot be written"
-                                    : 0;
+    failure = error == K32_ERR_BUSY ? "all PWM outputs are in use" : error ? "the pin cannot be written" : 0;
 }
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
