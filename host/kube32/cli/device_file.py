@@ -120,7 +120,7 @@ def _as_label(written: str) -> str:
 
 
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
-    given = fields.mapping(root, file.name, ("devices", "node", "name", "program", "programNode", "defaults"))
+    given = fields.mapping(root, file.name, load("project.yaml")["fields"])
     _check_program(given, Project(file.parent))
     if given.keys() == {"defaults"}:
         return []
