@@ -1,4 +1,4 @@
-"""Reads and writes the backup file, a ZIP archive (docs/internals/backups.md)."""
+"""Reads and writes the backup file, a ZIP archive (docs/internals/formats.md)."""
 
 import hashlib
 import re

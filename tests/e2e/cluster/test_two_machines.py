@@ -1,4 +1,4 @@
-"""docs/guide/two-machines.md as it is typed at two computers, and what their network does to them."""
+"""docs/guide/clusters.md as it is typed at two computers, and what their network does to them."""
 
 import json
 import re
@@ -13,7 +13,7 @@ from tests.e2e.support.machines import Machine, two_machines
 from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
 
-GUIDE = (ROOT / "docs" / "guide" / "two-machines.md").read_text(encoding="utf-8")
+GUIDE = (ROOT / "docs" / "guide" / "clusters.md").read_text(encoding="utf-8")
 TYPED = re.compile(r"^(desk|laptop)\$ (.*)\n((?:(?!desk\$|laptop\$|```).*\n)*)", re.M)
 TEN_HOURS_S = 36_000
 

@@ -43,7 +43,7 @@ def site(debian, tmp_path_factory):
 
 
 def test_the_image_of_kube32_runs_as_the_manual_says(site):
-    manifest = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/guide/container.md").read_text(), re.DOTALL)[1]
+    manifest = re.search(r"```yaml\n(.*?)```", (ROOT / "docs/guide/clusters.md").read_text(), re.DOTALL)[1]
     data = site.folder / "a/var/lib/kube32"
     data.mkdir()
     os.chown(data, 1000, 1000)

@@ -7,7 +7,7 @@ from typing import Any
 from kube32.contract import K32L, K32S, LIMITS, PROFILES, limits_for, text
 
 PAGE = (Path(__file__).parents[3] / "docs" / "internals" / "formats.md").read_text(encoding="utf-8")
-DOC, JOURNAL = PAGE.split("\n# K32L")
+DOC, JOURNAL = PAGE.split("\n## ")[1:3]
 SIZES = {"u8": 1, "u16": 2, "u32": 4, "u64": 8}
 
 

@@ -35,10 +35,10 @@ DESCRIPTIONS = {
     "KUBERNETES_SERVICE_HOST": "API server host, when a Kairon component runs in a Kubernetes pod.",
     "KUBERNETES_SERVICE_PORT": "API server port, when a Kairon component runs in a Kubernetes pod.",
     "NODE_NAME": "Default for `kairon-node --name`.",
-    "KUBE32_REPOSITORY": "Where `setup` looks for [released images](firmware-sources.md). Empty disables the lookup.",
+    "KUBE32_REPOSITORY": "Where `setup` looks for [released images](../guide/flashing.md#released-images). Empty disables the lookup.",
     "PLATFORMIO_CORE_DIR": "PlatformIO's data directory. Default: `~/.platformio`.",
     "SOURCE_DATE_EPOCH": "Timestamp for reproducible output of `kube32-build release`.",
-    "SYSTEMDRIVE": "On Windows, the drive of a [substitute build folder](firmware-sources.md#build-folders).",
+    "SYSTEMDRIVE": "On Windows, the drive of a [substitute build folder](../guide/install.md#build-folders).",
 }
 _READ = re.compile(r'(?:environ(?:ment)?(?:\.get\(|\[)|getenv\()"([A-Z][A-Z0-9_]+)"')
 _NAMED = re.compile(r' = "((?:KUBE32|KAIRON)_[A-Z0-9_]+)"')

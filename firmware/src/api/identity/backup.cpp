@@ -1,5 +1,5 @@
 // POST /apis/kube32.io/v1/backup streams the cluster's state as it is stored. kube32-cli makes a backup file
-// of it; docs/internals/backups.md describes the stream.
+// of it; docs/internals/formats.md describes the stream.
 #include "kube32/api/data/module_store.hpp"
 #include "kube32/api/identity/access.hpp"
 #include "kube32/generated/names.hpp"

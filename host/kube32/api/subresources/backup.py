@@ -1,4 +1,4 @@
-"""Handles POST /apis/kube32.io/v1/backup, which streams the cluster's state (docs/internals/backups.md)."""
+"""Handles POST /apis/kube32.io/v1/backup, which streams the cluster's state (docs/internals/formats.md)."""
 
 import asyncio
 from collections import deque

@@ -1,4 +1,4 @@
-"""The stream of a cluster backup (docs/internals/backups.md). It stays in memory, and no credential is reported."""
+"""The stream of a cluster backup (docs/internals/formats.md). It stays in memory, and no credential is reported."""
 
 import hashlib
 import io
