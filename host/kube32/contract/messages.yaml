@@ -259,6 +259,7 @@ reasons:
 statuses:
   firewall:          "[FIREWALL] denied {function}: the pod does not request {grant}"
   firewall_unit:     "[FIREWALL] denied {function}({unit}): the pod's grants do not cover this pin, channel, bus or address"
+  event_too_large:   "[LIMIT] a message of {size} bytes was not published: this node's limit is {limit} bytes"
   args_unused:       "[kube32] command and args have no effect: the module does not import WASI's args_get"
   no_response:       "[kube32] no response to {method} {target}: k32_handle returned without k32_resp_begin"
   no_buffer:         "[kube32] no response to {method} {target}: k32_alloc returned no buffer for the request"

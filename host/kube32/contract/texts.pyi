@@ -1281,6 +1281,8 @@ class Statuses:
         """[FIREWALL] denied {function}: the pod does not request {grant}"""
     def firewall_unit(self, *, function: object, unit: object) -> str:
         """[FIREWALL] denied {function}({unit}): the pod's grants do not cover this pin, channel, bus or address"""
+    def event_too_large(self, *, size: object, limit: object) -> str:
+        """[LIMIT] a message of {size} bytes was not published: this node's limit is {limit} bytes"""
     def args_unused(self) -> str:
         """[kube32] command and args have no effect: the module does not import WASI's args_get"""
     def no_response(self, *, method: object, target: object) -> str:

@@ -3,6 +3,7 @@
 #include "host_call.hpp"
 
 #include "kube32/formats/utf8.hpp"
+#include "kube32/generated/messages.hpp"
 
 namespace kube32::wasm {
 
@@ -16,6 +17,11 @@ uint64_t HostCall::publish(uint32_t most) {
     if (a[1] == 0 || a[1] > topic_bytes || a[3] > most || !memory.holds(a[0], a[1]) ||
         !memory.holds(a[2], a[3]) || !is_utf8(text(a[0], a[1]))) {
         return result(K32_ERR_INVAL);
+    }
+    // The error is that of the rate limit, so only the log can tell the two apart.
+    if (a[3] > limits::pod_payload_bytes && is_first_denial()) {
+        services().log(filled(kube32::text::statuses::event_too_large,
+                              {Field(unsigned(a[3])), Field(unsigned(limits::pod_payload_bytes))}));
     }
     const int32_t error = services().publish(text(a[0], a[1]), bytes(a[2], a[3]));
     return result(error < 0 ? error : int32_t(a[3]));

@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable
 from functools import partial
 
-from kube32.contract import ABI, Limits
+from kube32.contract import ABI, Limits, text
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.abi.state import Interrupted, signed, utf8
 from kube32.wasm.host import HostServices
@@ -31,6 +31,8 @@ class EventFunctions:
         self._channels = services.channels
         self._memory = memory
         self._name_bytes = limits.pod_channel_name_bytes
+        self._payload_bytes = limits.pod_payload_bytes
+        self._has_logged_size = False
         self._firewall = firewall
         self._sleep = sleep
 
@@ -58,6 +60,10 @@ class EventFunctions:
         name = utf8(self._memory.read(topic, topic_length))
         if name is None:
             return _INVAL
+        # The error is that of the rate limit, so only the log can tell the two apart.
+        if length > self._payload_bytes and not self._has_logged_size:
+            self._has_logged_size = True
+            self._services.log(text.statuses.event_too_large(size=length, limit=self._payload_bytes))
         taken = self._services.publish(name, self._memory.read(data, length))
         return taken if taken < 0 else length
 
