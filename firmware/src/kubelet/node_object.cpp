@@ -223,7 +223,8 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     put_or_remove(text, old["annotations"], names::ann_capabilities, capabilities);
     if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
         std::array<char, 32> mops{};
-        snprintf(mops.data(), mops.size(), "%.1f", now.mops);
+        const auto tenths = unsigned(now.mops * 10 + 0.5); // a chip's printf has no floating point
+        snprintf(mops.data(), mops.size(), "%u.%u", tenths / 10, tenths % 10);
         text.put(names::ann_interp_mops, mops.data());
     }
     if (options.firmware != nullptr) {
