@@ -12,6 +12,12 @@
 using namespace kube32;
 
 TEST_CASE("twelve frames and the driver's blocks take no heap, and further ones do") {
+    const size_t at_start = mallinfo2().uordblks;
+    void *without_slots = board::allocate_for_driver(1700);
+    CHECK(mallinfo2().uordblks > at_start);
+    board::free_frame(without_slots);
+    static uint8_t slow[7632], fast[8168];
+    board::use_frame_memory(slow, fast);
     for (int round = 0; round < 2; round++) {
         std::vector<std::span<char>> blocks;
         blocks.reserve(32);
