@@ -55,6 +55,7 @@ COMPONENTS = (
     "mbedtls",
     "nvs_flash",
     "soc",
+    "spi_flash",
     "vfs",
 )
 COMPONENTS_OF_NETWORK = {"wifi": ("esp_wifi",), "ethernet": ("esp_eth",)}
@@ -66,6 +67,13 @@ OTHER_NETWORK = {"wifi": "ethernet.cpp", "ethernet": "wifi.cpp"}
 QEMU_S3_SOURCE = "platform/esp32s3/qemu_flash.cpp"
 COMPILED_ALONE = ("platform/", "src/wasm/interpreter.cpp")
 ALWAYS_INTERNAL_BYTES = 256
+# Their wrappers are in flash_clock.cpp.
+_PSRAM_PROBE = (
+    "esp_psram_impl_enable",
+    "mspi_timing_enter_low_speed_mode",
+    "mspi_timing_enter_high_speed_mode",
+    "mspi_timing_psram_tuning",
+)
 
 
 def default_folder(board: Board) -> Path:
@@ -194,6 +202,10 @@ def _wrapped(board: Board) -> list[str]:
         "poll",
         "mbedtls_strerror",
         "esp_reset_reason",
+        "esp_panic_handler",
+        "_printf_float",
+        "_scanf_float",
+        *(_PSRAM_PROBE if board.chip == "esp32s3" and not board.is_emulated else ()),
         *(("esp_psram_init",) if _has_large_data_cache(board) else ()),
         *(("heap_caps_aligned_alloc", "sdmmc_init_spi_crc") if "sd" in board.components else ()),
         *(("lwip_connect",) if board.is_emulated else ()),
