@@ -1,6 +1,7 @@
 // The console's commands.
 #include "commands.hpp"
 
+#include "last_crash.hpp"
 #include "peripherals.hpp"
 #include "settings.hpp"
 
@@ -132,6 +133,9 @@ std::string Commands::facts_of(std::string_view command) const {
         }
         if (network != nullptr) {
             facts.emplace_back("networkState", Network::name_of(network->state()));
+        }
+        if (std::string crash = last_crash(machine_); !crash.empty()) {
+            facts.emplace_back("lastCrash", std::move(crash));
         }
     }
     for (auto &fact : machine_.facts(command)) {

@@ -2,6 +2,7 @@
 #include "worker.hpp"
 
 #include "join.hpp"
+#include "last_crash.hpp"
 #include "role.hpp"
 #include "settings.hpp"
 
@@ -98,6 +99,7 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
             kubelet.set_reset_reason(std::move(value));
         }
     }
+    report_crash(machine, kubelet);
     if (options.is_safe_boot) { // it never becomes Ready
         commands.note_state(safe_boot_state());
     }

@@ -84,6 +84,7 @@ void Events::add(const client::Object &about, std::string part, std::string_view
     }
     event.lines += is_combined ? words(text::events_combined::message, message) : message;
     std::string(event.lines).swap(event.lines); // without exceptions, shrink_to_fit does nothing
+    last_key_ = event.key;
     waiting_.push_back(std::move(event));
     if (!is_writing_) {
         is_writing_ = true;
@@ -139,6 +140,17 @@ async::Task<void> Events::written() {
     while (is_writing_) {
         co_await loop_.sleep(event_look_ms);
     }
+}
+
+async::Task<bool> Events::confirm_last() {
+    const auto is_it = [key = last_key_](const Written &entry) { return entry.key == key; };
+    while (std::none_of(written_.begin(), written_.end(), is_it)) {
+        if (!is_writing_) {
+            co_return false;
+        }
+        co_await loop_.sleep(event_look_ms);
+    }
+    co_return true;
 }
 
 async::Task<client::Answer> Events::write_one(const Event &event) {

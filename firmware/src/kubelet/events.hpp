@@ -35,6 +35,8 @@ class Events {
     }
     // Returns when what was told is written, or dropped.
     async::Task<void> written();
+    // Waits for the Event that was queued last. False if it was dropped.
+    async::Task<bool> confirm_last();
 
   private:
     // What is remembered is only compared: a number takes less than a text.
@@ -77,6 +79,7 @@ class Events {
     std::list<Event> waiting_;
     std::vector<Written> written_; // the latest last
     std::vector<Similar> similar_;
+    uint64_t last_key_ = 0;
     uint32_t serial_ = 0;
     bool is_writing_ = false;
     async::Tasks tasks_;

@@ -136,6 +136,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     void resume() { roster_.resume(); }
     void set_address(const std::string &ip) { node_.facts.ip = options_.ip = ip; }
     void set_reset_reason(std::string reason) { node_.reset_reason = std::move(reason); }
+    void report_crash(std::string description, std::function<void()> on_written) {
+        tasks_.spawn(write_crash(std::move(description), std::move(on_written)));
+    }
     Error connect(net::Tls *tls) {
         server_.emplace(loop_, endpoints_, tls);
         Error error;
@@ -229,6 +232,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                                 const std::string &payload, std::string_view only);
     async::Task<void> collect_states();
     async::Task<void> become_ready();
+    async::Task<void> write_crash(std::string description, std::function<void()> on_written);
 
     uint64_t used_bytes() const;
 
@@ -326,6 +330,23 @@ uint64_t Kubelet::State::used_bytes() const {
     return sum;
 }
 
+async::Task<void> Kubelet::State::write_crash(std::string description, std::function<void()> on_written) {
+    constexpr uint32_t crash_retry_ms = 30000;
+    if (!options_.is_safe_boot) {
+        co_await ready.wait();
+    }
+    while (true) {
+        co_await events_.written(); // a full queue would drop it
+        events_.tell_of_node(events::FirmwareCrashed, description);
+        const bool is_written = co_await events_.confirm_last();
+        if (is_written) {
+            on_written();
+            co_return;
+        }
+        co_await loop_.sleep(crash_retry_ms);
+    }
+}
+
 async::Task<void> Kubelet::State::collect_states() {
     co_await ready.wait();
     while (true) {
@@ -386,6 +407,10 @@ Error Kubelet::connect(net::Tls *server) {
 
 void Kubelet::set_reset_reason(std::string reason) {
     state_->set_reset_reason(std::move(reason));
+}
+
+void Kubelet::report_crash(std::string description, std::function<void()> on_written) {
+    state_->report_crash(std::move(description), std::move(on_written));
 }
 
 async::Signal &Kubelet::ready() {

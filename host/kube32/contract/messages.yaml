@@ -191,6 +191,7 @@ events:
   PlaintextEgress:  {type: Warning, message: "This node has no TLS: its pods' https:// calls are readable on their way to the control plane"}
   FirmwareUpdating: {message: "Rebooting into firmware {version} (slot {slot}), pending verification"}
   FirmwareUpdated:  {message: "Firmware {version} is verified: the node has been Ready for {seconds} s"}
+  FirmwareCrashed:  {type: Warning, message: "The firmware crashed: {description}"}
   FirmwareRolledBack: {type: Warning, message: "Firmware {version} was rolled back: {cause}"}
   ScalingReplicaSet: {message: "Scaled {direction} replica set {name} from {before} to {now}"}
   FailedCreate:     {type: Warning, message: "Error creating: {cause}"}

@@ -56,6 +56,7 @@ EventName: TypeAlias = Literal[
     "PlaintextEgress",
     "FirmwareUpdating",
     "FirmwareUpdated",
+    "FirmwareCrashed",
     "FirmwareRolledBack",
     "ScalingReplicaSet",
     "FailedCreate",
@@ -937,6 +938,8 @@ class Roles:
         """expected a port other than the API server's and the kubelet's, such as 6480"""
     def bad_budget(self, *, least: object, most: object) -> str:
         """expected a size from {least}Ki to {most}Ki"""
+    def bad_technique(self, *, names: object) -> str:
+        """expected one or more of {names}"""
     def budget_of_worker(self) -> str:
         """only a control plane has this setting: a worker gives its pods all the memory that it can"""
     def no_requests(self) -> str:

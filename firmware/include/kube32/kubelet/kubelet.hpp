@@ -70,6 +70,8 @@ class Kubelet {
     Error connect(net::Tls *server);
     // Why the chip was last reset, for those who read the node's log.
     void set_reset_reason(std::string reason);
+    // Writes the Event FirmwareCrashed in the background, and calls `on_written` once the cluster has it.
+    void report_crash(std::string description, std::function<void()> on_written);
     async::Signal &ready();
     bool is_ready() const;
     uint16_t port() const;
