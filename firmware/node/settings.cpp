@@ -80,6 +80,9 @@ Error check(std::string_view command, std::string_view value) {
     if (command == "BOARD" && hardware::find_layout(value) == nullptr) {
         return wrong(text::hardware::unknown_board, hardware::layout_names());
     }
+    if (command == "DISABLE" && !parse_techniques(value)) {
+        return wrong(text::roles::bad_technique, technique_names(technique::all));
+    }
     if (command == "PLAIN" && !read_plain_port(value)) {
         return wrong(text::roles::bad_port);
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "machine.hpp"
+#include "techniques.hpp"
 
 namespace kube32::node {
 
@@ -22,6 +23,7 @@ inline constexpr Setting settings[] = {
     {"BOARD", "<board>", "board"},
     {"PLAIN", "<port>", "plain"},
     {"BUDGET", "<size>", "budget"},
+    {"DISABLE", "<techniques>", disable_setting},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
 };
 inline constexpr std::string_view wifi_password = "wifi_pass";

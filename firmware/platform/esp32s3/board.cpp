@@ -6,15 +6,19 @@
 #include "app_slots.hpp"
 #include "console.hpp"
 #include "control_plane.hpp"
+#include "crash.hpp"
 #include "files.hpp"
+#include "flash_clock.hpp"
 #include "hardware.hpp"
 #include "heap.hpp"
 #include "network.hpp"
 #include "reset.hpp"
 #include "settings.hpp"
 #include "storage.hpp"
+#include "switches.hpp"
 #include "tasks.hpp"
 
+#include "node/last_crash.hpp"
 #include "node/settings.hpp"
 #include "node/supervisor.hpp"
 #include "node/updates.hpp"
@@ -31,7 +35,6 @@
 #include "kube32/platform/system.hpp"
 
 #include <esp_attr.h>
-#include <esp_debug_helpers.h>
 #include <esp_mac.h>
 #include <esp_system.h>
 #include <esp_task_wdt.h>
@@ -49,6 +52,7 @@ namespace {
 
 constexpr uint16_t kubelet_port = 7000;
 constexpr uint32_t beat_ms = 500;
+constexpr const char *node_task = "k32_node";
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
@@ -60,6 +64,27 @@ std::string mac() {
     std::array<uint8_t, 6> bytes{};
     esp_efuse_mac_get_default(bytes.data());
     return hex(bytes);
+}
+
+node::Techniques configured_switches() {
+    return node::parse_techniques(setting(node::disable_setting)).value_or(0);
+}
+
+// If one more crash leads to a safe boot, that boot must know it before it can read the reset reason.
+void prepare_for_crash(node::Techniques configured) {
+    const bool is_next_safe = safe_boot.crashes() + 1 >= limits::board_crashes;
+    disable_in_next_boot(is_next_safe ? node::technique::dispensable : configured);
+}
+
+kubelet::Facts status_facts() {
+    kubelet::Facts facts{{"mac", mac()}, {"reset", std::string(node::name_of(last_reset()))}};
+    if (const auto mhz = flash_clock_mhz()) {
+        facts.emplace_back("flashMhz", decimal(*mhz));
+    }
+    if (disabled_techniques() != 0) {
+        facts.emplace_back("disabled", node::technique_names(disabled_techniques()));
+    }
+    return facts;
 }
 
 node::Options options();
@@ -76,8 +101,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
     node::Network *network() override { return &network_; }
     std::string address(const net::Place &) const override { return own_address(); }
     kubelet::Facts facts(std::string_view command) const override {
-        return command == "STATUS"
-                   ? kubelet::Facts{{"mac", mac()}, {"reset", std::string(node::name_of(last_reset()))}}
+        return command == "STATUS"  ? status_facts()
                : command == "HEAP"  ? heap_facts()
                : command == "TASKS" ? task_facts()
                : command == "NET"   ? network_facts()
@@ -106,8 +130,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
     void abort() override {
         // The other core's backtrace is taken at this task's priority, which must exceed a spinning task's.
         vTaskPrioritySet(nullptr, configMAX_PRIORITIES - 1);
-        esp_backtrace_print_all_tasks(32); // where it waits, and for whom
-        esp_system_abort("the node's task is stuck");
+        abort_for_task(node_task, "the node's task is stuck");
     }
     kubelet::Facts network_facts() const {
         kubelet::Facts facts = link_facts(network_);
@@ -121,8 +144,10 @@ class Chip final : public node::Machine, node::Supervisor::System {
 
 // Shows that the loop turns, and uses its idle time.
 async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Commands &commands) {
+    const node::Techniques configured = configured_switches();
     while (true) {
         supervisor.heartbeat();
+        prepare_for_crash(configured);
         if (const node::ControlPlaneStatus *plane = commands.control_plane()) {
             supervisor.served(plane->last_request_ms());
         }
@@ -199,6 +224,7 @@ void live(void *argument) {
     background.spawn(updates.judge(loop));
     loop.run(run_role(loop, std::move(told), chip, commands));
     vTaskDelay(pdMS_TO_TICKS(200)); // the console's last answer
+    disable_in_next_boot(configured_switches());
     esp_restart();
 }
 
@@ -224,6 +250,17 @@ void run() {
     tell_heap("start");
     open_settings();
     static Chip chip;
+    if (const std::string crash = take_crash(); !crash.empty()) {
+        node::store_crash(chip, crash);
+    }
+    const node::Techniques configured = configured_switches();
+    if (!apply_switches(configured, chip.supervisor().is_safe_boot(), last_reset())) {
+        esp_restart();
+    }
+    prepare_for_crash(configured);
+    if (disabled_techniques() != 0) {
+        chip.report("disabled in this boot: " + node::technique_names(disabled_techniques()));
+    }
     if (platform::has_external_ram()) {
         start_storage();
     }
@@ -236,8 +273,8 @@ void run() {
     memory::set_reserve(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();
     start_task(
-        {"k32_node", is_control_plane ? control_plane_stack_bytes : node_stack_bytes, 5, 1, is_external},
-        live, &chip);
+        {node_task, is_control_plane ? control_plane_stack_bytes : node_stack_bytes, 5, 1, is_external}, live,
+        &chip);
     tell_heap("flash");
     start_tcp_ip();
     has_tcp_ip = true;

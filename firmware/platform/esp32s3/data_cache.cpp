@@ -1,6 +1,7 @@
 // An image that may find PSRAM starts with a data cache of 64 KiB. If it finds none, half of that SRAM
 // returns to the heap, where pods need it.
 #include "heap.hpp"
+#include "switches.hpp"
 
 #include <sdkconfig.h>
 
@@ -13,7 +14,7 @@
 
 namespace {
 
-constexpr uint32_t bank_bytes = 32 * 1024;
+constexpr uint32_t bank_bytes = kube32::board::cache_bank_bytes;
 constexpr intptr_t lower_bank = 0x3FCF0000; // the smaller cache uses only the upper one
 
 bool is_lower_bank_free;
@@ -26,7 +27,7 @@ extern "C" esp_err_t __real_esp_psram_init();
 // ESP-IDF calls this on one core, before interrupts and the heap exist. Without PSRAM no cache line is dirty.
 extern "C" IRAM_ATTR esp_err_t __wrap_esp_psram_init() {
     const esp_err_t error = __real_esp_psram_init();
-    if (error != ESP_OK) {
+    if (error != ESP_OK && kube32::board::may_use_early(kube32::node::technique::cache_resize)) {
         const uint32_t autoload = Cache_Suspend_DCache();
         rom_config_data_cache_mode(bank_bytes, CONFIG_ESP32S3_DCACHE_ASSOCIATED_WAYS,
                                    CONFIG_ESP32S3_DATA_CACHE_LINE_SIZE);

@@ -1,6 +1,9 @@
 // What is free of the chip's memory.
 #include "heap.hpp"
 
+#include "frame_memory.hpp"
+#include "switches.hpp"
+
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
@@ -61,8 +64,14 @@ size_t psram_bytes() {
 size_t pod_memory_bytes() {
     const size_t psram = psram_bytes();
     const uint64_t own = limits::node_psram_own_bytes + limits::pod_stack_bytes;
-    return size_t(psram == 0 ? internal_pod_bytes
-                             : std::min<uint64_t>(limits::node_memory_bytes, psram - own));
+    if (psram != 0) {
+        return size_t(std::min<uint64_t>(limits::node_memory_bytes, psram - own));
+    }
+    // The pods give up the memory that a disabled technique would have saved.
+    constexpr size_t rtc_bytes = (frame_slots * frame_slot_bytes + driver_memory_bytes + 1023) / 1024 * 1024;
+    size_t forgone = is_disabled(node::technique::rtc_buffers) ? rtc_bytes : 0;
+    forgone += is_disabled(node::technique::cache_resize) ? cache_bank_bytes : 0;
+    return internal_pod_bytes - std::min<size_t>(forgone, internal_pod_bytes);
 }
 
 size_t largest_internal_bytes() {

@@ -5,6 +5,8 @@
 
 namespace kube32::board {
 
+inline constexpr uint32_t cache_bank_bytes = 32 * 1024;
+
 // Once, at boot (data_cache.cpp).
 void add_unused_cache_to_heap();
 size_t psram_bytes();

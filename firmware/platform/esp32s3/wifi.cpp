@@ -2,7 +2,9 @@
 #include "network.hpp"
 
 #include "frame_memory.hpp"
+#include "rtc_memory.hpp"
 #include "settings.hpp"
+#include "switches.hpp"
 
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
@@ -136,11 +138,18 @@ esp_err_t ask_gateway(void *) {
 // Without PSRAM, the blocks that ESP-IDF would allow there come from RTC memory. They need no DMA.
 esp_err_t initialize_driver() {
     wifi_init_config_t config = WIFI_INIT_CONFIG_DEFAULT();
+    if (is_disabled(node::technique::wpa3)) {
+        config.feature_caps &= ~uint64_t(CONFIG_FEATURE_WPA3_SAE_BIT);
+    }
     if (platform::has_external_ram()) {
         return esp_wifi_init(&config);
     }
     config.dynamic_rx_buf_num = config.static_rx_buf_num; // each is freed once it is copied
     config.dynamic_tx_buf_num = 12;
+    if (is_disabled(node::technique::rtc_buffers)) {
+        return esp_wifi_init(&config);
+    }
+    use_frame_memory(free_slow_rtc_memory(), free_fast_rtc_memory());
     wifi_osi_funcs_t &system = *config.osi_funcs;
     const auto allocate_zeroed = system._wifi_zalloc;
     system._free = free_frame;

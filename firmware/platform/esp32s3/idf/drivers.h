@@ -25,6 +25,8 @@ enum {
 enum { GPIO_IN_REG, GPIO_IN1_REG };
 
 // --- esp_private/cache_utils.h
+void spi_flash_disable_cache(uint32_t core, uint32_t *state);
+void spi_flash_restore_cache(uint32_t core, uint32_t state);
 void spi_flash_op_lock();
 void spi_flash_op_unlock();
 

@@ -24,6 +24,7 @@ const char *esp_err_to_name(esp_err_t code);
 // --- sdkconfig.h
 #define CONFIG_SECURE_SIGNED_ON_UPDATE_NO_SECURE_BOOT 1
 #define CONFIG_SECURE_SIGNED_APPS_RSA_SCHEME 1
+#define CONFIG_IDF_TARGET_ESP32S3 1
 #define CONFIG_SPIRAM 1
 #define CONFIG_ESP32S3_DATA_CACHE_64KB 1
 #define CONFIG_ESP32S3_DATA_CACHE_LINE_SIZE 32
@@ -36,9 +37,18 @@ const char *esp_err_to_name(esp_err_t code);
 #endif
 
 // --- soc/soc.h
+#define SOC_RTC_DATA_HIGH 0x50002000
 #define DR_REG_MMU_TABLE 0x600C5000
 uint32_t REG_READ(uint32_t address);
 void REG_WRITE(uint32_t address, uint32_t value);
+
+// --- soc/spi_mem_reg.h
+#define SPI_MEM_CLOCK_REG(unit) (0x60003014 - (unit) * 0x1000)
+#define SPI_MEM_CORE_CLK_SEL_REG(unit) (0x600030EC - (unit) * 0x1000)
+#define SPI_MEM_CORE_CLK_SEL 3
+#define SPI_MEM_CLK_EQU_SYSCLK (1U << 31)
+#define SPI_MEM_CLKCNT_N 0xFF
+#define SPI_MEM_CLKCNT_N_S 16
 
 // --- soc/ext_mem_defs.h
 #define SOC_MMU_INVALID (1U << 14)
@@ -55,8 +65,6 @@ const esp_app_desc_t *esp_app_get_description();
 
 // --- esp_attr.h
 #define RTC_NOINIT_ATTR
-#define RTC_FAST_ATTR
-#define RTC_SLOW_ATTR
 #define IRAM_ATTR
 
 // --- esp_cpu.h
@@ -65,8 +73,29 @@ void *esp_cpu_get_sp();
 
 // --- esp_debug_helpers.h
 esp_err_t esp_backtrace_print_all_tasks(int depth);
+struct esp_backtrace_frame_t {
+    uint32_t pc, sp, next_pc;
+};
+bool esp_backtrace_get_next_frame(esp_backtrace_frame_t *frame);
+
+// --- esp_cpu_utils.h
+uint32_t esp_cpu_process_stack_pc(uint32_t return_address);
+
+// --- xtensa_context.h
+struct XtExcFrame {
+    long pc, a0, a1;
+};
+
+// --- esp_private/panic_internal.h
+struct panic_info_t {
+    const char *reason;
+    const void *frame;
+};
+extern bool g_panic_abort;
+extern char *g_panic_abort_details;
 
 // --- esp_memory_utils.h
+bool esp_stack_ptr_is_sane(uint32_t address);
 bool esp_ptr_external_ram(const void *pointer);
 
 // --- esp_random.h
@@ -169,6 +198,8 @@ struct TaskStatus_t {
     uint32_t usStackHighWaterMark;
 };
 TaskHandle_t xTaskGetCurrentTaskHandle();
+TaskHandle_t xTaskGetHandle(const char *name);
+void vTaskSuspend(TaskHandle_t task);
 void taskYIELD();
 void vTaskDelay(TickType_t ticks);
 #define configMAX_PRIORITIES 25
@@ -176,6 +207,12 @@ void vTaskPrioritySet(TaskHandle_t task, UBaseType_t priority);
 void vTaskGetInfo(TaskHandle_t task, TaskStatus_t *into, BaseType_t stack, eTaskState state);
 UBaseType_t uxTaskGetNumberOfTasks();
 UBaseType_t uxTaskGetSystemState(TaskStatus_t *into, UBaseType_t size, configRUN_TIME_COUNTER_TYPE *total);
+
+// --- esp_private/freertos_debug.h
+struct TaskSnapshot_t {
+    StackType_t *pxTopOfStack;
+};
+BaseType_t vTaskGetSnapshot(TaskHandle_t task, TaskSnapshot_t *snapshot);
 
 // --- freertos/idf_additions.h
 BaseType_t xTaskCreatePinnedToCoreWithCaps(TaskFunction_t work, const char *name, uint32_t stack_bytes,
@@ -406,8 +443,10 @@ struct wifi_init_config_t {
     int static_rx_buf_num;
     int dynamic_rx_buf_num;
     int dynamic_tx_buf_num;
+    uint64_t feature_caps;
 };
-#define WIFI_INIT_CONFIG_DEFAULT() {&g_wifi_osi_funcs, 4, 32, 32}
+#define CONFIG_FEATURE_WPA3_SAE_BIT 1
+#define WIFI_INIT_CONFIG_DEFAULT() {&g_wifi_osi_funcs, 4, 32, 32, 1}
 constexpr esp_err_t ESP_ERR_WIFI_STATE = 0x3006;
 enum wifi_mode_t { WIFI_MODE_NULL, WIFI_MODE_STA };
 enum wifi_interface_t { WIFI_IF_STA };

@@ -11,6 +11,7 @@ unreadable: "the control plane's storage is unreadable, so nothing is written to
 bad_time: "expected the current Unix time in seconds"
 bad_port: "expected a port other than the API server's and the kubelet's, such as 6480"
 bad_budget: "expected a size from {least}Ki to {most}Ki"
+bad_technique: "expected one or more of {names}"
 budget_of_worker: "only a control plane has this setting: a worker gives its pods all the memory that it can"
 no_requests: "the API server received no authenticated request from the network"
 silent_gateway: "the default gateway is not responding: restarting the network driver"
