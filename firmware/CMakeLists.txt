@@ -158,7 +158,7 @@ endif()
 # The node: where there are sockets, and mbedTLS of the same width.
 if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
   sources_of(NET src/async src/net)
-  add_library(kube32_net STATIC ${NET} platform/posix/lookup.cpp platform/posix/system.cpp)
+  add_library(kube32_net STATIC ${NET} platform/posix/lookup.cpp platform/posix/send_queue.cpp platform/posix/system.cpp)
   sources_below(NODE src/api src/client src/controllers src/hardware src/kubelet src/mqtt src/proxy node)
   add_library(kube32_node STATIC ${NODE})
   target_include_directories(kube32_node PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,11 +1,13 @@
 // Charges the counted heap for the frames that the Wi-Fi driver and lwIP hold on a board without PSRAM. The
 // linker puts these functions around the node's socket calls.
 //
-// A received segment is charged until the node has read all of it, and a sent one until the next poll.
-// That is the worst case: a chip has slots in RTC memory for twelve received frames.
+// A received segment is charged until the node has read all of it. That is the worst case: a chip has slots
+// in RTC memory for twelve received frames. A sent one is charged until the next poll or, on a network with
+// the board's MTU, until it is acknowledged.
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"
+#include "kube32/platform/send_queue.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,6 +17,8 @@
 #include <mutex>
 #include <span>
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -126,10 +130,30 @@ void consume(Connection &connection, size_t bytes) {
     }
 }
 
-void acknowledge(Connection &connection) {
-    while (connection.sent_count != 0) {
+void release_sent(Connection &connection, size_t kept_count) {
+    while (connection.sent_count > kept_count) {
         std::free(connection.sent[--connection.sent_count]);
     }
+}
+
+// With a larger MTU, Linux would delay acknowledgments that a board gets at once.
+void acknowledge(Connection &connection) {
+    if (connection.sent_count == 0) {
+        return;
+    }
+    int largest = 0;
+    socklen_t size = sizeof largest;
+    getsockopt(connection.socket, IPPROTO_TCP, TCP_MAXSEG, &largest, &size);
+    const size_t bytes =
+        size_t(largest) <= segment_bytes ? platform::unacknowledged_bytes(connection.socket) : 0;
+    release_sent(connection, (bytes + segment_bytes - 1) / segment_bytes);
+}
+
+void acknowledge_all() {
+    const int error = errno;
+    const std::lock_guard lock(mutex);
+    std::ranges::for_each(connections, acknowledge);
+    errno = error;
 }
 
 // Frames queue up because a chip is slower than its peers. KUBE32_CPU_SLOWDOWN=N sleeps for N times the CPU
@@ -186,7 +210,7 @@ int __wrap_close(int socket) {
         const std::lock_guard lock(mutex);
         if (Connection *connection = find(socket)) {
             consume(*connection, SIZE_MAX);
-            acknowledge(*connection);
+            release_sent(*connection, 0);
             connection->socket = -1;
         }
     }
@@ -195,11 +219,10 @@ int __wrap_close(int socket) {
 
 int __wrap_poll(pollfd *sockets, nfds_t count, int timeout_ms) {
     receive_all();
-    {
-        const std::lock_guard lock(mutex);
-        std::ranges::for_each(connections, acknowledge);
-    }
-    return __real_poll(sockets, count, timeout_ms);
+    acknowledge_all();
+    const int ready = __real_poll(sockets, count, timeout_ms);
+    acknowledge_all();
+    return ready;
 }
 
 ssize_t __wrap_recv(int socket, void *into, size_t size, int flags) {

@@ -1,8 +1,11 @@
 // TCP without blocking, on the sockets that Linux and lwIP share.
 #include "kube32/net/stream.hpp"
 
+#include "kube32/base/memory.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/net/resolver.hpp"
+#include "kube32/platform/send_queue.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -116,6 +119,26 @@ async::Task<bool> Stream::until_writable(async::Loop &loop, int socket) const {
     co_return is_in_time;
 }
 
+bool Stream::is_paced() {
+    constexpr size_t send_queue_bytes = 8192; // of heap, for one connection that is not paced
+    return limits::tls_full_records == 0 && !memory::has_free(memory::Work::queues, send_queue_bytes);
+}
+
+// A peer delays the acknowledgment of a single segment, so one may remain.
+async::Task<bool> Stream::until_acknowledged(async::Loop &loop, int socket) const {
+    constexpr size_t segment_bytes = board::small_mtu - 40;
+    constexpr uint32_t longest_poll_ms = 32;
+    const uint64_t until_ms = loop.now_ms() + write_deadline_ms_;
+    for (uint32_t poll_ms = 2; is_paced() && platform::unacknowledged_bytes(socket) > segment_bytes;
+         poll_ms = std::min(2 * poll_ms, longest_poll_ms)) {
+        if (loop.now_ms() >= until_ms) {
+            co_return false;
+        }
+        co_await loop.sleep(poll_ms);
+    }
+    co_return true;
+}
+
 async::Task<void> TcpStream::readable() {
     co_await loop_.readable(socket_.number());
 }
@@ -134,7 +157,15 @@ async::Task<int32_t> TcpStream::read(MutableBytes into) {
 async::Task<bool> TcpStream::write(Bytes data) {
     co_await loop_.fair_turn();
     while (!data.empty()) {
-        const ssize_t sent = send(socket_.number(), data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        Bytes piece = data;
+        if (is_paced()) {
+            const bool is_in_time = co_await until_acknowledged(loop_, socket_.number());
+            if (!is_in_time) {
+                co_return false;
+            }
+            piece = piece.first(std::min(piece.size(), paced_bytes));
+        }
+        const ssize_t sent = send(socket_.number(), piece.data(), piece.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
         if (sent > 0) {
             data = data.subspan(size_t(sent));
         } else if (!would_block()) {

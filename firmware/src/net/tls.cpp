@@ -340,22 +340,23 @@ class Tls::Session final : public Stream {
     async::Task<bool> write(Bytes data) override {
         co_await loop_.fair_turn();
         while (!data.empty()) {
-            // A record is held twice until it is sent, so earlier ones get time to be acknowledged.
-            if (has_small_records() &&
-                !memory::has_free(memory::Work::queues, 2 * limits::tls_record_bytes)) {
-                co_await loop_.sleep(heap_poll_ms);
-            }
-            const int sent = context_->write(data);
-            if (sent > 0) {
-                data = data.subspan(size_t(sent));
-            } else if (sent != MBEDTLS_ERR_SSL_WANT_WRITE) {
-                co_return false;
-            } else {
-                const bool is_in_time = co_await until_writable(loop_, socket_.number());
+            Bytes piece = data;
+            if (is_paced()) {
+                const bool is_in_time = co_await until_acknowledged(loop_, socket_.number());
                 if (!is_in_time) {
                     co_return false;
                 }
+                piece = piece.first(std::min(piece.size(), paced_bytes));
             }
+            int sent = context_->write(piece);
+            while (sent == MBEDTLS_ERR_SSL_WANT_WRITE) { // mbedTLS needs the same arguments again
+                const bool is_in_time = co_await until_writable(loop_, socket_.number());
+                sent = is_in_time ? context_->write(piece) : 0;
+            }
+            if (sent <= 0) {
+                co_return false;
+            }
+            data = data.subspan(size_t(sent));
         }
         co_return true;
     }

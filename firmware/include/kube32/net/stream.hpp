@@ -49,6 +49,12 @@ class Stream {
   protected:
     // False if the write deadline passes first.
     async::Task<bool> until_writable(async::Loop &loop, int socket) const;
+    // TCP keeps sent data in the heap until it is acknowledged. While the heap of a board without PSRAM is
+    // short, a write awaits `until_acknowledged`, and then sends at most `paced_bytes`.
+    static bool is_paced();
+    // Waits until at most one segment is unacknowledged. False if the write deadline passes first.
+    async::Task<bool> until_acknowledged(async::Loop &loop, int socket) const;
+    static constexpr size_t paced_bytes = 1024; // two segments, also as a TLS record
 
   private:
     uint32_t write_deadline_ms_ = UINT32_MAX;

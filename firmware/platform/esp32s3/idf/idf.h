@@ -378,6 +378,25 @@ err_t tcpip_input(pbuf *frame, netif *interface);
 // --- lwip/sockets.h
 int lwip_poll(struct pollfd *sockets, unsigned long count, int timeout_ms);
 
+// --- lwip/tcp.h
+struct tcp_pcb {
+    uint32_t lastack;
+    uint32_t snd_lbb;
+};
+
+// --- lwip/api.h
+struct netconn {
+    union {
+        tcp_pcb *tcp;
+    } pcb;
+};
+
+// --- lwip/priv/sockets_priv.h
+struct lwip_sock {
+    netconn *conn;
+};
+lwip_sock *lwip_socket_dbg_get_socket(int socket);
+
 // --- lwip/dns.h
 #define LWIP_DNS_ADDRTYPE_IPV4 0
 err_t dns_gethostbyname_addrtype(const char *host, ip_addr_t *into,
@@ -469,7 +488,12 @@ struct wifi_sta_config_t {
 union wifi_config_t {
     wifi_sta_config_t sta;
 };
+struct wifi_scan_config_t {
+    uint8_t *ssid;
+};
 struct wifi_ap_record_t {
+    uint8_t bssid[6];
+    uint8_t ssid[33];
     uint8_t primary;
     int8_t rssi;
 };
@@ -483,6 +507,8 @@ esp_err_t esp_wifi_start();
 esp_err_t esp_wifi_stop();
 esp_err_t esp_wifi_connect();
 esp_err_t esp_wifi_disconnect();
+esp_err_t esp_wifi_scan_start(const wifi_scan_config_t *config, bool blocks);
+esp_err_t esp_wifi_scan_get_ap_records(uint16_t *count, wifi_ap_record_t *into);
 esp_err_t esp_wifi_sta_get_ap_info(wifi_ap_record_t *into);
 
 // --- driver/uart.h

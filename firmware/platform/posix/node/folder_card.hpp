@@ -6,6 +6,9 @@
 
 #include <unistd.h>
 
+#include <cstdlib>
+#include <vector>
+
 namespace kube32::node {
 
 class FolderCard final : hardware::CardSlot, hardware::SlowCalls {
@@ -28,6 +31,13 @@ class FolderCard final : hardware::CardSlot, hardware::SlowCalls {
         finished();
     }
 
+    // KUBE32_CARD_HEAP_BYTES takes what the driver and FatFs would take of a chip's heap.
+    static size_t driver_heap_bytes() {
+        const char *setting = std::getenv("KUBE32_CARD_HEAP_BYTES");
+        return setting != nullptr ? std::strtoul(setting, nullptr, 10) : 0;
+    }
+
+    const std::vector<char> driver_heap_ = std::vector<char>(driver_heap_bytes());
     const std::string folder_;
     hardware::Card card_{loop_, *this, *this};
 };
