@@ -3,9 +3,12 @@
 // Driver calls block, so only the supervisor's task makes them, and never with the mutex held.
 #pragma once
 
+#include "roaming.hpp"
+
 #include "kube32/platform/mutex.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,6 +38,16 @@ class NetworkDriver {
     virtual bool has_address() const = 0;
     // Sends a probe to the gateway. Returns whether the previous one was answered.
     virtual bool probe_gateway() { return has_address(); }
+    // False if `probe_gateway` only assumes an answer.
+    virtual bool can_probe_gateway() const { return false; }
+    // Of the access point that it is connected to.
+    virtual std::optional<int> signal_dbm() const { return std::nullopt; }
+    // Scans the network, and stays connected. Returns whether its strongest access point is another one, with
+    // at least this signal.
+    virtual bool finds_other_access_point(int /*least_dbm*/) { return false; }
+    // Makes the next boot use the full transmit power. False if it has that, or has tried it since a
+    // brownout.
+    virtual bool request_full_power() { return false; }
 };
 
 class Network {
@@ -78,6 +91,11 @@ class Network {
     void tick(uint64_t now_ms);
     void restart();
     bool probe_gateway() { return state() == State::up && driver_.probe_gateway(); }
+    bool can_probe_gateway() const { return state() == State::up && driver_.can_probe_gateway(); }
+    bool should_roam(uint64_t now_ms) {
+        return roaming_.should_reconnect(driver_, state() == State::up, now_ms);
+    }
+    bool request_full_power() { return driver_.request_full_power(); }
 
   private:
     // Of one run of the driver.
@@ -92,6 +110,7 @@ class Network {
     const std::string hostname_;
     bool is_open_ = false;
     uint64_t dhcp_since_ms_ = 0;
+    Roaming roaming_;
 
     mutable Mutex mutex_; // for all below
     WifiCredentials credentials_;

@@ -4,6 +4,7 @@
 #include "kube32/base/time.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_links.hpp"
 #include "kube32/generated/messages_roles.hpp"
 
 #include <algorithm>
@@ -55,6 +56,7 @@ void Supervisor::tick() {
         has_started_network_ = true;
         if (!is_safe_) { // a safe boot renews no Lease, and ends with a restart
             recover_link();
+            roam();
         }
     }
     if (time_between(uint64_t(heartbeat_s_) * 1000, now_ms) >= limits::board_stuck_ms) {
@@ -62,10 +64,19 @@ void Supervisor::tick() {
     }
 }
 
+void Supervisor::roam() {
+    if (network_.should_roam(system_.uptime_ms())) {
+        system_.log(text::links::roaming.text);
+        network_.restart();
+    }
+}
+
+// While the cluster is silent, the gateway's replies show that the link works.
 uint64_t Supervisor::last_traffic_ms(uint64_t now_ms) {
     constexpr uint64_t probe_ms = limits::board_silence_ms / 5;
     const uint64_t heard_ms = uint64_t(heard_s_) * 1000;
-    if (is_control_plane_ && time_between(std::max(heard_ms, probed_ms_), now_ms) >= probe_ms) {
+    const bool probes = is_control_plane_ || (has_control_plane_ && network_.can_probe_gateway());
+    if (probes && time_between(std::max(heard_ms, probed_ms_), now_ms) >= probe_ms) {
         probed_ms_ = now_ms;
         gateway_heard_ms_ = network_.probe_gateway() ? now_ms : gateway_heard_ms_;
     }
@@ -76,14 +87,25 @@ void Supervisor::recover_link() {
     const uint64_t now_ms = system_.uptime_ms();
     const uint64_t heard_ms = last_traffic_ms(now_ms);
     const Network::State state = network_.state();
+    const bool is_up = state == Network::State::up;
+    down_ms_ = is_up ? down_ms_ : now_ms;
+    // A router may return just before the silence ends. Its DHCP lease was traffic too.
+    if (is_up && time_between(down_ms_, now_ms) < limits::board_silence_ms / 2) {
+        return;
+    }
     const Link::Cure cure = link_.look(now_ms, heard_ms);
     if (cure == Link::Cure::none || !has_control_plane_ || wants_restart_ ||
         state == Network::State::unconfigured) {
         return;
     }
+    const bool has_no_link = !is_up || network_.can_probe_gateway();
+    if (cure != Link::Cure::rejoin && has_no_link && network_.request_full_power()) {
+        system_.log(text::links::full_power.text);
+        wants_restart_ = true;
+        return;
+    }
     // A new DHCP lease during this silence shows that the link works and the control plane is away. Pods may
     // still have clients, whom each restart interrupts.
-    const bool is_up = state == Network::State::up;
     if (is_up && driver_restarted_ms_ && *driver_restarted_ms_ > heard_ms &&
         time_between(*driver_restarted_ms_, now_ms) < limits::board_recheck_ms) {
         return;

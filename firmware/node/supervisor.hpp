@@ -53,6 +53,7 @@ class Supervisor {
     void note_traffic(uint64_t ms);
     uint64_t last_traffic_ms(uint64_t now_ms);
     void recover_link();
+    void roam();
 
     System &system_;
     Network &network_;
@@ -63,6 +64,7 @@ class Supervisor {
     std::string address_;
 
     Link link_;
+    uint64_t down_ms_ = 0; // when the network last had no address
     uint64_t probed_ms_ = 0;
     uint64_t gateway_heard_ms_ = 0;
     std::optional<uint64_t> driver_restarted_ms_;

@@ -104,6 +104,7 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
         commands.note_state(safe_boot_state());
     }
     while (!kubelet.ready().is_set() && !is_over(machine, commands)) {
+        machine.heard(kubelet.renewed_ms());
         co_await loop.sleep(worker_look_ms);
     }
     if (!is_over(machine, commands)) {

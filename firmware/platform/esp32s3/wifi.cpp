@@ -2,6 +2,7 @@
 #include "network.hpp"
 
 #include "frame_memory.hpp"
+#include "reset.hpp"
 #include "rtc_memory.hpp"
 #include "settings.hpp"
 #include "switches.hpp"
@@ -31,6 +32,7 @@ namespace {
 
 constexpr TickType_t pause = pdMS_TO_TICKS(100);
 constexpr int tries = 50;
+constexpr size_t scan_bytes = 4096; // of heap, for the results and the frames that wait meanwhile
 
 esp_netif_t *station;
 
@@ -191,6 +193,28 @@ class Wifi final : public node::NetworkDriver {
     bool connect() override { return esp_wifi_connect() == ESP_OK; }
     bool has_address() const override { return !own_address().empty(); }
     bool probe_gateway() override { return esp_netif_tcpip_exec(ask_gateway, nullptr) == ESP_OK; }
+    bool can_probe_gateway() const override {
+        return netif_ip4_gw(static_cast<netif *>(esp_netif_get_netif_impl(station)))->addr != 0;
+    }
+    std::optional<int> signal_dbm() const override {
+        wifi_ap_record_t own{};
+        return esp_wifi_sta_get_ap_info(&own) == ESP_OK ? std::optional<int>(own.rssi) : std::nullopt;
+    }
+    bool finds_other_access_point(int least_dbm) override {
+        wifi_ap_record_t own{};
+        if (!memory::has_free(memory::Work::queues, scan_bytes) || esp_wifi_sta_get_ap_info(&own) != ESP_OK) {
+            return false;
+        }
+        wifi_scan_config_t scan{};
+        scan.ssid = own.ssid;
+        esp_wifi_scan_start(&scan, true);
+        // The driver sorts its list by signal, and this call frees all of it.
+        wifi_ap_record_t strongest{};
+        uint16_t count = 1;
+        const bool is_found = esp_wifi_scan_get_ap_records(&count, &strongest) == ESP_OK && count != 0;
+        return is_found && strongest.rssi >= least_dbm && !std::ranges::equal(strongest.bssid, own.bssid);
+    }
+    bool request_full_power() override { return board::request_full_power(); }
 };
 
 } // namespace
@@ -214,6 +238,7 @@ kubelet::Facts link_facts(const node::Network &network) {
     } else {
         put("reason", network.reason());
     }
+    facts.emplace_back("txPower", has_reduced_power() ? "reduced" : "full");
     return facts;
 }
 

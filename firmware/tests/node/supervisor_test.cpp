@@ -61,6 +61,13 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
     }
     bool has_address() const override { return is_associated && has_dhcp; }
     bool probe_gateway() override { return !is_forgotten; }
+    bool can_probe_gateway() const override { return has_gateway; }
+    std::optional<int> signal_dbm() const override { return own_dbm; }
+    bool finds_other_access_point(int least_dbm) override {
+        scans++;
+        return other_dbm >= least_dbm;
+    }
+    bool request_full_power() override { return std::exchange(has_reduced_power, false); }
 
     void disconnect(uint8_t reason) {
         is_associated = false;
@@ -96,6 +103,9 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
     bool has_control_plane = true;
     bool is_forgotten = false; // by the access point, without an event
     bool is_hung = false;
+    bool has_gateway = true;
+    bool has_reduced_power = false;
+    int own_dbm = -50, other_dbm = -100, scans = 0;
     std::function<void()> during_start;
 
     int opens = 0, starts = 0, connects = 0, aborts = 0;
@@ -164,6 +174,7 @@ TEST_CASE("a hung node is aborted") {
 
 TEST_CASE("a board with a working network does not restart for a control plane that is away") {
     FakeBoard board;
+    board.has_gateway = false;
     board.run(10);
     board.has_control_plane = false;
     board.run(3600);
@@ -176,6 +187,63 @@ TEST_CASE("a board with a working network does not restart for a control plane t
     board.run(3600);
     CHECK(!board.supervisor.wants_restart());
     CHECK(board.aborts == 0);
+}
+
+TEST_CASE("a link is never restarted while its gateway responds") {
+    FakeBoard board;
+    board.has_control_plane = false;
+    board.has_reduced_power = true;
+    board.run(3600);
+    CHECK(board.starts == 1);
+    CHECK(!board.supervisor.wants_restart());
+}
+
+TEST_CASE("a link that has just come up is not restarted for the silence before it") {
+    FakeBoard board;
+    board.has_control_plane = board.has_gateway = false;
+    const auto access_points = std::exchange(board.access_points, {});
+    board.run(55);
+    board.access_points = access_points;
+    board.run(20);
+    board.has_control_plane = true;
+    board.run(600);
+    CHECK(board.starts == 1);
+}
+
+TEST_CASE("a board without a link at the reduced power restarts with full power") {
+    FakeBoard board(node::Reset::brownout);
+    board.has_reduced_power = true;
+    board.access_points.clear();
+    board.run(110);
+    CHECK(!board.supervisor.wants_restart());
+    board.run(20);
+    CHECK(board.supervisor.wants_restart());
+    CHECK(!board.has_reduced_power);
+}
+
+TEST_CASE("a board leaves a weak access point only for a much stronger one") {
+    for (const auto &[own_dbm, other_dbm, scans, starts] :
+         std::initializer_list<std::array<int, 4>>{{-70, -30, 0, 1}, {-80, -71, 1, 1}, {-80, -70, 1, 2}}) {
+        FakeBoard board;
+        board.own_dbm = own_dbm;
+        board.other_dbm = other_dbm;
+        board.run(90);
+        CHECK(board.scans == scans);
+        CHECK(board.starts == starts);
+    }
+}
+
+TEST_CASE("scans become rare if they do not help, until the link is lost") {
+    for (const int other_dbm : {-100, -40}) { // the stronger one refuses the board
+        FakeBoard board;
+        board.own_dbm = -80;
+        board.other_dbm = other_dbm;
+        board.run(3600);
+        CHECK(board.scans == 5);
+        board.disconnect(200);
+        board.run(70);
+        CHECK(board.scans == 6);
+    }
 }
 
 TEST_CASE("a link that dies silently is restarted, also before the first Lease") {

@@ -569,6 +569,14 @@ class Identity:
     def name_taken(self, *, name: object) -> str:
         """a worker has joined as node \"{name}\": give the control plane another name"""
 
+class Links:
+    def roaming(self) -> str:
+        """switching to a stronger access point"""
+    def full_power(self) -> str:
+        """there is no link at the reduced transmit power: saving the pods and restarting with full power"""
+    def object_too_large(self, *, kib: object) -> str:
+        """the Pod object ({kib} KiB) does not fit in the node's free memory; shorten its annotations or its environment"""
+
 class Migration:
     def bind_deleting(self, *, pod: object) -> str:
         """pod {pod} is being deleted, cannot be assigned to a host"""
@@ -2609,6 +2617,7 @@ class Texts:
     fit: Fit
     hardware: Hardware
     identity: Identity
+    links: Links
     migration: Migration
     mqtt: Mqtt
     oci: Oci

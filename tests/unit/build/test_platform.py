@@ -121,6 +121,18 @@ def test_the_transmit_power_stays_low_from_a_brownout_until_a_power_cut(folders,
     assert boots == ["full", "low crash", "low", "full"]
 
 
+def test_full_power_is_tried_once_if_the_lower_gives_no_link(folders, tmp_path):
+    boots = model("brownout", ["reset.cpp"], folders, tmp_path)
+    assert boots("power", "no-link", "brownout", "no-link", "restart") == [
+        "full",
+        "stays",
+        "low crash",
+        "full",
+        "full",
+    ]
+    assert boots("brownout", "no-link", "brownout", "brownout", "no-link", "restart")[-2:] == ["stays", "low"]
+
+
 def test_half_of_the_data_cache_becomes_heap_only_without_psram(folders, tmp_path):
     boot = model("data_cache", ["data_cache.cpp"], folders, tmp_path)
     assert boot() == ["suspend", "cache 32768", "resume", "heap 3fcf0000 3fcf8000"]

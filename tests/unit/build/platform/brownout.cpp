@@ -22,6 +22,10 @@ const esp_app_desc_t *esp_app_get_description() {
 int main(int count, char **arguments) {
     for (int i = 1; i < count; i++) {
         const std::string_view name = arguments[i];
+        if (name == "no-link" && !kube32::board::request_full_power()) {
+            std::puts("stays");
+            continue;
+        }
         reason = name == "power" ? ESP_RST_POWERON : name == "brownout" ? ESP_RST_BROWNOUT : ESP_RST_SW;
         const bool is_crash = kube32::board::read_reset() == kube32::node::Reset::brownout;
         const bool is_low = __wrap_esp_reset_reason() == ESP_RST_BROWNOUT;

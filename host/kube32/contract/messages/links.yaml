@@ -1,0 +1,4 @@
+# A board's link to its network, and what it cannot receive over it.
+roaming: "switching to a stronger access point"
+full_power: "there is no link at the reduced transmit power: saving the pods and restarting with full power"
+object_too_large: "the Pod object ({kib} KiB) does not fit in the node's free memory; shorten its annotations or its environment"
