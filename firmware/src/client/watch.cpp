@@ -3,6 +3,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/time.hpp"
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
@@ -15,7 +16,7 @@ namespace kube32::client {
 namespace {
 
 constexpr uint32_t watch_retry_ms = 1000;
-constexpr uint32_t watch_retry_max_ms = 8000;
+constexpr uint32_t watch_retry_max_ms = 32000;
 // A watch whose bookmark is this late is dead. Other requests may not notice: they can get a new connection.
 constexpr uint64_t silence_ms = limits::watch_bookmark_ms + 10000;
 
@@ -37,26 +38,58 @@ uint64_t Watch::version() const {
     return std::strtoull(version_.c_str(), nullptr, 10);
 }
 
+void Watch::share(const ObjectPtr &object) {
+    const auto found = objects_.find({object->namespace_(), object->name()});
+    if (found != objects_.end() && found->second->uid() == object->uid()) {
+        found->second = object;
+    }
+}
+
+bool Watch::is_unread(std::string_view uid) const {
+    return std::ranges::any_of(unread_, [uid](const auto &entry) { return entry.second->uid() == uid; });
+}
+
+void Watch::back_off() {
+    if (back_off_ms_ == 0) {
+        node_log::print("a watched Pod object does not fit in memory; retrying with back-off");
+    }
+    back_off_ms_ = std::clamp(2 * back_off_ms_, watch_retry_ms, watch_retry_max_ms);
+    relist_at_ms_ = loop_.now_ms() + back_off_ms_;
+}
+
 async::Task<void> Watch::run() {
     while (true) {
         co_await follow();
         std::string().swap(pending_);
-        co_await loop_.sleep(std::max(watch_retry_ms, back_off_ms_));
+        const bool has_lost_event = std::exchange(oversized_, std::nullopt) && unread_.empty();
+        if (has_lost_event) {
+            back_off();
+        }
+        if (has_lost_event || !unread_.empty()) {
+            version_.clear(); // only a list brings those objects again
+        }
+        co_await loop_.sleep(has_lost_event ? back_off_ms_ : watch_retry_ms);
     }
 }
 
 // What has not come is no longer there.
 void Watch::end_list() {
     std::vector<Key> gone;
-    for (const auto &[key, object] : objects_) {
-        if (listed_.count(key) == 0) {
-            gone.push_back(key);
+    for (const auto *known : {&objects_, &unread_}) {
+        for (const auto &[key, object] : *known) {
+            if (listed_.count(key) == 0) {
+                gone.push_back(key);
+            }
         }
     }
     listed_.clear();
-    back_off_ms_ = 0;
     for (const Key &key : gone) {
         drop(key);
+    }
+    if (unread_.empty()) {
+        back_off_ms_ = 0;
+    } else {
+        back_off();
     }
     watcher_.listed();
 }
@@ -70,16 +103,38 @@ void Watch::put(const ObjectPtr &object) {
     }
 }
 
+void Watch::put_unread(const Key &key, const ObjectPtr &summary, size_t bytes) {
+    const ObjectPtr known = find(key.first, key.second);
+    if (known != nullptr && known->uid() != summary->uid()) {
+        drop(key);
+    } else if (known != nullptr && known->version() == summary->version()) {
+        unread_.erase(key);
+        return;
+    }
+    const bool is_list = version_.empty();
+    const bool was_unread = is_unread(summary->uid());
+    if (!is_list && !was_unread) {
+        back_off_ms_ = 0;
+        back_off();
+    }
+    unread_[key] = summary;
+    watcher_.unread(summary, bytes, is_list && was_unread);
+}
+
 void Watch::drop(const Key &key) {
-    const auto found = objects_.find(key);
-    if (found != objects_.end()) {
-        const ObjectPtr before = found->second;
-        objects_.erase(found);
+    ObjectPtr before;
+    for (auto *known : {&objects_, &unread_}) {
+        if (const auto found = known->find(key); found != known->end()) {
+            before = found->second;
+            known->erase(found);
+        }
+    }
+    if (before != nullptr) {
         watcher_.changed(before, nullptr);
     }
 }
 
-// Until the connection breaks, the server says that it no longer knows the revision, or memory is short.
+// Until the connection breaks, the server says that it no longer knows the revision, or a list is due.
 async::Task<void> Watch::follow() {
     while (true) {
         const std::string from = version_.empty()
@@ -97,10 +152,13 @@ async::Task<void> Watch::follow() {
         }
         listed_.clear();
         std::string().swap(pending_);
+        oversized_.reset();
         ManagedFieldsFilter filter(1);
         std::string line;
         while (true) {
-            const auto came = co_await async::within(loop_, silence_ms, next_line(**response, filter, line));
+            const bool must_relist = !unread_.empty() && !version_.empty();
+            const uint64_t wait_ms = must_relist ? time_between(loop_.now_ms(), relist_at_ms_) : silence_ms;
+            const auto came = co_await async::within(loop_, wait_ms, next_line(**response, filter, line));
             if (!came) {
                 co_return;
             }
@@ -108,10 +166,11 @@ async::Task<void> Watch::follow() {
                 break; // its time was over
             }
             if (!take(std::move(line))) {
+                version_.clear();
                 co_return;
             }
         }
-        if (version_.empty()) {
+        if (version_.empty() || oversized_) {
             co_return;
         }
     }
@@ -145,17 +204,16 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
         if (got <= 0) {
             co_return false;
         }
-        reserve_for_large_object(pending_, size_t(got));
-        // A refusal costs the connection, and a list of all pods.
-        const bool has_room = co_await wait_for_room(loop_, pending_, size_t(got));
-        if (!has_room) {
-            // Resuming would replay this event even after its object is gone, so the next attempt lists.
-            version_.clear();
-            if (back_off_ms_ == 0) {
-                node_log::print("a watched Pod object does not fit in memory; retrying with back-off");
+        if (!oversized_) {
+            reserve_for_large_object(pending_, size_t(got));
+            const bool has_room = co_await wait_for_room(loop_, pending_, size_t(got));
+            if (!has_room) {
+                oversized_.emplace();
             }
-            back_off_ms_ = std::clamp(2 * back_off_ms_, watch_retry_ms, watch_retry_max_ms);
-            co_return false;
+        }
+        if (oversized_) {
+            oversized_->append(pending_);
+            std::string().swap(pending_);
         }
         const Bytes bytes = std::span(piece).first(size_t(got));
         has_line = as_text(bytes).find('\n') != std::string_view::npos;
@@ -179,14 +237,38 @@ bool Watch::unwrap(std::string &line, std::string &type) {
     return true;
 }
 
-// Whether the watch goes on.
+// False: the watch must list again.
 bool Watch::take(std::string line) {
+    if (oversized_) {
+        oversized_->append(line);
+        return take_summary(*std::exchange(oversized_, std::nullopt));
+    }
+    EventSummary fallback;
+    if (line.size() > memory::ordinary_text_bytes) { // parsing it may fail for lack of memory
+        fallback.append(line);
+    }
     std::string type;
     const ObjectPtr object = unwrap(line, type) ? Object::read(std::move(line), Object::Owner::pod) : nullptr;
     if (object == nullptr || type == "ERROR") {
-        version_.clear();
+        return take_summary(fallback);
+    }
+    apply(type, object, 0);
+    return true;
+}
+
+bool Watch::take_summary(const EventSummary &event) {
+    std::string text = event.text();
+    std::string type;
+    const ObjectPtr summary = unwrap(text, type) ? Object::read(std::move(text)) : nullptr;
+    if (summary == nullptr || summary->uid().empty()) { // a bookmark or an error has none
         return false;
     }
+    apply(type, summary, event.event_bytes());
+    return true;
+}
+
+// With `unread_bytes`, the object is the summary of one of that size.
+void Watch::apply(const std::string &type, const ObjectPtr &object, size_t unread_bytes) {
     const std::string version = (*object)["metadata"]["resourceVersion"].text();
     const bool is_list = version_.empty();
     if (type == "BOOKMARK") {
@@ -195,20 +277,24 @@ bool Watch::take(std::string line) {
         if (is_list && ends_list) {
             end_list();
         }
-        return true;
+        return;
     }
     version_ = is_list ? "" : version;
     const Key key{object->namespace_(), object->name()};
     if (type == "DELETED") {
         listed_.erase(key);
         drop(key);
+        return;
+    }
+    if (is_list) {
+        listed_.insert(key);
+    }
+    if (unread_bytes != 0) {
+        put_unread(key, object, unread_bytes);
     } else {
-        if (is_list) {
-            listed_.insert(key);
-        }
+        unread_.erase(key);
         put(object);
     }
-    return true;
 }
 
 } // namespace kube32::client

@@ -126,20 +126,20 @@ async::Task<ModulePtr> Container::load_module() {
     if (is_kept_ && pod_.hold) { // its saved state is being handed over
         co_return nullptr;
     }
-    const client::ObjectPtr pod = pod_.pod(); // where `own` lies
-    const JsonView own = spec();
+    const JsonView own = spec(); // valid until the first wait
     record_.image = own["image"].text();
     started_with_ = module_source();
     Obstacle obstacle;
-    settings_of(*pod, own, obstacle);
+    settings_of(*pod_.pod(), own, obstacle);
     ModulePtr module;
     if (!obstacle) {
         is_translating_ = precedence() != Precedence::none;
-        module = co_await node_.modules.load(pod, own, obstacle, node_.facts.card);
+        auto loading = node_.modules.load(pod_.pod(), own, obstacle, node_.facts.card);
+        module = co_await loading;
         is_translating_ = false;
     }
     if (!obstacle) {
-        obstacle = co_await node_.modules.load_program(program_digest(*pod), program_);
+        obstacle = co_await node_.modules.load_program(program_digest(*pod_.pod()), program_);
     }
     if (!obstacle && record_.is_init && wasm::entry_point(*module).empty()) {
         obstacle = config_obstacle(words(text::statuses::init_stays, name()), true);
@@ -157,7 +157,7 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     if ((is_kept_ && pod_.hold) || pod_.is_stopping()) { // since its module began to load
         co_return std::nullopt;
     }
-    const client::ObjectPtr pod = pod_.pod();
+    const client::ObjectPtr &pod = pod_.pod(); // a copy would keep an old version during the waits below
     Obstacle obstacle;
     Run::Settings settings = settings_of(*pod, spec(), obstacle);
     const bool is_moved = settings.restored && !has_run_ && !record_.is_init;

@@ -6,6 +6,7 @@
 #include "kube32/base/time.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/json/text.hpp"
 #include "kube32/net/head.hpp"
 
 #include <algorithm>
@@ -68,6 +69,29 @@ void write_request(JsonView wanted, const std::string &ip, int64_t port, Call &c
     }
 }
 
+void copy_members(JsonText &into, const char *name, JsonView from,
+                  std::initializer_list<const char *> members) {
+    into.begin(name);
+    for (const char *member : members) {
+        if (from[member]) {
+            into.json.name(member);
+            into.put_value(from[member]);
+        }
+    }
+    into.json.end_object();
+}
+
+// What probes and hooks read, so that they keep no old version of the Pod. nullptr if memory is short.
+client::ObjectPtr probe_settings(const client::Object &pod, JsonView container) {
+    JsonText text(JsonText::checked);
+    text.json.begin_object();
+    copy_members(text, "spec", pod["spec"], {"restartPolicy", "terminationGracePeriodSeconds"});
+    copy_members(text, "container", container,
+                 {"ports", "lifecycle", "startupProbe", "livenessProbe", "readinessProbe"});
+    text.json.end_object();
+    return client::Object::read(text.take(), client::Object::Owner::pod);
+}
+
 // Takes an answer without looking at it.
 async::Task<void> take(CallPtr call) {
     while (!call->ended) {
@@ -91,6 +115,9 @@ void Health::begin(client::ObjectPtr pod, JsonView container, Run &run, bool res
         !container["readinessProbe"]) {
         container_ = JsonView(); // nothing is to be looked up: the pod's object may go
         pod_.reset();
+    } else if (client::ObjectPtr settings = probe_settings(*pod_, container)) {
+        pod_ = std::move(settings);
+        container_ = (*pod_)["container"];
     }
 }
 

@@ -37,8 +37,8 @@ ImageNames::ImageNames() {
                    usual_image_line_bytes);
 }
 
-void ImageNames::add(std::string_view digest, JsonView image) {
-    const std::string added = std::string(digest) + image.json() + "\n";
+void ImageNames::add(std::string_view digest, std::string_view quoted_image) {
+    const std::string added = std::string(digest).append(quoted_image) + "\n";
     size_t names = 2; // the added one, and the digest itself
     erase_lines(lines_, [&](std::string_view line) {
         return line == added || (digest_in(line) == digest && ++names > limits::node_image_names);

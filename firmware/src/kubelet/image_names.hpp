@@ -13,7 +13,7 @@ namespace kube32::kubelet {
 class ImageNames {
   public:
     ImageNames();
-    void add(std::string_view digest, JsonView image);
+    void add(std::string_view digest, std::string_view quoted_image);
     void remove_if(const std::function<bool(std::string_view digest)> &is_gone);
     // Writes a module's names as array elements, the latest first.
     void write(std::string_view digest, JsonWriter &into) const;

@@ -211,14 +211,19 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
         co_return nullptr;
     }
     std::string digest = pinned;
+    const std::string quoted_image = container["image"].json();
+    const std::string path =
+        pinned.empty() ? client::path_of("v1", pod->namespace_(), "pods", pod->name()) : "";
+    const std::string uid = pod->uid();
+    pod = nullptr; // a newer version may arrive during the download
     ModulePtr module = co_await obtain(image, digest, obstacle, card);
     if (module != nullptr && pinned.empty()) {
-        obstacle = co_await pin(pod, annotation, digest);
+        obstacle = co_await pin(path, uid, annotation, digest);
     }
     if (obstacle || module == nullptr) {
         co_return nullptr;
     }
-    note(container["image"], digest);
+    note(quoted_image, digest);
     co_return module;
 }
 
@@ -336,18 +341,19 @@ async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obs
     co_return ModulePtr(loaded, &loaded->module);
 }
 
-async::Task<Obstacle> Modules::pin(client::ObjectPtr pod, std::string annotation, std::string digest) {
+async::Task<Obstacle> Modules::pin(std::string path, std::string uid, std::string annotation,
+                                   std::string digest) {
     JsonText patch;
     patch.json.begin_object();
     patch.begin("metadata");
-    patch.put("uid", pod->uid());
+    patch.put("uid", uid);
     patch.begin("annotations");
     patch.put(annotation, digest);
     patch.json.end_object();
     patch.json.end_object();
     patch.json.end_object();
     const client::Answer answer =
-        co_await api_.patch(client::path_of("v1", pod->namespace_(), "pods", pod->name()), patch.take());
+        co_await api_.tell("PATCH", std::move(path), client::patch_type, patch.take());
     co_return answer.ok() ? Obstacle() : config_obstacle(answer.why);
 }
 
@@ -381,12 +387,12 @@ bool Modules::make_room() {
     return count() < before;
 }
 
-void Modules::note(JsonView image, const std::string &digest) {
+void Modules::note(std::string_view quoted_image, const std::string &digest) {
     if (is_shared_) { // the API server deletes files without notice
         names_.remove_if(
             [this](std::string_view named) { return !platform::exists(file_of(std::string(named))); });
     }
-    names_.add(digest, image);
+    names_.add(digest, quoted_image);
 }
 
 std::string Modules::images() const {

@@ -54,14 +54,14 @@ class Modules {
                               Obstacle &obstacle);
     async::Task<Error> translate(Loaded &into, const std::string &digest);
     async::Task<std::string> why_missing(std::string image, std::string digest);
-    async::Task<Obstacle> pin(client::ObjectPtr pod, std::string annotation, std::string digest);
+    async::Task<Obstacle> pin(std::string path, std::string uid, std::string annotation, std::string digest);
     ModulePtr find(const std::string &digest);
     std::string file_of(const std::string &digest) const;
     void evict(size_t most_kept, std::string_view spared = {});
     // Programs have their own, so that they do not displace cached modules.
     std::string program_folder() const { return is_shared_ ? folder_ : folder_ + "-programs"; }
     void evict_programs();
-    void note(JsonView image, const std::string &digest);
+    void note(std::string_view quoted_image, const std::string &digest);
 
     async::Loop &loop_;
     client::Api &api_;

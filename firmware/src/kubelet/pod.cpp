@@ -1,6 +1,7 @@
 // The life of a pod on its node.
 #include "pod.hpp"
 
+#include "roster.hpp"
 #include "words.hpp"
 
 #include "kube32/async/wait_for.hpp"
@@ -222,6 +223,9 @@ async::Task<void> PodWorker::live() {
 
 void PodWorker::update(client::ObjectPtr pod) {
     const bool is_newer = pod->uid() == uid_ && pod->version() >= pod_->version();
+    if (node_.roster != nullptr) {
+        node_.roster->share(is_newer ? pod : pod_);
+    }
     if (!is_newer) {
         return;
     }
@@ -241,8 +245,7 @@ void PodWorker::update(client::ObjectPtr pod) {
         json_hash((*pod_)["spec"]) != json_hash((*before)["spec"]) ||
         json_hash((*pod_)["metadata"]["annotations"]) != json_hash((*before)["metadata"]["annotations"]);
     if ((*pod_)["metadata"]["deletionTimestamp"] && !is_stopping_) {
-        is_stopping_ = true;
-        tasks_.spawn(delete_gracefully());
+        begin_deletion(*pod_);
     } else if (is_other) {
         for (const auto *part : {&containers_, &init_containers_}) {
             for (const auto &container : *part) {
@@ -473,9 +476,14 @@ void PodWorker::stop(uint64_t grace_ms) {
     tasks_.spawn(stop_now(grace_ms));
 }
 
-async::Task<void> PodWorker::delete_gracefully() {
-    const int64_t grace_s =
-        (*pod_)["metadata"]["deletionGracePeriodSeconds"].number(limits::pod_termination_grace_s);
+void PodWorker::begin_deletion(const client::Object &deleted) {
+    if (!std::exchange(is_stopping_, true)) {
+        const JsonView grace_s = deleted["metadata"]["deletionGracePeriodSeconds"];
+        tasks_.spawn(delete_gracefully(grace_s.number(limits::pod_termination_grace_s)));
+    }
+}
+
+async::Task<void> PodWorker::delete_gracefully(int64_t grace_s) {
     for (const auto &container : containers_) {
         if (container->run() != nullptr) {
             tell("spec.containers{" + container->name() + "}", events::Killing, container->name());
@@ -485,13 +493,16 @@ async::Task<void> PodWorker::delete_gracefully() {
     co_await remove_object();
 }
 
+async::Task<client::Answer> PodWorker::request_removal(client::Api &api, const client::Object &pod) {
+    return api.tell("DELETE", client::path_of("v1", pod.namespace_(), "pods", pod.name()), client::json_type,
+                    R"({"gracePeriodSeconds":0,"preconditions":{"uid":")" + pod.uid() + R"("}})");
+}
+
 async::Task<void> PodWorker::remove_object() {
-    const std::string options = R"({"gracePeriodSeconds":0,"preconditions":{"uid":")" + uid_ + R"("}})";
     uint32_t pause_ms = pod_retry_first_ms;
     while (true) {
         is_removing = true;
-        const client::Answer answer =
-            co_await node_.api.remove(client::path_of("v1", space_, "pods", name_), options);
+        const client::Answer answer = co_await request_removal(node_.api, *pod_);
         is_removing = false;
         if (answer.ok() || is_gone(answer) || answer.is(409)) {
             is_removed_ = true;

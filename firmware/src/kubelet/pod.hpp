@@ -60,6 +60,10 @@ class PodWorker {
     void update(client::ObjectPtr pod);
     // The pod as the server lists it. After a crash of the control plane it may be older than the last one.
     void relisted(client::ObjectPtr pod);
+    // Stops the pod, and then removes its object. `deleted` needs only the metadata.
+    void begin_deletion(const client::Object &deleted);
+    // The final DELETE of a pod. Its response is not kept, because it may not fit in memory.
+    static async::Task<client::Answer> request_removal(client::Api &api, const client::Object &pod);
     // Ends its calls within the grace period. `is_stopped` is set then.
     void stop(uint64_t grace_ms);
     async::Signal &stopped() { return stopped_; }
@@ -166,7 +170,7 @@ class PodWorker {
     async::Task<void> repair_status();
     async::Task<void> write_status();
     async::Task<Written> send_status();
-    async::Task<void> delete_gracefully();
+    async::Task<void> delete_gracefully(int64_t grace_s);
     async::Task<void> remove_object();
     async::Task<void> end_all(uint64_t grace_ms);
     async::Task<void> stop_now(uint64_t grace_ms);

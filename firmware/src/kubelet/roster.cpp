@@ -152,14 +152,19 @@ void Roster::changed(const client::ObjectPtr &before, const client::ObjectPtr &n
         adopt(now);
     } else if (current->uid() == now->uid()) {
         current->returned_version = 0;
-        current->update(now);
+        const bool is_rolled_back = watch_.version() == 0 && now->version() < current->pod()->version();
+        if (is_rolled_back) {
+            current->relisted(now);
+        } else {
+            current->update(now);
+        }
     }
 }
 
 // A control plane that lost power may have forgotten the last status writes.
 void Roster::listed() {
     for (const PodPtr &pod : registry_.all()) {
-        if (watch_.version() < pod->returned_version) {
+        if (watch_.version() < pod->returned_version || watch_.is_unread(pod->uid())) {
             continue;
         }
         const client::ObjectPtr object = watch_.find(pod->space(), pod->name());
@@ -186,7 +191,9 @@ void Roster::sort_leftovers() {
     std::set<std::string> uids;
     for (const PodPtr &pod : registry_.all()) {
         uids.insert(pod->uid());
-        if (pod->is_resumed_offline && watch_.find(pod->space(), pod->name()) == nullptr) {
+        const bool is_listed =
+            watch_.find(pod->space(), pod->name()) != nullptr || watch_.is_unread(pod->uid());
+        if (pod->is_resumed_offline && !is_listed) {
             if (pod->was_saved) {
                 tell_discarded(pod->space() + "/" + pod->name());
             }
@@ -194,7 +201,7 @@ void Roster::sort_leftovers() {
         }
     }
     for (const platform::FolderEntry &entry : platform::folder_entries(folder)) {
-        if (uids.count(entry.name) != 0) {
+        if (uids.count(entry.name) != 0 || watch_.is_unread(entry.name)) {
             continue;
         }
         const client::ObjectPtr held = PodWorker::held_in(folder + entry.name);

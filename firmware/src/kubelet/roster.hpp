@@ -26,6 +26,8 @@ class Roster final : public client::Watcher {
     void expect_containers(size_t more) const;
     // Whether the node is below its limit of pods.
     bool has_free_slot() const;
+    // Has the watch keep the same version as the pod, so that the node holds only one.
+    void share(const client::ObjectPtr &object) { watch_.share(object); }
     // Follows the cluster from now on.
     void begin();
     // Connections from before may be dead: asks anew.
@@ -45,6 +47,10 @@ class Roster final : public client::Watcher {
     // --- client::Watcher ---
     void changed(const client::ObjectPtr &before, const client::ObjectPtr &now) override;
     void listed() override;
+    void unread(const client::ObjectPtr &summary, size_t bytes, bool is_retry) override;
+
+    async::Task<void> report_unread(client::ObjectPtr summary, std::string message);
+    async::Task<void> remove_unread(client::ObjectPtr summary);
 
     async::Task<void> resume_unless_listed();
     void sort_leftovers();

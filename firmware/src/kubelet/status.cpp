@@ -461,6 +461,11 @@ std::string status_patch(const client::Object &pod, PodRecord &record, const std
     if (!record.reason.empty()) {
         whole.put("reason", record.reason);
         whole.put("message", record.message);
+    } else if (pod["status"]["reason"].is(text::reasons::no_memory.text)) { // see Roster::report_unread
+        json.name("reason");
+        json.null();
+        json.name("message");
+        json.null();
     }
     whole.put("qosClass", pod["status"]["qosClass"].text(qos_class(pod)));
     json.end_object();

@@ -54,3 +54,35 @@ TEST_CASE("a saved pod may resume offline once, unless its snapshot may have lef
     const PodWorker after_restart(here.node, pod->pod());
     CHECK(PodWorker::resumable_in(world.folder.path, "node").empty());
 }
+
+TEST_CASE("the watch, a start and the probes release a pod's old version") {
+    World world;
+    LoneNode here(world);
+    Roster roster(here.node, here.registry);
+    here.node.roster = &roster;
+    here.node.max_pods = 1;
+    std::string text = world.pod("counter")->text();
+    text.insert(text.find(R"("image")"), R"("livenessProbe":{"httpGet":{"port":80}},)");
+    const std::string list = R"({"type":"ADDED","object":)" + text + "}\n" +
+                             R"({"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"1",)"
+                             R"("annotations":{"k8s.io/initial-events-end":"true"}}}})" +
+                             "\n";
+    world.server.says = [&](auto, std::string_view target) -> kubelet::testing::ApiServer::Answer {
+        if (target.find("sendInitialEvents") != target.npos) {
+            return {200, list};
+        }
+        return {target.find("watch") != target.npos ? 0U : 200U};
+    };
+    const auto test = [&]() -> async::Task<void> {
+        roster.begin();
+        co_await roster.known.wait();
+        const PodPtr pod = here.registry.find("b", "a");
+        while (!pod->containers().front()->has_served()) {
+            co_await world.loop.sleep(1);
+        }
+        const std::weak_ptr<const client::Object> old = pod->pod();
+        pod->update(client::Object::read(text.replace(text.find(R"("1")"), 3, R"("2")")));
+        CHECK(old.expired());
+    };
+    world.loop.run(test());
+}

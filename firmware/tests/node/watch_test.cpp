@@ -39,3 +39,17 @@ TEST_CASE("a watch backs off from an event that does not fit in memory, and list
     CHECK(asked_ms[1] - asked_ms[0] >= 1000);
     CHECK(asked_ms[2] - asked_ms[1] >= 2000);
 }
+
+TEST_CASE("the summary of an event has only its identity, wherever its pieces end") {
+    const std::string_view event =
+        R"({"type":"MODIFIED","object":{"kind":"Pod","metadata":{"annotations":{"name":"a\\\"},\\"},"name":"big",)"
+        R"("ownerReferences":[{"uid":"x"},[]],"uid":"u","deletionGracePeriodSeconds":3,"generation":1},)"
+        R"("status":{"ready":true},"spec":{"name":"b"}}})";
+    for (size_t cut = 0; cut <= event.size(); cut++) {
+        kube32::client::EventSummary summary;
+        summary.append(event.substr(0, cut));
+        summary.append(event.substr(cut));
+        CHECK(summary.text() == R"({"type":"MODIFIED","object":{"metadata":{"name":"big","uid":"u",)"
+                                R"("deletionGracePeriodSeconds":3},"status":{}}})");
+    }
+}

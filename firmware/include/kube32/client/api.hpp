@@ -101,9 +101,6 @@ class Api {
     async::Task<Answer> patch(std::string path, std::string json) {
         return ask("PATCH", std::move(path), patch_type, std::move(json));
     }
-    async::Task<Answer> remove(std::string path, std::string options) {
-        return ask("DELETE", std::move(path), json_type, std::move(options));
-    }
     async::Task<Answer> ask(std::string_view method, std::string path, std::string_view type,
                             std::string body) {
         return answer(method, std::move(path), type, std::move(body), true, Lane::shared);
