@@ -91,6 +91,10 @@ def world(cluster: SimCluster) -> World:
     """With a Checkpoint that snapshots can be put into, and a module for those who restore from it."""
     found = World(cluster)
     found.push("a8", WASM)
+    # A node's first compilation pages in about 7 MB of the compiler, which must not count as a restore's memory.
+    found.pod_of("a8", "a8-first", "node-a", memory="64Ki")
+    found.ready("a8-first")
+    found.delete("a8-first")
     checkpoint = {
         "apiVersion": "kube32.io/v1",
         "kind": "Checkpoint",
