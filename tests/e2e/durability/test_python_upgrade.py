@@ -1,4 +1,4 @@
-"""A project with Python that ran on 0.4.0 keeps working, from the control plane's storage and from its backup.
+"""A project with Python that ran on a release keeps working, from the control plane's storage and from its backup.
 
 That release's own tools and firmware write the data, because a stored copy would contain a build of MicroPython.
 """
@@ -55,8 +55,14 @@ PROJECT = {
 
         @route("/save")
         def save(request):
-            return {"durable": state.save("by 0.4.0")}
+            return {"durable": state.save("by the release")}
     """,
+}
+# 0.5.0 also stores programs by digest, a project's Secret, and Devices that two projects share.
+SHED = {
+    "devices.yaml": "devices: {pump: {driver: switch, pins: {pin: 5}}}",
+    "secrets.yaml": "KEY: 'a secret'",
+    "main.py": "from kube32 import env, route\nroute('/')(lambda request: [env('KEY')])",
 }
 
 
@@ -67,19 +73,21 @@ def start(house, *options, **program):
 
 
 def check(house):
-    assert ask(house.cluster, "heating") == {"saved": "by 0.4.0"}
+    assert ask(house.cluster, "heating") == {"saved": "by the release"}
     assert house.readings("setpoint") == {"value": 28}
     assert house.readings("holiday") == {"on": True}
     house.turns("control", HEATER, True)
     house.wait(f"{CORE}/services/pump/proxy/", lambda report: report.get("blocked_by") == "away")
     assert not house.is_high("control", PUMP)
+    if "shed" in house.folders:
+        assert ask(house.cluster, "shed") == ["a secret"]
 
 
-@pytest.fixture
-def house(tmp_path, control_plane_kind):
-    """The stopped cluster of 0.4.0, and its backup."""
+@pytest.fixture(params=["a4a57663", "bf2ab460"])
+def house(request, tmp_path, control_plane_kind):
+    """The stopped cluster of a release, and its backup."""
     is_board = control_plane_kind == "firmware"
-    old = release("a4a57663", with_firmware=is_board)
+    old = release(request.param, with_firmware=is_board)
     with closing(SimCluster(tmp_path, control_plane_kind=control_plane_kind)) as cluster:
         found = House(cluster)
         found.port = own_port()
@@ -87,7 +95,11 @@ def house(tmp_path, control_plane_kind):
             start(found, "--control-plane", program=old.k32node)
         else:
             start(found, program=old.sim)
-        cluster.run(str(old.cli), "deploy", write(tmp_path / "heating", PROJECT))
+        found.folders = {"heating": write(tmp_path / "heating", PROJECT)}
+        if request.param == "bf2ab460":
+            found.folders["shed"] = write(tmp_path / "shed", SHED)
+        for folder in found.folders.values():
+            cluster.run(str(old.cli), "deploy", folder)
         found.wait(f"{CORE}/services/heating/proxy/save", lambda response: response.get("durable"))
         found.act("holiday", action="set", on=True)
         found.act("setpoint", action="set", value=28)
@@ -101,9 +113,14 @@ def test_it_continues_and_is_adopted_by_its_folder(house):
     cli = house.cluster.cli
     start(house)
     check(house)
-    cli("deploy", str(house.cluster.folder / "heating"))
-    assert [item["name"] for item in json.loads(cli("projects", "-o", "json"))["items"]] == ["heating"]
+    for folder in house.folders.values():
+        cli("deploy", folder)
+    assert [item["name"] for item in json.loads(cli("projects", "-o", "json"))["items"]] == list(
+        house.folders
+    )
     check(house)
+    if "shed" in house.folders:
+        cli("remove", "shed", "--yes")  # the shared pump must stay
     house.act("holiday", action="set", on=False)
     house.turns("control", PUMP, True)
     house.act("setpoint", action="set", value=20)

@@ -1,0 +1,26 @@
+"""The unchanged examples of each release pass their own tests with today's tools."""
+
+import shutil
+import subprocess
+
+import pytest
+
+from tests.conftest import BIN
+from tests.patience import PATIENCE_S
+from tests.support.releases import release
+
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
+
+
+@pytest.mark.parametrize(("commit", "count"), [("a4a57663", 10), ("bf2ab460", 15)])
+def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
+    examples = shutil.copytree(release(commit, with_firmware=False).tree / "examples", tmp_path / "examples")
+    folders = sorted(file.parent for file in examples.rglob("test.yaml"))
+    assert len(folders) == count
+    failures = []
+    for folder in folders:
+        command = [BIN / "kube32-cli", "test", folder, "--timeout", str(PATIENCE_S)]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            failures.append(f"{folder.name}:\n{done.stdout}{done.stderr}")
+    assert not failures, "\n".join(failures)
