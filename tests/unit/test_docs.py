@@ -39,6 +39,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_drained,
     NAMES.ann_capabilities,
     NAMES.ann_storage,
+    NAMES.ann_flash_storage,
     NAMES.ann_ingress,
     NAMES.ann_deployed_with,
     NAMES.ann_made_for,

@@ -135,6 +135,12 @@ class Constants(Mapping[str, int]):
     """126976: heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"""
     board_min_pod_bytes: Final[int]
     """81920: smallest pod budget of such a board"""
+    flash_storage_partition_bytes: Final[int]
+    """393216: what a board without a card slot uses of its storage partition"""
+    flash_storage_bytes: Final[int]
+    """188416: files on a board without a card slot, for all its PVCs together (ENOSPC if exceeded)"""
+    flash_storage_block_bytes: Final[int]
+    """512: unit in which those files are stored"""
     api_json_depth: Final[int]
     """32: nesting levels of a request body"""
     api_json_values: Final[int]
@@ -647,6 +653,9 @@ class Limits(Constants):
         module_constants_address: int = ...,
         board_node_heap_bytes: int = ...,
         board_min_pod_bytes: int = ...,
+        flash_storage_partition_bytes: int = ...,
+        flash_storage_bytes: int = ...,
+        flash_storage_block_bytes: int = ...,
         api_json_depth: int = ...,
         api_json_values: int = ...,
         cluster_nodes: int = ...,

@@ -73,6 +73,9 @@ constants:
   module_constants_address:   {value: 4294901760, note: "lowest address of a constant segment, which lies in the last page of the address space"}
   board_node_heap_bytes:      {value: 126976, note: "heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"}
   board_min_pod_bytes:        {value: 81920, note: "smallest pod budget of such a board"}
+  flash_storage_partition_bytes: {value: 393216, note: "what a board without a card slot uses of its storage partition"}
+  flash_storage_bytes:        {value: 188416, note: "files on a board without a card slot, for all its PVCs together (ENOSPC if exceeded)"}
+  flash_storage_block_bytes:  {value: 512, note: "unit in which those files are stored"}
   # --- The control plane on a board; cluster_large_* apply from cluster_large_psram_bytes on ---
   api_json_depth:             {value: 32, note: "nesting levels of a request body"}
   api_json_values:            {value: 4096, note: "JSON values in a request body or an object"}

@@ -72,6 +72,8 @@ class Names:
     ann_rmt_tx: Final = "kube32.io/rmt-tx"
     ann_hold_outputs: Final = "kube32.io/hold-outputs"
     ann_storage: Final = "kube32.io/storage"
+    ann_flash_storage: Final = "kube32.io/flash-storage"
+    flash_storage_foreign: Final = "foreign"
     label_device: Final = "kube32.io/device"
     label_driver: Final = "kube32.io/driver"
     label_project: Final = "kube32.io/project"

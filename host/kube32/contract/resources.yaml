@@ -810,6 +810,8 @@ names:
   ann_rmt_tx: kube32.io/rmt-tx
   ann_hold_outputs: kube32.io/hold-outputs       # "true": a pod's pins keep their levels and PWM when a container ends
   ann_storage: kube32.io/storage
+  ann_flash_storage: kube32.io/flash-storage     # of a Node whose storage is in flash: its capacity in bytes, or flash_storage_foreign
+  flash_storage_foreign: foreign                 # the partition holds other data, so it is not used
   label_device: kube32.io/device                 # of a Device's pod and Service
   label_driver: kube32.io/driver
   label_project: kube32.io/project               # of the objects that kube32-cli deploy has made for a project

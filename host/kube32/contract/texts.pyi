@@ -242,6 +242,16 @@ class Card:
         """the microSD card is full"""
     def failed(self, *, code: object) -> str:
         """the microSD card returned error {code}"""
+    def flash_full(self) -> str:
+        """the flash storage is full"""
+    def flash_failed(self, *, code: object) -> str:
+        """the flash storage returned error {code}"""
+    def flash_foreign(self, *, node: object) -> str:
+        """the storage partition holds data of other firmware; to erase it: kubectl delete --raw '/api/v1/nodes/{node}/proxy/storage?erase=true'"""
+    def flash_in_use(self) -> str:
+        """only a flash partition with data of other firmware can be erased; delete PVCs or files instead"""
+    def flash_slowed(self) -> str:
+        """file writes are being delayed to limit flash wear; write less often"""
     def journal_path(self, *, path: object) -> str:
         """\"{path}\" belongs to the control plane's journal"""
     def journal_moved(self) -> str:

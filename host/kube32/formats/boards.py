@@ -9,6 +9,7 @@ from pathlib import Path
 from stat import S_ISREG
 
 from kube32.contract import CONSTANTS, limits_for, paths
+from kube32.formats import _flash_storage
 from kube32.formats.board_fields import CHIPS as CHIPS
 from kube32.formats.board_fields import ESP_CHIPS as ESP_CHIPS
 from kube32.formats.board_fields import NETWORKS as NETWORKS
@@ -61,6 +62,13 @@ class Board:
     def partition_table(self) -> Path:
         """The CSV file of its flash layout."""
         return Path(self.partitions) if self.partitions else default_table(self.flash_bytes)
+
+    @property
+    def flash_storage_bytes(self) -> int:
+        """Its capacity for files in flash. 0 with a card slot, or without hardware or a `storage` partition."""
+        needs_it = any("sd" not in layout.parts for layout in self.hardware)
+        has_it = needs_it and _flash_storage.is_in_table(self.partition_table)
+        return CONSTANTS.flash_storage_bytes if has_it else 0
 
     @property
     def is_esp(self) -> bool:

@@ -1,10 +1,15 @@
-# The microSD card of a node with the firmware.
+# The storage of a node with the firmware: a microSD card, or a flash partition.
 mounted:      "the microSD card is mounted"
 removed:      "the microSD card was removed"
 unreadable:   "the microSD card has no FAT file system; format it as FAT32 (exFAT is not supported)"
 unusable:     "the microSD card cannot be initialized ({code}); reinsert it, or try another card"
 full:         "the microSD card is full"
 failed:       "the microSD card returned error {code}"
+flash_full:    "the flash storage is full"
+flash_failed:  "the flash storage returned error {code}"
+flash_foreign: "the storage partition holds data of other firmware; to erase it: kubectl delete --raw '/api/v1/nodes/{node}/proxy/storage?erase=true'"
+flash_in_use:  "only a flash partition with data of other firmware can be erased; delete PVCs or files instead"
+flash_slowed:  "file writes are being delayed to limit flash wear; write less often"
 journal_path: "\"{path}\" belongs to the control plane's journal"
 journal_moved:   "the cluster's objects have moved to the microSD card, which must stay inserted from now on"
 journal_stays:   "the journal remains in flash: {cause}"
