@@ -1,12 +1,24 @@
 // A dimmable light on a PWM output.
 #define IS_DIMMABLE 1
 #define USAGE "send toggle, or set with on and brightness_pct 0 to 100"
+#define HAS_OWN_DESCRIPTION
 #include "output.h"
 
 enum { FULL_DUTY = 65535, LEAST_HZ = 10 };
 
 static uint32_t hz;
 static uint8_t is_linear;
+
+// The unrolled loop makes the text part of the code, which a board runs from flash. A string would take a
+// twentieth of the driver's memory.
+static void put_description(void) {
+    enum { LENGTH = sizeof CONTRACT_DESCRIPTION - 1, WORD_BYTES = 8 };
+    char *const into = out + out_length;
+#pragma clang loop unroll(full)
+    for (uint32_t at = 0; at < LENGTH; at += WORD_BYTES)
+        __builtin_memcpy(into + at, &(CONTRACT_DESCRIPTION "\0\0\0\0\0\0\0")[at], WORD_BYTES);
+    out_length += LENGTH;
+}
 
 // The square of the brightness gives steps that look even.
 static void drive(void) {

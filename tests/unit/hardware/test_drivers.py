@@ -337,6 +337,12 @@ def test_an_invalid_setting_is_named(driver, key, value):
     assert rig.log[0].startswith(f"CONFIG_{key.upper()} must be")
 
 
+@pytest.mark.parametrize("driver", ["flag", "light", "strip", "switch"])
+def test_the_output_logic_can_grow_within_the_memory_limit(driver):
+    rig = Rig(driver)
+    assert rig.exports["k32_alloc"](rig.store, 1024 + 64)
+
+
 @pytest.mark.parametrize("driver", DRIVERS)
 def test_a_request_fits_the_memory_limit_or_is_refused(driver):
     rig = Rig(driver, env={"DEVICE_NAME": "n" * 57, "DEVICE_DRIVER": driver, "NODE_NAME": "m" * 253})
