@@ -8,7 +8,9 @@
 enum { STABLE_SAMPLES = 3, REPORT_MS = 60000, FOLLOW_MS = 1000, CLOCK_ERROR_MS = 50 };
 enum { CLOSED, OPEN, CLOSING, OPENING };
 
-static char opener_name[PEER_NAME_BYTES + 1];
+enum { OUTPUT_NAME_BYTES = 24 };
+
+static char opener_name[PEER_NAME_BYTES + 1 + OUTPUT_NAME_BYTES + 1];
 static Text opener = {opener_name, 0};
 static uint32_t pin, closed_level, pulse_ms, travel_ms, class_index;
 static uint32_t state, is_open, differing_samples;
@@ -83,6 +85,22 @@ static const char *act(Text body) {
     return refusal;
 }
 
+// Takes DEVICE or DEVICE.OUTPUT, and returns whether it is valid.
+static int read_opener(void) {
+    opener.length = variable(SETTING_OPENER, opener_name, sizeof opener_name);
+    Text output = opener;
+    const Text device = cut(&output, '.');
+    if (text_is(output, "on"))
+        opener = device;
+    int is_valid = is_device_name(device) && output.length <= OUTPUT_NAME_BYTES;
+    for (uint32_t i = 0; i < output.length; i++) {
+        const uint32_t character = output.at[i];
+        is_valid &=
+            (character | 32) - 'a' < 26 || character - '0' < 10 || character == '_' || character == '-';
+    }
+    return is_valid;
+}
+
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     static const uint8_t modes[] = {K32_GPIO_INPUT_PULLUP, K32_GPIO_INPUT_PULLDOWN, K32_GPIO_INPUT};
     pin = number_setting("PIN_PIN", 0, 255);
@@ -93,8 +111,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     const int32_t mode = modes[choice_setting(SETTING_PULL)];
     if (!pulse_ms && !is_misconfigured)
         refuse("CONFIG_PULSE_MS", " must be at least 1");
-    opener.length = variable(SETTING_OPENER, opener_name, sizeof opener_name);
-    if (!is_device_name(opener))
+    if (!read_opener())
         refuse(SETTING_OPENER, " must name a switch");
     if (is_misconfigured || set_pin_mode(pin, mode))
         return 1;

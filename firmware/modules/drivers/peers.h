@@ -23,12 +23,13 @@ static int is_device_name(Text name) {
 static Text response;
 
 // Posts what `out` holds. If that is empty, it asks for `reading`. Returns the HTTP status or an error.
-NOINLINE static int32_t call_peer(Text device, Text reading) {
+// `peer` is DEVICE or DEVICE.OUTPUT.
+NOINLINE static int32_t call_peer(Text peer, Text reading) {
     const uint32_t body_length = out_length;
     put("http://");
-    put_text(device);
-    put(reading.length ? "/?only=" : "/");
-    put_text(reading);
+    put_text(cut(&peer, '.'));
+    put(peer.length ? "/outputs/" : reading.length ? "/?only=" : "/");
+    put_text(peer.length ? peer : reading);
     response = (Text){out + out_length, 0};
     const int32_t status = k32_http_call(body_length ? "POST" : "GET", body_length ? 4 : 3, out + body_length,
                                          out_length - body_length, 0, 0, out, body_length, out + out_length,

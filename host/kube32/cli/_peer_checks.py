@@ -4,9 +4,11 @@ import math
 from collections.abc import Iterable, Iterator, Mapping
 
 from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats import _outputs
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.catalog import Known, known
-from kube32.rules.model import RuleSet, unknown
+from kube32.rules.model import RulesError, RuleSet, unknown
+from kube32.rules.words import Words
 
 _UNITS = {
     "target": ("C", "°C", ""),
@@ -37,11 +39,20 @@ def _number(device: Known, driver: str, key: str) -> float:
 
 
 def _in_cover(cover: Known, peers: Mapping[str, Obj]) -> Iterator[str]:
-    if "." in (name := str(cover.config.get("opener"))):
-        yield f"opener: a cover cannot pulse {name}; make that the main output of its Device, and name the Device"
-    if (found := peers.get(name)) is None:
+    name = str(cover.config.get("opener"))
+    owner = name.partition(".")[0]
+    if owner not in peers:
         return
-    opener, pulse_ms = known(found), _number(cover, "cover", "pulse-ms")
+    opener, pulse_ms = known(peers[owner]), _number(cover, "cover", "pulse-ms")
+    if name.endswith(f".{_outputs.ALL}"):
+        yield f"opener: name one output of {owner}"
+        return
+    if name != owner:
+        try:
+            (opener,) = Words("", {owner: opener})._outputs(name)
+        except RulesError as error:
+            yield f"opener: {error}"
+            return
     if not opener.takes("set", "on", "for_s"):
         yield f"opener: {opener.name} is not a switch"
     elif pulse_ms / 1000 > (limit_s := opener.setting("max-on-s", math.inf)):

@@ -5,6 +5,8 @@ import struct
 from urllib.parse import urlsplit
 
 import pytest
+from tests.devices.drivers import GARDEN
+from tests.devices.rig import Board
 from tests.unit.hardware.rig import Running
 from tests.unit.rules.rig import DEVICES, compiled, device
 
@@ -30,7 +32,10 @@ class Caller(Running):
         url = urlsplit(self.read(*a[2:4]).decode())
         if (peer := self.peers.get(url.hostname)) is None:
             return ABI.errors["K32_ERR_NOENT"]
-        peer.request(f"{self.read(*a[:2]).decode()} /?{url.query}", json.loads(self.read(*a[6:8]) or "null"))
+        peer.request(
+            f"{self.read(*a[:2]).decode()} {url.path}{'?' * bool(url.query)}{url.query}",
+            json.loads(self.read(*a[6:8]) or "null"),
+        )
         assert len(peer.reply) <= a[9]
         self.write(a[8], peer.reply)
         self.write(a[10], struct.pack("<I", len(peer.reply)))
@@ -137,9 +142,30 @@ def test_a_change_of_mode_ends_manual_and_timed_commands():
     assert (room.after(3)["activity"], heater.is_high) == ("off", False)
 
 
-def test_deploy_says_that_an_opener_must_be_a_main_output():
-    door = device("garage", "cover", opener="relay.door")
-    assert "cannot pulse relay.door" in next(_peer_checks.problems(door, DEVICES, None))
+@pytest.mark.long
+def test_a_cover_pulses_and_follows_a_named_output():
+    relays = Board(GARDEN["python"])
+    door = Caller("cover", {"relays": relays}, opener="relays.beds", travel_s=2)
+    door.apply(0)
+    door.after(0.3)
+    assert (door.send(OPEN)["ok"], relays.levels) == (True, "001")
+    door.apply(1)
+    assert (door.after(3)["state"], relays.levels) == ("open", "000")
+    relays.send(SET, beds=True, for_s=0.05)
+    assert (door.send(CLOSE)["readings"]["state"], relays.levels) == ("closing", "000")
+
+
+@pytest.mark.parametrize(
+    ("opener", "problem"),
+    [
+        ("relay.door", "relay has no output 'door'"),
+        ("own.all", "name one"),
+        ("own.door", "max-on-s of own.door"),
+    ],
+)
+def test_deploy_checks_an_opener_that_is_a_named_output(opener, problem):
+    devices = [*DEVICES, device("own", "own", **{"door.max-on-s": 0.1})]
+    assert problem in next(_peer_checks.problems(device("garage", "cover", opener=opener), devices, None))
 
 
 def test_deploy_checks_what_they_refer_to():
