@@ -45,12 +45,20 @@ std::string with_replaced(std::string_view text, char mark, std::string_view rep
     return result;
 }
 
-// Adds the fields that the contract gives a type or a feature.
-void fill_fields(Value &fields, const Value &table, const Value &kind, std::string_view name,
-                 const Value &declared) {
+// Adds the fields that the contract gives a type, or a feature with this reading.
+void fill_fields(Value &fields, const Value &table, const Value &kind, const Value &entity,
+                 std::string_view name, const Value &declared) {
+    const bool is_temperature = entity["type"] == "climate" || declared["class"] == "temperature";
     for (const Member &field : kind["fields"]) {
-        const std::string text =
-            with_replaced(with_replaced(field.str(), '@', table.str("value")), '$', name);
+        std::string text = with_replaced(field.str(), '@', table.str("value"));
+        text = with_replaced(text, '$', name);
+        text = with_replaced(text, '&', entity.str("name"));
+        text = with_replaced(text, '^', entity.str("prefix"));
+        if (kind["rounds"] == field.key() && is_temperature && declared["step"]) {
+            const std::string least = declared.has("min") ? declared["min"].dump() : "0";
+            const std::string grid = cat("[", least, ",", declared["step"].dump(), "]");
+            text = cat(with_replaced(table.str("rounding"), '$', grid), text);
+        }
         fields.set(field.key(), field.is_null() ? Arg(nullptr) : Arg(text));
     }
     for (const Member &member : kind["members"]) {
@@ -71,10 +79,10 @@ Value fields_of(const Value &sensors, const Description &description, const Valu
         fields = make_json("{name:$,unit_of_measurement:?}", fields["name"],
                            is_number ? fields["unit_of_measurement"] : Value::none());
     }
-    fill_fields(fields, table, table, name, declared);
-    fill_fields(fields, table, kind, name, declared);
-    for (const Value &feature : entity["features"]) {
-        fill_fields(fields, table, kind["features"][feature], feature.str(),
+    fill_fields(fields, table, table, entity, name, declared);
+    fill_fields(fields, table, kind, entity, name, declared);
+    for (const Member &feature : entity["features"]) {
+        fill_fields(fields, table, kind["features"][feature.key()], entity, feature.str(),
                     description.declared(feature.str()));
     }
     const bool is_alone = description.body()["readings"].size() == 1 && !is_button;

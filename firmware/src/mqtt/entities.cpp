@@ -1,5 +1,6 @@
 #include "entities.hpp"
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 
 namespace kube32::mqtt {
@@ -67,24 +68,38 @@ bool Description::supports(const Value &kind, std::string_view name) const {
            (kind["needs"] || kind["read_only"] || settable_.has(name));
 }
 
+void Description::add_features(Value &entity, const Value &kind, std::string_view name) const {
+    const std::string prefix = kind["main"] == name ? "" : cat(name, "_");
+    const bool is_dimmable = body_["dimmable"].is_array() && body_["dimmable"].contains(name);
+    for (const Member &feature : kind["features"]) {
+        std::string reading = cat(prefix, feature.key());
+        if (!supports(feature, reading)) {
+            if (!is_dimmable || kind["dims"] != feature.key()) {
+                continue;
+            }
+            reading = cat(prefix, "brightness_pct");
+        }
+        entity.edit("features").set(feature.key(), reading);
+    }
+    if (kind.has("features")) {
+        entity.set("prefix", prefix);
+    }
+}
+
 Value Description::of_reading(std::string_view name) const {
     const Value own = declared(name);
     const Value &kind = table_["types"][own["type"]];
     Value entity = entity_of("sensor", name, own);
     if (kind && !kind["is_action"] && supports(kind, name)) {
         entity.set("type", own["type"]);
-        for (const Member &feature : kind["features"]) {
-            if (kind["main"] == name && supports(feature, feature.key())) {
-                entity.edit("features").push(feature.key());
-            }
-        }
+        add_features(entity, kind, name);
     } else if (name == "on" && supports(table_.at("types.switch"), name)) {
         if (!body_["entities"].has(name)) { // `classes` has those of sensors, which a switch cannot have
             entity.erase("declared");
         }
         const bool is_dimmable = supports(Value::none(), "brightness_pct");
-        entity.update(
-            make_json(is_dimmable ? "{type:'light',features:['brightness_pct']}" : "{type:'switch'}"));
+        entity.update(make_json(is_dimmable ? "{type:'light',features:{brightness_pct:'brightness_pct'}}"
+                                            : "{type:'switch'}"));
     } else if (body_["ranges"][name].is_object() && settable_.has(name)) {
         entity.set("type", "number");
     }

@@ -10,8 +10,8 @@ class Description {
     // Any JSON is valid. `body` must outlive the Description.
     explicit Description(const Value &body);
 
-    // An array of {type, name, declared, features}. Those for the whole Device come first, and inferred
-    // controls last.
+    // An array of {type, name, declared, prefix, features}. `features` has the reading or action for each,
+    // whose name starts with `prefix`. Those for the whole Device come first, and inferred controls last.
     Value entities() const;
     // The valid members of a declaration, with those that `ranges` and `classes` give.
     Value declared(std::string_view name) const;
@@ -22,6 +22,7 @@ class Description {
   private:
     // Whether the driver has what a type or a feature with this name needs.
     bool supports(const Value &kind, std::string_view name) const;
+    void add_features(Value &entity, const Value &kind, std::string_view name) const;
     Value of_reading(std::string_view name) const;
 
     const Value &body_;

@@ -135,8 +135,8 @@ def problems(description: Description) -> Iterator[str]:
     for entity in description.entities():
         if entity.type == "select" and "none" in map(str.lower, entity.declared["options"]):
             yield f"the entity {quoted(entity.name)}: Home Assistant shows the option 'none' as unknown; rename it"
-    if dimmable := description.body.get("dimmable"):
-        yield f"Home Assistant can switch {', '.join(dimmable)}, but dims only a Device's main output"
+        if entity.name in description.dimmable and "dims" not in TYPES[entity.type]:
+            yield f"the entity {quoted(entity.name)}: Home Assistant cannot dim a {entity.type}; use a light or a fan"
     if left_out := description.announced()[1]:
         names = ", ".join(f"{entity.type} {quoted(entity.name)}" for entity in left_out)
         yield (

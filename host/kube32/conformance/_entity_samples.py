@@ -2,7 +2,7 @@
 
 from kube32.formats.objects import Obj
 
-_TEXTS = ("color", "effect", "mode", "fan_mode", "program", "label", "note", "no_options")
+_TEXTS = ("color", "effect", "mode", "fan_mode", "program", "blower_preset", "label", "note", "no_options")
 _SWITCHES = ("on", "lock", "drain", "blower", "ionizer")
 _NUMBERS = ("brightness_pct", "position_pct", "target_c", "timer_h", "delay_s")
 _SETTABLE = (
@@ -17,12 +17,13 @@ DESCRIPTION: Obj = {
         "temperature_c": "C",
         "used_m3": "m³",
         "level_l": "L",
-        **{f"register_with_a_rather_long_name_{number}": "V" for number in range(45)},
+        **{f"register_with_a_rather_long_name_{number}": "V" for number in range(44)},
     },
     "actions": [
         {"action": "set", **_SETTABLE},
         *({"action": name} for name in ("toggle", "open", "close", "stop", "reboot")),
     ],
+    "dimmable": ["blower"],
     "entities": {
         "on": {"type": "light"},
         "effect": {"type": "select", "options": ["none", "{{ 1 }}"]},
@@ -33,6 +34,7 @@ DESCRIPTION: Obj = {
         "lock": {"type": "switch", "category": "config", "command_topic": "elsewhere"},
         "drain": {"type": "valve", "class": "water"},
         "blower": {"type": "fan"},
+        "blower_preset": {"type": "select", "options": ["day"]},
         "timer_h": {"type": "number", "min": 0, "max": 24, "step": "x"},
         "program": {"type": "select", "options": ["$", "@"]},
         "label": {"type": "text", "max": 20},

@@ -1,14 +1,20 @@
 # The types of entity that a driver can declare in GET /describe (docs/reference/entities.md), and what both MQTT
 # bridges tell Home Assistant about each. mqtt.yaml has the fields of sensors, which depend on the unit.
 #
-#   main: the reading that makes it stand for the whole Device. Only then does it take `features`.
+#   main: the reading that makes it stand for the whole Device
 #   only_main: it cannot have another reading        is_bool: its reading has the unit bool
 #   is_output: a user can turn it on, so it stays available while the Device's sensors fail
 #   needs: the actions that operate it. Otherwise its reading must be a member of `set`, unless it is `read_only`.
 #   members: the discovery field for each member of its declaration. `options` is required where it appears.
 #   fields: its other discovery fields. $ is the reading's name, @ its value, and a topic is below the Device's.
-#   features: further readings that become part of it, or with `is_action` further actions
+#   features: further readings that become part of it, or with `is_action` further actions. Unless it stands for the
+#     whole Device, their names start with its own and _. In fields, ^ is that prefix, and & the entity's name.
+#   dims: the feature that shows the level of a named output which the description lists as `dimmable`
+#   rounds: the field that starts with `rounding` if the reading is a temperature with a step
 value: "value_json.get('readings', value_json.get('output', {})).get('$')"
+# Home Assistant does not round a temperature that it has converted. $ is the list of its min and its step.
+rounding: "{% set least, step = $ %}{% if value != value | round(2) %}\
+  {% set value = '%g' % (least + ((value - least) / step) | round * step) | round(3) %}{% endif %}"
 members: {class: device_class, category: entity_category}  # of all types
 numeric_members: [min, max, step, decimals]
 
@@ -27,6 +33,7 @@ types:
     fields: {payload_press: '{"action":"$"}'}
   number:
     members: {min: min, max: max, step: step}
+    rounds: command_template
     fields: {value_template: &value "{{ @ }}", command_template: &set_number '{"action":"set","$":{{ value }}}'}
   select:
     members: {options: options}
@@ -53,18 +60,22 @@ types:
     main: "on"
     is_bool: true
     is_output: true
+    dims: brightness_pct
     fields:
       schema: template
       state_template: "{{ {True: 'on', False: 'off'}.get(@) }}"
-      # Home Assistant's brightness is 0 to 255.
       command_on_template: "{\"action\":\"set\",\"$\":true\
-        {% if brightness is defined %},\"brightness_pct\":{{ [1, (brightness * 100 / 255) | round | int] | max }}{% endif %}\
-        {% if red is defined %},\"color\":\"{{ '#%02x%02x%02x' % (red, green, blue) }}\"{% endif %}\
-        {% if effect is defined %},\"effect\":{{ effect | to_json }}{% endif %}}"
+        {% if red is defined %},\"^color\":\"{{ '#%02x%02x%02x' % (red, green, blue) }}\"{% endif %}\
+        {% if effect is defined %},\"^effect\":{{ effect | to_json }}{% endif %}}"
       command_off_template: *set_false
     features:
-      brightness_pct:
-        fields: {brightness_template: "{{ ((@ or 0) * 255 / 100) | round | int }}"}
+      brightness_pct:  # Home Assistant's brightness is 0 to 255
+        fields:
+          brightness_template: "{{ ((@ or 0) * 255 / 100) | round | int }}"
+          command_on_template: "{\"action\":\"set\",\"&\":true\
+            {% if brightness is defined %},\"$\":{{ [1, (brightness * 100 / 255) | round | int] | max }}{% endif %}\
+            {% if red is defined %},\"^color\":\"{{ '#%02x%02x%02x' % (red, green, blue) }}\"{% endif %}\
+            {% if effect is defined %},\"^effect\":{{ effect | to_json }}{% endif %}}"
       color:
         fields:
           red_template: "{{ (@ or '')[1:3] | int(255, 16) }}"
@@ -77,6 +88,7 @@ types:
     main: "on"
     is_bool: true
     is_output: true
+    dims: speed_pct
     fields:
       state_value_template: *value
       payload_on: "True"
@@ -88,7 +100,7 @@ types:
           percentage_state_topic: state
           percentage_value_template: "{{ @ | int(None) }}"
           percentage_command_topic: set
-          percentage_command_template: '{"action":"set","on":{% if value %}true,"$":{{ value }}{% else %}false{% endif %}}'
+          percentage_command_template: '{"action":"set","&":{% if value %}true,"$":{{ value }}{% else %}false{% endif %}}'
       preset:
         members: {options: preset_modes}
         fields:
@@ -132,6 +144,7 @@ types:
     features:
       target_c:
         members: {min: min_temp, max: max_temp, step: temp_step}
+        rounds: temperature_command_template
         fields:
           temperature_state_topic: state
           temperature_state_template: *value

@@ -4,7 +4,7 @@ A declaration that does not fit the driver's readings and actions has no effect 
 """
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from kube32.contract.mqtt import BOUNDS, ENTITIES
@@ -17,12 +17,17 @@ _NAME = re.compile(rf"[A-Za-z0-9_-]{{1,{BOUNDS['name_bytes']}}}")
 
 @dataclass(frozen=True, slots=True)
 class Entity:
-    """`declared` has the valid members of its declaration."""
+    """`declared` has the valid members of its declaration, and `features` the reading or action for each of them."""
 
     type: str
     name: str
     declared: Obj
-    features: tuple[str, ...] = ()
+    features: dict[str, str] = field(default_factory=dict)
+
+
+def feature_prefix(kind: Obj, name: str) -> str:
+    """What the names of an entity's features start with."""
+    return "" if name == kind.get("main") else f"{name}_"
 
 
 def mapping(value: object) -> Obj:
@@ -47,6 +52,7 @@ class Description:
         self.body = body
         self.readings = mapping(body.get("readings"))
         self.declarations = mapping(body.get("entities"))
+        self.dimmable = body["dimmable"] if isinstance(body.get("dimmable"), list) else []
         self.settable: Obj = next((one for one in actions if one.get("action") == "set"), {})
         self.buttons = [
             one["action"] for one in actions if len(one) == 1 and isinstance(one.get("action"), str)
@@ -81,18 +87,25 @@ class Description:
             return "" if {*kind["needs"]} <= {*self.buttons} else f"the actions {' and '.join(kind['needs'])}"
         return "" if kind.get("read_only") or name in self.settable else f"a member {name} in the action set"
 
+    def _features(self, kind: Obj, name: str) -> dict[str, str]:
+        prefix, found = feature_prefix(kind, name), {}
+        for key, feature in kind.get("features", {}).items():
+            if not self.lack(feature, prefix + key):
+                found[key] = prefix + key
+            elif key == kind.get("dims") and name in self.dimmable:
+                found[key] = f"{prefix}brightness_pct"
+        return found
+
     def _of_reading(self, name: str) -> Entity:
         declared = self.declared(name)
         kind = TYPES.get(declared.get("type", ""))
         if kind and not kind.get("is_action") and not self.lack(kind, name):
-            features = kind.get("features", {}) if name == kind.get("main") else {}
-            present = tuple(key for key, feature in features.items() if not self.lack(feature, key))
-            return Entity(declared["type"], name, declared, present)
+            return Entity(declared["type"], name, declared, self._features(kind, name))
         if name == "on" and not self.lack(TYPES["switch"], name):
             if name not in self.declarations:  # `classes` has those of sensors, which a switch cannot have
                 declared = {}
             if "brightness_pct" in self.readings and "brightness_pct" in self.settable:
-                return Entity("light", name, declared, ("brightness_pct",))
+                return Entity("light", name, declared, {"brightness_pct": "brightness_pct"})
             return Entity("switch", name, declared)
         has_range = isinstance(mapping(self.body.get("ranges")).get(name), dict)
         return Entity("number" if has_range and name in self.settable else "sensor", name, declared)
@@ -107,7 +120,10 @@ class Description:
         return [Entity(declared["type"], entity.name, declared)]
 
     def entities(self) -> list[Entity]:
-        """Those for the whole Device come first, and inferred controls last."""
+        """Those for the whole Device come first, and inferred controls last.
+
+        The features of any other entity also stay entities of their own, and so keep their IDs.
+        """
         of_readings = [self._of_reading(name) for name in self.readings]
         mains = [one for one in of_readings if one.name == TYPES[one.type].get("main")]
         taken_readings: set[str] = set()
@@ -137,20 +153,21 @@ class Description:
 
     def controls(self) -> dict[str, Obj]:
         """The declaration of each reading that can be set, as a switch, number, select, text or color."""
-        found = {}
+        found: dict[str, Obj] = {}
         for entity in self.entities():
             kind = TYPES[entity.type]
             if entity.type not in ("sensor", "button", "cover"):
                 plain = {"climate": "select"}.get(entity.type, entity.type)
-                found[entity.name] = entity.declared | {"type": "switch" if kind.get("is_bool") else plain}
-            for name in entity.features:
-                feature = kind["features"][name]
+                control = entity.declared | {"type": "switch" if kind.get("is_bool") else plain}
+                found.setdefault(entity.name, control)
+            for key, name in entity.features.items():
+                feature = kind["features"][key]
                 if not feature.keys() & {"read_only", "is_action"}:
                     found[name] = self._feature_control(feature, name)
         return found
 
     def _feature_control(self, feature: Obj, name: str) -> Obj:
-        if name == "color":
+        if name.endswith("color"):
             return {"type": "color"}
         if "options" in feature.get("members", ()):
             return self.declared(name) | {"type": "select"}

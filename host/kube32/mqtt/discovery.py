@@ -3,7 +3,7 @@
 import orjson
 
 from kube32.contract.mqtt import DISCOVERY, ENTITIES, WORDS
-from kube32.formats._entities import TYPES, Description, Entity, mapping
+from kube32.formats._entities import TYPES, Description, Entity, feature_prefix, mapping
 from kube32.formats.objects import Obj
 from kube32.mqtt.settings import Settings
 
@@ -35,12 +35,17 @@ def _sensor(description: Description, entity: Entity) -> Obj:
     return fields
 
 
-def _filled(kind: Obj, name: str, declared: Obj) -> Obj:
-    """The fields that the contract gives a type or a feature."""
+def _filled(kind: Obj, entity: Entity, name: str, declared: Obj) -> Obj:
+    """The fields that the contract gives a type, or a feature with this reading."""
+    marks = str.maketrans({"$": name, "&": entity.name, "^": feature_prefix(TYPES[entity.type], entity.name)})
     fields = {
-        key: text and text.replace("@", ENTITIES["value"]).replace("$", name)
+        key: text and text.replace("@", ENTITIES["value"]).translate(marks)
         for key, text in kind.get("fields", {}).items()
     }
+    is_temperature = entity.type == "climate" or declared.get("class") == "temperature"
+    if "rounds" in kind and is_temperature and declared.get("step"):
+        grid = orjson.dumps([declared.get("min", 0), declared["step"]]).decode()
+        fields[kind["rounds"]] = ENTITIES["rounding"].replace("$", grid) + fields[kind["rounds"]]
     return fields | {
         field: declared[key] for key, field in kind.get("members", {}).items() if key in declared
     }
@@ -53,10 +58,10 @@ def _fields(description: Description, entity: Entity) -> Obj:
     if entity.type != "sensor":
         kept = ("name", "unit_of_measurement") if entity.type == "number" else ("name",)
         fields = {key: fields[key] for key in kept if key in fields}
-    fields |= _filled(ENTITIES, entity.name, entity.declared)
-    fields |= _filled(kind, entity.name, entity.declared)
-    for name in entity.features:
-        fields |= _filled(kind["features"][name], name, description.declared(name))
+    fields |= _filled(ENTITIES, entity, entity.name, entity.declared)
+    fields |= _filled(kind, entity, entity.name, entity.declared)
+    for key, name in entity.features.items():
+        fields |= _filled(kind["features"][key], entity, name, description.declared(name))
     is_alone = len(description.readings) == 1 and not is_button
     if entity.name == kind.get("main") or (
         is_alone and (entity.type == "number" or "class" in entity.declared)
