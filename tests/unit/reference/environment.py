@@ -35,7 +35,9 @@ DESCRIPTIONS = {
     "KUBERNETES_SERVICE_HOST": "API server host, when a Kairon component runs in a Kubernetes pod.",
     "KUBERNETES_SERVICE_PORT": "API server port, when a Kairon component runs in a Kubernetes pod.",
     "NODE_NAME": "Default for `kairon-node --name`.",
-    "KUBE32_REPOSITORY": "Where `setup` looks for [released images](../guide/flashing.md#released-images). Empty disables the lookup.",
+    "KUBE32_REPOSITORY": (
+        "Where `setup` looks for [released images](../guide/flashing.md#released-images). Empty disables the lookup."
+    ),
     "PLATFORMIO_CORE_DIR": "PlatformIO's data directory. Default: `~/.platformio`.",
     "SOURCE_DATE_EPOCH": "Timestamp for reproducible output of `kube32-build release`.",
     "SYSTEMDRIVE": "On Windows, the drive of a [substitute build folder](../guide/install.md#build-folders).",
