@@ -1,9 +1,10 @@
 // The lines of a display: templates whose fields, such as {air.temperature_c:.1f}, show other Devices'
-// readings.
+// readings. The field {time} has no Device.
 #ifndef LINES_H
 #define LINES_H
 
 #include "json.h"
+#include "local_time.h"
 
 #define TEXT(literal) ((Text){literal, sizeof literal - 1})
 
@@ -95,7 +96,7 @@ NOINLINE static void take_report(Text device, Text report) {
     select_member(&report, TEXT("readings"));
     const uint32_t is_healthy = text_is(ok, "true");
     for (Field *field = fields; field < fields + field_count; field++) {
-        if (!texts_equal(field->device, device))
+        if (!device.length || !texts_equal(field->device, device))
             continue;
         Text value = {report.at, is_healthy ? report.length : 0};
         select_member(&value, field->reading);
@@ -105,9 +106,30 @@ NOINLINE static void take_report(Text device, Text report) {
     }
 }
 
+// Returns 0 if the field's format is invalid.
+NOINLINE static int set_time(Field *field) {
+    const int is_valid = write_local_time(field->format.length ? field->format : TEXT("%H:%M"));
+    for (field->length = 0; field->length < out_length && field->length < COLUMNS; field->length++)
+        field->value[field->length] = out[field->length];
+    return is_valid;
+}
+
+// Returns whether the lines show the time, and another second has begun.
+static int advance_times(void) {
+    static uint32_t shown_second;
+    const uint32_t second = (uint64_t)k32_unix_time_ms() / 1000;
+    int has_time = 0;
+    for (Field *field = fields; field < fields + field_count && second != shown_second; field++) {
+        if (!field->device.length)
+            has_time = set_time(field);
+    }
+    shown_second = second;
+    return has_time;
+}
+
 // Asks the Device's Service, unless an event or another field's request has brought a report since last time.
 static void poll_field(Field *field) {
-    if (!field->is_fresh) {
+    if (!field->is_fresh && field->device.length) {
         out_length = 0;
         put("http://");
         put_text(field->device);
@@ -136,6 +158,10 @@ static int add_field(Text inside) {
     field->device = cut(&field->reading, '.');
     field->format = inside;
     set_value(field, TEXT(""));
+    if (!field->reading.length && text_is(field->device, "time")) {
+        field->device.length = 0;
+        return has_zone && set_time(field);
+    }
     for (uint32_t i = 0; i < field->device.length; i++) {
         const uint32_t character = field->device.at[i];
         if (character - 'a' >= 26 && character - '0' >= 10 && character != '-')
@@ -177,7 +203,7 @@ static const char *read_line(const char *name, Text *line) {
             return " has too many fields: all lines together may have 12";
         if (!add_field(inside))
             return " must have fields such as {air.temperature_c}, {air.temperature_c:.1f} or "
-                   "{lamp.on:yes|no}";
+                   "{lamp.on:yes|no}; {time} needs utc-offsets, and takes %Y %m %d %a %H %I %p %M %S";
     }
     return 0;
 }

@@ -171,6 +171,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     const uint64_t now_ms = k32_time_ms();
     const int has_expired = message_end_ms && now_ms >= message_end_ms;
     const int starts_round = next_field >= field_count && now_ms >= round_at_ms;
+    const int has_new_time = advance_times();
     if (has_expired)
         message_length = message_end_ms = 0;
     const int fills = has_unfilled_fields;
@@ -183,6 +184,8 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         refresh();
     } else if (next_field < field_count) {
         poll_field(&fields[next_field++]);
+        draw();
+    } else if (has_new_time && !failure) {
         draw();
     }
     return next_field < field_count;
@@ -197,6 +200,12 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     pages = LINES >> choice_setting(SETTING_HEIGHT);
     is_flipped = bool_setting(SETTING_FLIP);
     contrast = number_setting(SETTING_CONTRAST);
+    if (!check_zone()) {
+        out_length = 0;
+        put(SETTING_UTC_OFFSETS);
+        put(" must come from deploy");
+        refuse_setting();
+    }
     for (uint32_t line = 0, used = 0; line < LINES && !is_misconfigured; line++) {
         line_name[sizeof line_name - 2] = size_name[sizeof size_name - 2] = '1' + line;
         used += sizes[line] = 1 + choice_setting(size_name, "1|2|3|4");

@@ -34,6 +34,7 @@ def problem_of(spec: Obj) -> tuple[str, str] | None:
             return str(key), f"{key} is the same setting as {keys[name]}: keep one"
         keys[name] = str(key)
         env[name] = orjson.dumps(value).decode() if isinstance(value, bool | float) else str(value)
+    env.setdefault("CONFIG_UTC_OFFSETS", "00")  # a display gets it from its project
     for line in _start_log(driver, env):
         # A driver's complaint about a setting starts with its variable. Other lines are about the missing hardware.
         name, _, rule = line.partition(" ")

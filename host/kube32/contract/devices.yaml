@@ -250,6 +250,7 @@ drivers:
       size6: *size
       size7: *size
       size8: *size
+      utc-offsets: {type: text, doc: The project's time zone as a table. `deploy` writes it}
   sht3x:
     about: An SHT30, SHT31 or SHT35
     interval_ms: 5000
@@ -361,7 +362,7 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "5e7f9a778785ea07", "6d6a94fff47495d6", "7b0f2d699c844ae2", "80ae231967941335", "826c95c6fb5f5dc0",
                    "96c2f282283bfac1", "a231444f1306fdb6", "a9a5f00bd9bf3dbf", "c1b195b0b030329e", "c2cb5d730972050d",
                    "c6582263e9458695", "e223ff43a0edbb8f", "f0801b19e271b8bd", "f9787a8126c57829", "fb4d5d2a786e34ff",
-                   "fe1568e2c4b54c1f",
+                   "fe1568e2c4b54c1f", "73bef6136798bc5e",
                    "03e40510bd2de722", "510e418d1e36add2", "5d7a2e8c071b5490", "5f608c06a3c48040", "63f1bb35c70607fe",
                    "710d750d12264593", "97ac8a35e4daf4d9", "9e69ac8be17b9842", "a5bc487a5c31abed", "cadaf444a02aeb28",
                    "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e",

@@ -35,3 +35,9 @@ def table_of(zone: ZoneInfo) -> tuple[int, list[tuple[int, int]]]:
         changes.append((at - previous, offset))
         previous = at
     return first, changes
+
+
+def _hex_table_of(zone: ZoneInfo) -> str:
+    """The same table for displays and Python: two digits for an offset, and four for a time."""
+    first, changes = table_of(zone)
+    return f"{first & 0xFF:02x}" + "".join(f"{gap:04x}{offset & 0xFF:02x}" for gap, offset in changes)
