@@ -41,11 +41,14 @@ static void advance_clock(void) {
     }
 }
 
+static int is_day_of(const Term *term, uint32_t day) {
+    return term->days >> (day + 3) % 7 & 1; // 1970 began on a Thursday
+}
+
 // Whether the last start of a time term, on one of its days, is less than `minutes` ago.
 static int started_within(const Term *term, uint32_t minutes) {
     uint32_t since_start = minute - ((uint32_t)term->value >> 16);
-    uint32_t weekday = (since_start / DAY_MINUTES + 3) % 7; // 1970 began on a Thursday
-    return since_start % DAY_MINUTES < minutes && term->days >> weekday & 1;
+    return since_start % DAY_MINUTES < minutes && is_day_of(term, since_start / DAY_MINUTES);
 }
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "clock.h"
 #include "devices.h"
+#include "sun.h"
 
 // In this order, "and" is the minimum and "or" the maximum. FAULT and STARTING are both unknown.
 typedef enum { NO, FAULT, STARTING, YES } Truth;
@@ -30,7 +31,11 @@ static Truth truth_of_term(const Term *term) {
     if (op >= OP_BETWEEN) {
         if (!minute)
             return FAULT;
-        holds = started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
+        if (op >= OP_SUN_BETWEEN)
+            holds = sun_term_holds(term);
+        else
+            holds =
+                started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
     } else {
         int64_t left = values[term->left], right = term->right == NONE ? 0 : values[term->right];
         if (left == NO_VALUE || right == NO_VALUE)

@@ -22,7 +22,9 @@ typedef struct {
 } Rule;
 
 // A comparison is `left OP right + value`, in thousandths. For a time, `value` is `start << 16 | length` in
-// minutes, and bit 0 of `days` is Monday.
+// minutes, and bit 0 of `days` is Monday. With the sun, `left` has the anchors, and `value` the signed
+// minutes from them to the start and the end. The first term's `value` is then the latitude and the
+// longitude, in hundredths of a degree.
 typedef struct {
     uint8_t op, left, right, days;
     int32_t value;
@@ -120,7 +122,7 @@ static int read_program(Program *program, const char *bytes, uint32_t length) {
                     (rule->condition == NONE || rule->condition < h.terms) && rule->action < h.actions;
     for (const Term *term = program->terms; term < program->terms + h.terms; term++) {
         uint32_t op = term->op & TERM_OP;
-        is_valid &= op <= OP_AT && (op >= OP_BETWEEN || term->left < h.readings) &&
+        is_valid &= (op >= OP_BETWEEN || term->left < h.readings) &&
                     (term->right == NONE || term->right < h.readings);
     }
     for (const Action *action = program->actions; action < program->actions + h.actions; action++) {

@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 
 from kube32.rules import format as fmt
+from kube32.rules._sun import Moment, SunTerm, moment_in
 from kube32.rules.model import ALL_DAYS, Condition, Reading, RulesError, Term, quoted, unknown
 from kube32.rules.words import Words, in_range, is_number
 
@@ -69,7 +70,9 @@ def _term(words: Words) -> Term:
     if words.accept("at"):
         if is_negated:
             raise RulesError("'at' cannot be negated; use 'not between'")
-        return Term(fmt.OP_AT, value=_time(words) << 16, days=_optional_days(words))
+        if (moment := _time(words)).is_of_sun:
+            return SunTerm(fmt.OP_AT, days=_optional_days(words), start=moment)
+        return Term(fmt.OP_AT, value=moment.minutes << 16, days=_optional_days(words))
     if words.accept("between"):
         term = _period(words)
     elif words.next in ("on", *_DAY_GROUPS):
@@ -79,20 +82,25 @@ def _term(words: Words) -> Term:
     return replace(term, is_negated=term.is_negated != is_negated)
 
 
-def _time(words: Words) -> int:
+def _time(words: Words) -> Moment:
     word = words.take("a time such as 06:00")
+    if moment := moment_in(word, words):
+        return moment
     if not (time := _TIME.fullmatch(word)):
-        raise RulesError(f"{quoted(word)} is not a time from 00:00 to 23:59")
-    return int(time[1]) * 60 + int(time[2])
+        raise RulesError(f"{quoted(word)} is not a time from 00:00 to 23:59, sunrise or sunset")
+    return Moment(int(time[1]) * 60 + int(time[2]))
 
 
 def _period(words: Words) -> Term:
     start = _time(words)
     if not words.accept("and"):
         raise RulesError("write a period as in 'between 22:00 and 06:00'")
-    if not (length := (_time(words) - start) % _DAY_MINUTES):
+    if (end := _time(words)) == start:
         raise RulesError("the period starts and ends at the same time")
-    return Term(fmt.OP_BETWEEN, value=start << 16 | length, days=_optional_days(words))
+    if start.is_of_sun or end.is_of_sun:
+        return SunTerm(fmt.OP_BETWEEN, days=_optional_days(words), start=start, end=end)
+    length = (end.minutes - start.minutes) % _DAY_MINUTES
+    return Term(fmt.OP_BETWEEN, value=start.minutes << 16 | length, days=_optional_days(words))
 
 
 def _optional_days(words: Words) -> int:
@@ -129,6 +137,8 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
         raise RulesError(f"put spaces around the minus sign: '{minus[1]} - {minus[2]}'")
     if name not in words.devices and name[:1].isdigit():
         raise RulesError(f"{quoted(word)} is not a number such as 21.5; write it without a unit")
+    if name in ("sunrise", "sunset") and name not in words.devices:
+        raise RulesError(f"write 'at {name}', or a period such as 'between sunset and sunrise'")
     device = words.device(name, "at", "between", "every", "not", *_DAY_GROUPS)
     readings = device.readings
     if not key and readings is not None and "value" in readings:

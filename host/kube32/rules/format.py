@@ -20,7 +20,10 @@ RULE_ON_CHANGE: Final = 64
 # Its commands count as a person's.
 RULE_MANUAL: Final = 128
 
-OP_LESS, OP_MORE, OP_EQUAL, OP_TRUE, OP_BETWEEN, OP_AT = range(6)
+OP_LESS, OP_MORE, OP_EQUAL, OP_TRUE, OP_BETWEEN, OP_AT, OP_SUN_BETWEEN, OP_SUN_AT = range(8)
+# The anchors of a term with the sun: that of its start, and above it that of its end.
+FROM_MIDNIGHT, FROM_SUNRISE, FROM_SUNSET = range(3)
+ANCHOR_BITS, ANCHOR_MASK, ENDS_NEXT_DAY = 2, 3, 16
 # TERM_OR ends a conjunction, and TERM_LAST the condition.
 TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
 

@@ -118,6 +118,7 @@ class RuleSet:
     interlocks: tuple[tuple[str, ...], ...] = ()
     rules: tuple[Rule, ...] = ()
     warnings: tuple[tuple[int, str], ...] = ()
+    location: tuple[float, float] | None = None
 
     @property
     def uses_clock(self) -> bool:

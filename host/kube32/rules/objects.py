@@ -14,6 +14,7 @@ from kube32.formats.rule_sets import LABEL as LABEL
 from kube32.formats.rule_sets import SUMMARY_KEY as SUMMARY_KEY
 from kube32.formats.text_files import TextError, read_text
 from kube32.rules import reader
+from kube32.rules._project_zone import zone_beside
 from kube32.rules.catalog import known
 from kube32.rules.format import PROGRAM_PATH
 from kube32.rules.model import RulesError, RuleSet
@@ -100,7 +101,7 @@ def compile_text(
     by_name = {name_of(device): device for device in devices}
     catalog = {name: known(device, (descriptions or {}).get(name)) for name, device in by_name.items()}
     try:
-        rule_set, catalog = reader.read(text, _default_name(path), catalog)
+        rule_set, catalog = reader.read(text, _default_name(path), catalog, zone_beside(path))
         program = encode(rule_set, catalog)
         nodes = {name: catalog[name].node for name in rule_set.devices if name not in rule_set.numbers}
         for name in nodes:
@@ -164,6 +165,8 @@ def _summary(rule_set: RuleSet, program: bytes) -> Obj:
     data["id"] = str(id_of(program))
     if rule_set.uses_clock:
         data["timezone"] = str(rule_set.zone)
+    elif rule_set.zone:  # clients take the other key to mean that the rules wait for the clock
+        data["log-timezone"] = str(rule_set.zone)
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
 
 

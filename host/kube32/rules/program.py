@@ -8,6 +8,7 @@ from typing import Generic, TypeVar
 
 from kube32.formats.text_files import TextError
 from kube32.rules import format as fmt
+from kube32.rules._sun import SunTerm, halves
 from kube32.rules.catalog import Known
 from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term
 from kube32.rules.zones import table_of
@@ -77,6 +78,10 @@ class _Encoder:
     def _term(self, term: Term, end: int) -> bytes:
         value = self.texts.index(term.value) if isinstance(term.value, str) else term.value
         op = term.op | fmt.TERM_NOT * term.is_negated | end
+        if isinstance(term, SunTerm):
+            op += fmt.OP_SUN_BETWEEN - fmt.OP_BETWEEN
+            value = halves(term.start.minutes, term.end.minutes)
+            return _RECORD.pack(op, term.anchors, fmt.NONE, term.days, value)
         return _RECORD.pack(op, self._reading(term.left), self._reading(term.right), term.days, value)
 
     def _action(self, action: Action, *, is_last: bool) -> bytes:
@@ -93,6 +98,9 @@ def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
     tables.texts.index("")
     for name in rule_set._endpoints:
         tables.devices.index(name)
+    if rule_set.location:
+        location = halves(*(round(100 * degrees) for degrees in rule_set.location))
+        tables.terms.index(_RECORD.pack(fmt.OP_AT | fmt.TERM_LAST, fmt.NONE, fmt.NONE, 0, location))
     rules = [tables.rule(rule) for rule in rule_set.rules]
     uses_clock = rule_set.uses_clock
     offset, changes = table_of(rule_set.zone) if rule_set.zone and uses_clock else (0, [])

@@ -15,15 +15,15 @@ from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
+from kube32.rules import _sun, meaning, traps
 from kube32.rules import format as fmt
-from kube32.rules import meaning, traps
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
 from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quoted, unknown
 from kube32.rules.words import Words, duration
 
-_FILE_FIELDS = ("name", "timezone", "numbers", "flags", "interlocks", "rules")
+_FILE_FIELDS = ("name", "timezone", "location", "numbers", "flags", "interlocks", "rules")
 _RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe", "override", "manual")
 _FLAG_FIELDS = ("initial", "node")
 _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
@@ -308,6 +308,9 @@ class _RuleReader:
                 raise RulesError(
                     "times and days need a time zone: add a line such as 'timezone: Europe/Berlin'"
                 )
+            has_sun = any(isinstance(term, _sun.SunTerm) for terms in condition for term in terms)
+            if has_sun and self._set.location is None:
+                raise RulesError(_sun.NO_LOCATION)
             if any(sum(term.op == fmt.OP_AT for term in terms) > 1 for terms in condition):
                 raise RulesError("two times are never reached at once; join them with 'or'")
             return condition
@@ -406,13 +409,14 @@ def name_of(text: str, default: str) -> str:
     return _fields_and_name(text, default)[1]
 
 
-def read(text: str, name: str, devices: Mapping[str, Known]) -> tuple[RuleSet, dict[str, Known]]:
-    """Returns the rules, and the Devices with the file's own. `name` is the default. Raises TextError."""
+def read(
+    text: str, name: str, devices: Mapping[str, Known], zone: zoneinfo.ZoneInfo | None = None
+) -> tuple[RuleSet, dict[str, Known]]:
+    """Returns the rules, and the Devices with the file's own. `name` and `zone` are defaults. Raises TextError."""
     fields, name = _fields_and_name(text, name)
-    rule_set, devices = (
-        RuleSet(name, _zone(fields["timezone"]) if "timezone" in fields else None),
-        _Catalog(devices),
-    )
+    zone = _zone(fields["timezone"]) if "timezone" in fields else zone
+    location = _sun.location_in(fields["location"]) if "location" in fields else None
+    rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)
     for key, spec in _own_devices(fields).items():
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
@@ -428,6 +432,8 @@ def read(text: str, name: str, devices: Mapping[str, Known]) -> tuple[RuleSet, d
     warnings += [
         (rule.source["line"], each) for rule in written for each in traps.in_rule(rule, written, devices)
     ]
+    if mismatch := _sun.mismatch(zone, location):
+        warnings.append((fields["location"].start_mark.line + 1, mismatch))
     rules = tuple(meaning.resolved(rule, written, devices) for rule in written)
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):

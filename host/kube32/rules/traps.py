@@ -7,6 +7,7 @@ from kube32.formats import _outputs
 from kube32.formats._entities import Description
 from kube32.formats.objects import Obj
 from kube32.rules import format as fmt
+from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
 from kube32.rules.model import Action, Condition, Rule
@@ -57,9 +58,7 @@ def _is_only(condition: Condition, op: int) -> bool:
 def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     holds, kinds = rule.flags & fmt.RULE_HOLDS, [action.kind for action in rule.actions]
     if _is_only(rule.when, fmt.OP_AT) and _is_only(rule.until, fmt.OP_AT):
-        start, end = (
-            "{:02}:{:02}".format(*divmod(int(c[0][0].value) >> 16, 60)) for c in (rule.when, rule.until)
-        )
+        start, end = (start_of(c[0][0]) for c in (rule.when, rule.until))
         yield f"a power cut in between ends this rule; write 'while: between {start} and {end}'"
     if holds and _is_only(rule.when, fmt.OP_BETWEEN) and any(action.value for action in rule.actions):
         yield "the time limit starts again after each power cut in this period; write 'when: at' with its start"
