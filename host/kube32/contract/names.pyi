@@ -79,6 +79,7 @@ class Names:
     label_project: Final = "kube32.io/project"
     label_defaults: Final = "kube32.io/defaults"
     label_rules: Final = "kube32.io/rules"
+    ann_timezone: Final = "kube32.io/timezone"
     ann_rules_program: Final = "kube32.io/rules-program"
     ann_rules_spec: Final = "kube32.io/rules-spec"
     rules_spec_key: Final = "spec"

@@ -817,6 +817,7 @@ names:
   label_project: kube32.io/project               # of the objects that kube32-cli deploy has made for a project
   label_defaults: kube32.io/defaults             # of a project's program and Python Devices: the release whose defaults they keep
   label_rules: kube32.io/rules                   # the name of the rules, on each of their objects
+  ann_timezone: kube32.io/timezone               # of a project's Devices and workload: the zone in devices.yaml
   ann_rules_program: kube32.io/rules-program     # of a rules pod: the compiled rules, in base64
   ann_rules_spec: kube32.io/rules-spec           # a hash of what cannot change in a running rules pod
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
