@@ -133,6 +133,10 @@ class Constants(Mapping[str, int]):
     """4294901760: lowest address of a constant segment, which lies in the last page of the address space"""
     board_node_heap_bytes: Final[int]
     """126976: heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"""
+    board_config_bytes: Final[int]
+    """4096: JSON of a Secret or ConfigMap that such a board loads even when it is full; a larger one gets a warning"""
+    board_empty_dir_bytes: Final[int]
+    """4096: emptyDir files that such a board holds even when it is full; more get a warning on a simulated board"""
     board_min_pod_bytes: Final[int]
     """81920: smallest pod budget of such a board"""
     flash_storage_partition_bytes: Final[int]
@@ -652,6 +656,8 @@ class Limits(Constants):
         save_room_ms: int = ...,
         module_constants_address: int = ...,
         board_node_heap_bytes: int = ...,
+        board_config_bytes: int = ...,
+        board_empty_dir_bytes: int = ...,
         board_min_pod_bytes: int = ...,
         flash_storage_partition_bytes: int = ...,
         flash_storage_bytes: int = ...,

@@ -72,6 +72,8 @@ constants:
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
   module_constants_address:   {value: 4294901760, note: "lowest address of a constant segment, which lies in the last page of the address space"}
   board_node_heap_bytes:      {value: 126976, note: "heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"}
+  board_config_bytes:         {value: 4096, note: "JSON of a Secret or ConfigMap that such a board loads even when it is full; a larger one gets a warning"}
+  board_empty_dir_bytes:      {value: 4096, note: "emptyDir files that such a board holds even when it is full; more get a warning on a simulated board"}
   board_min_pod_bytes:        {value: 81920, note: "smallest pod budget of such a board"}
   flash_storage_partition_bytes: {value: 393216, note: "what a board without a card slot uses of its storage partition"}
   flash_storage_bytes:        {value: 188416, note: "files on a board without a card slot, for all its PVCs together (ENOSPC if exceeded)"}

@@ -84,6 +84,7 @@ class Names:
     ann_rules_spec: Final = "kube32.io/rules-spec"
     rules_spec_key: Final = "spec"
     finalizer_rules: Final = "kube32.io/rules-restart"
+    limit_prefix: Final = "[LIMIT] "
     handler_failed_prefix: Final = "[python] a handler failed: "
     device_topic_prefix: Final = "device."
     label_trigger: Final = "kube32.io/trigger"

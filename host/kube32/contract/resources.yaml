@@ -822,6 +822,7 @@ names:
   ann_rules_spec: kube32.io/rules-spec           # a hash of what cannot change in a running rules pod
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
+  limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit
   handler_failed_prefix: "[python] a handler failed: "  # of a log line that becomes an Event
   device_topic_prefix: device.                   # and its name: the topic of a Device's readings
   label_trigger: kube32.io/trigger
