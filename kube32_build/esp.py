@@ -2,16 +2,12 @@
 one. What is missing is said at once: PlatformIO itself would try for a minute, and not say what.
 """
 
-import http.client
 import json
 import os
 import re
 import shutil
-import ssl
 import subprocess
 import sys
-import urllib.error
-import urllib.request
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -184,16 +180,22 @@ def _unreachable(address: str) -> str | None:
 
     A slow link or a TLS error proves nothing, because PlatformIO waits longer and has its own root certificates.
     """
+    # Imported here, because every command loads this module.
+    import requests
+    from kube32.sdk import _https
 
     def ask() -> str | None:
         try:
-            urllib.request.urlopen(address, timeout=ANSWER_S).close()
-        except urllib.error.HTTPError as error:
-            error.close()
-        except (OSError, http.client.HTTPException) as error:
-            cause = getattr(error, "reason", None)
-            if isinstance(cause, OSError) and not isinstance(cause, ssl.SSLError | TimeoutError):
-                return cause.strerror or str(cause)
+            with _https.session(anonymous=True) as session:
+                session.head(address, timeout=ANSWER_S)
+        except (requests.exceptions.SSLError, requests.Timeout):
+            return None
+        except requests.ConnectionError as error:
+            # urllib3 gives a reason only if the connection was never made.
+            has_connected = not hasattr(error.args[0], "reason")
+            return None if has_connected else _https.root_cause(error)
+        except (OSError, ValueError):
+            return None
         return None
 
     return within(ANSWER_S, ask)

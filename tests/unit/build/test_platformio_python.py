@@ -4,8 +4,6 @@ Scripts stand in for the programs, and record their calls.
 """
 
 import json
-import ssl
-import urllib.error
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -15,6 +13,8 @@ from tests.unit.device import images
 from tests.unit.device.conftest import new_chip
 from tests.unit.device.conftest import run as run
 from tests.unit.device.conftest import usb as usb
+
+import requests
 
 PIO = """\
 [ "$1" = system ] && exec /bin/echo '{{"python_version": {{"value": "{version}.0-final.0"}}}}'
@@ -167,10 +167,17 @@ def test_the_second_registry_mirror_is_enough(computer, run, monkeypatch):
     assert run("build", "devkit").code == 0
 
 
-@pytest.mark.parametrize("cause", [ssl.SSLCertVerificationError(1, "no roots"), TimeoutError("timed out")])
+@pytest.mark.parametrize(
+    "cause",
+    [
+        requests.exceptions.SSLError(),
+        requests.ConnectTimeout(),
+        requests.ConnectionError(ConnectionResetError()),
+    ],
+)
 def test_a_probe_that_proves_nothing_does_not_stop_a_build(monkeypatch, cause):
-    def fail(address, timeout):
-        raise urllib.error.URLError(cause)
+    def fail(*arguments, **options):
+        raise cause
 
-    monkeypatch.setattr("urllib.request.urlopen", fail)
+    monkeypatch.setattr(requests.Session, "send", fail)
     assert esp._unreachable(esp.REGISTRY) is None
