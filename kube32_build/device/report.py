@@ -1,7 +1,6 @@
 """Collects what a board and its cluster measure, without secrets, addresses or names. See `kube32-build report`."""
 
 import asyncio
-import platform
 import re
 import secrets
 import subprocess
@@ -11,7 +10,6 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from kube32 import __version__
 from kube32.cli.cluster import Cluster, Target, connected
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
@@ -21,10 +19,22 @@ from kube32.formats.objects import Obj, is_true, labels_of, name_of
 from kube32_build.device import monitor
 from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.ports import Port
+from kube32_build.device.report_verb import _about_computer
 
 _COMMANDS = ["STATUS", "HEAP", "TASKS", "POOL", "NET", "STORE"]
 # Of all other facts, only numbers are included.
-_PUBLIC = {"version", "role", "tls", "journal", "chip", "reset", "reason", "networkState"}
+_PUBLIC = {
+    "version",
+    "role",
+    "tls",
+    "journal",
+    "chip",
+    "reset",
+    "reason",
+    "networkState",
+    "disabled",
+    "lastCrash",
+}
 # These can consist of digits.
 _PRIVATE = {"mac", "node", "network"}
 _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
@@ -36,7 +46,7 @@ _FAILURES = (CliError, KubeconfigError, ApiError, OSError)
 
 def collect(port: Port, target: Target, warn: Callable[[str], None]) -> dict[str, Any]:
     """Raises DeviceError if the board does not answer. `warn` gets the cluster's errors, which may contain names."""
-    report: dict[str, Any] = {}
+    report = _about_computer()
     _fill(report, port, target, warn)
     return report
 
@@ -64,8 +74,6 @@ def _read_board(port: Port, report: dict[str, Any]) -> dict[str, str]:
 
 def _fill(report: dict[str, Any], port: Port, target: Target, warn: Callable[[str], None]) -> None:
     """As `collect`. What has been learned stays in `report` after a failure."""
-    report["kube32"] = f"kube32-build {__version__}"
-    report["computer"] = f"{platform.system()} {platform.machine()}, Python {platform.python_version()}"
     status = _read_board(port, report)
     if not (node := status.get("node")):
         warn("the board has not joined a cluster, so the report has no migration times")

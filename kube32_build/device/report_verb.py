@@ -1,15 +1,50 @@
 """The command kube32-build report."""
 
 import json
+import platform
 import sys
+from collections.abc import Callable
+from functools import wraps
 from pathlib import Path
 from typing import Any
 
 import click
 
+from kube32 import __version__
 from kube32.formats.disk import write_atomic
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.verbs import with_port
+from kube32_build.device.verbs import told, with_port
+
+
+def _always_writes(verb: Callable[..., None]) -> Callable[..., None]:
+    """Writes what `verb` has added to the dictionary `found`, however it ends."""
+
+    @wraps(verb)
+    def writes(file: Path, **options: Any) -> None:
+        with told():
+            if not file.parent.is_dir():
+                raise DeviceError(f"{file}: the directory does not exist", Exit.INPUT)
+            found = _about_computer()
+            try:
+                verb(found=found, **options)
+            except BaseException as error:
+                found["incomplete"] = True
+                if (
+                    isinstance(error, SystemExit) and error.code == Exit.PORT
+                ):  # its message may have a MAC address
+                    found.setdefault("cause", "the board's serial port was not found, or could not be used")
+                raise
+            finally:
+                _write(file, found)
+
+    return writes
+
+
+def _about_computer() -> dict[str, Any]:
+    return {
+        "kube32": f"kube32-build {__version__}",
+        "computer": f"{platform.system()} {platform.machine()}, Python {platform.python_version()}",
+    }
 
 
 @click.command()
@@ -22,31 +57,20 @@ from kube32_build.device.verbs import with_port
     help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config).",
 )
 @click.option("--context", default="", help="Kubeconfig context to use.")
+@_always_writes
 @with_port
-def report(file: Path, kubeconfig: Path | None, context: str, port: Any) -> None:
+def report(kubeconfig: Path | None, context: str, port: Any, found: dict[str, Any]) -> None:
     """Write a board's measurements for a bug report.
 
-    FILE (default: board-report.json) gets versions, memory and stack usage, and the times of a test pod's migration
-    to the board and back. It omits passwords, tokens, addresses and names.
+    FILE (default: board-report.json) gets versions, the last crash, memory and stack usage, and the times of a test
+    pod's migration to the board and back. It omits passwords, tokens, addresses and names.
     """
     from kube32.cli.cluster import Target
     from kube32_build.device.report import _fill
 
-    if not file.parent.is_dir():
-        raise DeviceError(f"{file}: the directory does not exist", Exit.INPUT)
-    found: dict[str, Any] = {}
-    try:
-        _fill(
-            found,
-            port,
-            Target(kubeconfig, context, ""),
-            lambda text: print(f"warning: {text}", file=sys.stderr),
-        )
-    except BaseException:
-        found["incomplete"] = True
-        raise
-    finally:
-        _write(file, found)
+    _fill(
+        found, port, Target(kubeconfig, context, ""), lambda text: print(f"warning: {text}", file=sys.stderr)
+    )
 
 
 def _write(file: Path, found: dict[str, Any]) -> None:

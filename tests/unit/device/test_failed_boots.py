@@ -77,3 +77,10 @@ def test_a_cause_is_printed_once_and_a_board_that_responds_is_not_in_a_loop(line
     for each in (RESET, line, "K32_OK:STATUS") * 10:
         diagnosis.read(each)
     assert len(said) == 1 and cause in said[0]
+
+
+def test_a_report_is_written_without_a_port(run, usb, tmp_path):
+    file = tmp_path / "report.json"
+    assert run("report", file).code == 3
+    report = json.loads(file.read_text())
+    assert "serial port was not found" in report["cause"] and report["computer"] and report["incomplete"]
