@@ -76,3 +76,11 @@ TEST_CASE("BUDGET takes a size within its range, and only on a control plane") {
     CHECK(board.answers("BUDGET:", "K32_OK"));
     CHECK(!node::pod_budget(board));
 }
+
+TEST_CASE("DISABLE takes only the names of techniques") {
+    Devkit board;
+    CHECK(board.answers("DISABLE:wpa3,wifi", "rtc-buffers,cache-resize,fast-flash,wpa3"));
+    CHECK(board.kept.empty());
+    CHECK(board.answers("DISABLE:wpa3, rtc-buffers", "K32_OK"));
+    CHECK(node::technique_names(*node::parse_techniques(board.kept["disable"])) == "rtc-buffers,wpa3");
+}

@@ -133,10 +133,31 @@ def test_full_power_is_tried_once_if_the_lower_gives_no_link(folders, tmp_path):
     assert boots("brownout", "no-link", "brownout", "brownout", "no-link", "restart")[-2:] == ["stays", "low"]
 
 
-def test_half_of_the_data_cache_becomes_heap_only_without_psram(folders, tmp_path):
-    boot = model("data_cache", ["data_cache.cpp"], folders, tmp_path)
-    assert boot() == ["suspend", "cache 32768", "resume", "heap 3fcf0000 3fcf8000"]
-    assert boot("psram") == []
+def test_the_psram_probe_is_safe_and_its_techniques_can_be_disabled(folders, tmp_path):
+    portable = [FIRMWARE / "node/techniques.cpp", FIRMWARE / "src/formats/strings.cpp"]
+    boots = model(
+        "early_boot", ["data_cache.cpp", "flash_clock.cpp", "switches.cpp", *portable], folders, tmp_path
+    )
+    resized = "cache 32768, heap 3fcf0000 3fcf8000"
+    usual = f"{resized}, 80 MHz, disabled="
+    assert boots("power", "power psram =fast-flash,wpa3") == [usual, "80 MHz, disabled=wpa3"]
+    assert boots("power =fast-flash", "software =fast-flash") == [
+        f"{resized}, 80 MHz, restarts",
+        f"{resized}, 20 MHz, disabled=fast-flash",
+    ]
+    assert boots("power hang", "watchdog", "software")[1:] == [
+        "20 MHz, disabled=cache-resize,fast-flash",
+        usual,
+    ]
+    assert boots("watchdog psram safe") == ["80 MHz, disabled=rtc-buffers"]
+
+
+def test_the_first_panic_of_a_boot_is_kept_for_the_next(folders, tmp_path):
+    panic = model("crash", ["crash.cpp"], folders, tmp_path)
+    places = "build ab01020304050607; backtrace 0x00000000 0x42000002 0x42000001"
+    assert panic(2) == [f"InstrFetchProhibited; {places}", ""]
+    cause, _, backtrace = panic(100, "a\n" * 100)[0].split("; ")
+    assert cause == "a?" * 39 + "a" and backtrace.count("0x") == 16
 
 
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
@@ -169,8 +190,8 @@ def test_dynamic_tls_buffers_compile_only_with_the_known_mbedtls(
 
 
 def test_no_format_needs_the_full_printf():
-    """An image has newlib's small printf, which misreads the arguments of the formats of C99."""
-    unsupported = re.compile(r"%[-+ #0-9.*]*(ll|hh|[zjtaA])")
+    """An image has newlib's small printf, which misreads the formats of C99, and it omits floating point."""
+    unsupported = re.compile(r"%[-+ #0-9.*]*(ll|hh|[zjt]|[lL]?[aAeEfFgG])")
     calls = [
         (path.name, call)
         for folder in project.FOLDERS
