@@ -5,13 +5,14 @@ which a web page installs it (ESP Web Tools).
 import hashlib
 import json
 import shutil
+import sys
 from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
 from kube32 import __version__
 from kube32.formats import firmware_image
-from kube32_build import partitions, project, signing
+from kube32_build import _symbols, partitions, project, signing
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 from kube32_build.firmware_signature import missing_signature
@@ -80,12 +81,24 @@ def make(
     for part, content in contents.items():
         (part_folder / f"{part.name}.bin").write_bytes(content)
     (part_folder / merged_name(board)).write_bytes(_merged(contents, board.flash_bytes if whole_flash else 0))
+    _write_symbols(built, part_folder / _symbols.FILE)
     _write_json(part_folder / MANIFEST, manifest(board, found))
     _write_json(part_folder / FLASH_JSON, _listing(board, contents))
     if folder.exists():
         shutil.rmtree(folder)
     part_folder.rename(folder)
     return parts(folder)
+
+
+def _write_symbols(built: Path, file: Path) -> None:
+    """`built` may itself be an image folder. An image is usable without symbols."""
+    try:
+        if elf := elf_file(built):
+            file.write_text(_symbols.of_elf(elf).as_json(), encoding="utf-8")
+        elif (built / file.name).is_file():
+            shutil.copyfile(built / file.name, file)
+    except (_symbols.SymbolsError, ModuleNotFoundError) as error:
+        print(f"warning: the image has no symbols for decoding crashes: {error}", file=sys.stderr)
 
 
 def _of_platformio(board: Board, built: Path) -> list[Part]:

@@ -33,6 +33,7 @@ from kube32_build import (
 )
 from kube32_build.boards import FULL_FLASH_BYTES, Board, default_table
 from kube32_build.device import verbs as device_verbs
+from kube32_build.device._decode_verb import decode
 from kube32_build.device.report_verb import report
 from kube32_build.device.restore_verb import restore
 from kube32_build.installer.command import installer
@@ -54,6 +55,7 @@ _PATH = click.Path(path_type=Path)
             "kubeconfig",
             "restore",
             "report",
+            "decode",
         ),
         "Commands for single steps": ("build", "flash", "provision"),
         "Commands for distributing firmware": ("image", "installer", "keygen", "sign", "release"),
@@ -345,6 +347,7 @@ for verb in (
     *device_verbs.VERBS,
     restore,
     report,
+    decode,
     updating.update_node,
     *signing_commands.COMMANDS,
 ):

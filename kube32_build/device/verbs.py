@@ -22,7 +22,7 @@ from kube32.system import shell
 from kube32_build import chosen, images, project, signing_commands
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
-from kube32_build.device import firmware
+from kube32_build.device import _decoding, firmware
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.parts import FLASH_JSON
@@ -51,6 +51,25 @@ kubeconfig_option = click.option(
     help="Write the context to this file instead of $KUBECONFIG or ~/.kube/config.",
 )
 json_option = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+
+
+def _symbol_options(verb: Callable[..., None]) -> Callable[..., None]:
+    """Adds the options that `_decoder` takes."""
+    elf = click.option("--elf", type=_PATH, metavar="FILE", help="ELF file for decoding crash backtraces.")
+    board = click.option(
+        "--board",
+        type=chosen.BoardName(),
+        metavar="BOARD",
+        help="Decode crash backtraces with the last build for BOARD.",
+    )
+    source = click.option(
+        "--from",
+        "source",
+        type=click.Path(),
+        metavar="IMAGE",
+        help="Decode crash backtraces with an image archive, as a file or URL, or an image directory.",
+    )
+    return elf(board(source(sha256_option(verb))))
 
 
 def with_port(verb: Callable[..., None]) -> Callable[..., None]:
@@ -167,13 +186,7 @@ def flash(
 
 @click.command()
 @click.argument("commands", nargs=-1, metavar="[COMMAND ...]")
-@click.option("--elf", type=_PATH, metavar="FILE", help="ELF file for decoding crash backtraces.")
-@click.option(
-    "--board",
-    type=chosen.BoardName(),
-    metavar="BOARD",
-    help="Decode crash backtraces with the last build for BOARD.",
-)
+@_symbol_options
 @click.option("--time", "has_times", is_flag=True, help="Prefix each line with a timestamp.")
 @click.option("--seconds", type=float, metavar="N", help="Exit after N seconds (default: run until Ctrl-C).")
 @json_option
@@ -186,6 +199,8 @@ def monitor(
     seconds: float | None,
     as_json: bool,
     port: Any,
+    source: str | None = None,
+    sha256: str = "",
 ) -> None:
     """Open a board's serial console without resetting it.
 
@@ -200,10 +215,11 @@ def monitor(
                 if as_json
                 else "\n".join(f"{name}={value}" for name, value in facts.items())
             )
+            if crash := facts.get("lastCrash"):
+                for place in _explainer(elf, board, source, sha256)(crash):
+                    print(f"   {place}", file=sys.stderr)
         return
-    if elf and board:
-        raise DeviceError("give either --elf or --board, not both", Exit.INPUT)
-    explain = _explainer(_built_elf(board) if board else elf)
+    explain = _explainer(elf, board, source, sha256)
     show = watch.stamped(_print) if has_times else _print
     if sys.stdin.isatty() and seconds is None:
         watch.talk(port, show, explain)
@@ -248,12 +264,29 @@ def _print(line: str) -> None:
     print(line, flush=True)
 
 
-def _explainer(elf: Path | None) -> Callable[[str], list[str]]:
-    if elf is None:
-        return lambda line: []
+def _decoder(
+    elf: Path | None, board: Board | None, source: str | None, sha256: str
+) -> _decoding.Decoder | None:
+    """None if no option names a firmware. Raises DeviceError."""
+    options = {"--elf": elf, "--board": board, "--from": source}
+    given = [name for name, value in options.items() if value]
+    if len(given) > 1:
+        raise DeviceError(f"give either {given[0]} or {given[1]}, not both", Exit.INPUT)
+    if source or sha256:
+        return _decoding.of_image(source or "", sha256)
+    file = _built_elf(board) if board else elf
+    if file is None:
+        return None
     from kube32_build.device.backtrace import Program
 
-    return Program(elf).explain
+    return Program(file)
+
+
+def _explainer(
+    elf: Path | None, board: Board | None, source: str | None, sha256: str
+) -> Callable[[str], list[str]]:
+    decoder = _decoder(elf, board, source, sha256)
+    return decoder.explain if decoder else lambda line: []
 
 
 @click.command()
