@@ -50,6 +50,7 @@ MAY_KNOW = {
     "ui": {"contract", "formats", "client"},
     "conformance": {"contract", "formats", "client", "python", "rules", "sdk"},
     "cli": {
+        "api",
         "controllers",
         "mqtt",
         "backup",

@@ -11,6 +11,7 @@ from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.contract import NAMES
 from kube32.contract.devices import setting_key
+from kube32.formats import _findings
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj, labels_of, name_of
 from kube32.sdk import _imports
@@ -36,7 +37,8 @@ def chosen_in(folder: Path) -> str:
                     choices[release] = f"{file}: {NAMES.label_defaults}"
     for release, subject in choices.items():
         if release not in (EARLIER, CURRENT):
-            raise CliError(f"{subject} must be {EARLIER} or {CURRENT}")
+            _findings.report(CliError(f"{subject} must be {EARLIER} or {CURRENT}"))
+            return ""
     if len(choices) > 1:
         raise CliError(f"{choices[EARLIER]} is {EARLIER}, but {choices[CURRENT]} is {CURRENT}; remove one")
     return next(iter(choices), "")

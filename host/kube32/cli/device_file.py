@@ -16,7 +16,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
-from kube32.formats import yaml_io
+from kube32.formats import _findings, yaml_io
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.formats.text_files import TextError, read_text
@@ -75,16 +75,24 @@ def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Ent
 
 def _with_programs(entries: list[Entry], folder: Path, defaults: str) -> list[Entry]:
     """Compiles the drivers that are Python files."""
-    for index, entry in enumerate(entries):
-        if str(spec_of(entry.device).get("driver")).endswith(".py"):
-            from kube32.cli.python import devices  # slow to import
+    found = []
+    for entry in entries:
+        is_python = str(spec_of(entry.device).get("driver")).endswith(".py")
+        with _findings.within(entry.place), _findings.tolerated():
+            found.append(_with_program(entry, folder, defaults) if is_python else entry)
+    return found
 
-            file = folder / entry.device["spec"]["driver"]
-            is_default = "memory" not in entry.device["spec"]
-            program = devices.resolve(entry.device, folder, defaults)
-            entries[index] = replace(entry, program=program, has_default_memory=is_default)
-            entry.notes.extend(_unused_settings.in_python(entry.device, file))
-    return entries
+
+def _with_program(entry: Entry, folder: Path, defaults: str) -> Entry:
+    from kube32.cli.python import devices  # slow to import
+
+    file = folder / entry.device["spec"]["driver"]
+    is_default, errors = "memory" not in entry.device["spec"], _findings.error_count()
+    program = devices.resolve(entry.device, folder, defaults)
+    entry.notes.extend(program.warnings)
+    if _findings.error_count() == errors:
+        entry.notes.extend(_unused_settings.in_python(entry.device, file))
+    return replace(entry, program=program, has_default_memory=is_default)
 
 
 def project_name(folder: Path) -> str:
@@ -99,9 +107,9 @@ def project_name(folder: Path) -> str:
                     )
                 return name
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        _findings.report(CliError(f"{file}: {error.strerror}"))
     except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+        _findings.report(CliError(f"{file}:{error.line or 1}: {error.problem}"))
     return name_for(folder)
 
 
@@ -121,45 +129,62 @@ def _as_label(written: str) -> str:
 
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
     given = fields.mapping(root, file.name, load("project.yaml")["fields"])
-    _check_program(given, Project(file.parent))
+    with _findings.tolerated():
+        _check_program(given, Project(file.parent))
     if given.keys() == {"defaults"}:
         return []
     if "devices" not in given:
         raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
-    kind, entries = resource_of("Device"), []
-    types = load("schemas/kube32.yaml")["types"]
     devices = fields.mapping(given["devices"], "devices")
     if len(devices) > _MOST_DEVICES:
         raise error_at(
             given["devices"], f"the file has {len(devices)} Devices, and the limit is {_MOST_DEVICES}"
         )
+    entries = []
     for name, node in devices.items():
-        if not is_dns_label(name):
-            raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
-        known = fields.mapping(node, f"the Device {name}")
-        spec_fields = types["DeviceSpec"]["fields"]
-        for key, value in known.items():
-            if key not in spec_fields:
-                example = " Write pins: {pin: NUMBER}" if key == "pin" else ""
-                raise error_at(value, f"{unknown('field', key, spec_fields, name)}{example}")
-        if "driver" not in known:
-            raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
-        for key in ("driver", "nodeName"):
-            if key in known and not isinstance(yaml_io.value_of(known[key]), str):
-                raise error_at(known[key], f"{key} must be text; put it in quotes")
-        for key in ("pins", "config", "i2c", "calibration"):
-            if key in known and yaml_io.value_of(known[key]) != {}:
-                fields.mapping(known[key], key)
-        for reading, correction in known["calibration"].value if "calibration" in known else ():
+        with _findings.tolerated():
+            entries.append(Entry(_device(name, node, home), f"{file}:{node.start_mark.line + 1}"))
+    return entries
+
+
+def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
+    if not is_dns_label(name):
+        raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
+    known = fields.mapping(node, f"the Device {name}")
+    faulty = {}
+    for key, value in known.items():
+        try:
+            _check_field(name, key, value)
+        except TextError as error:
+            _findings.report(error)
+            faulty[key] = error
+    if "driver" not in known and not faulty:
+        raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
+    kind = resource_of("Device")
+    spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node, _as_typed)
+    spec = {key: value for key, value in spec.items() if key not in faulty}
+    device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
+    _check_settings(device, node)
+    if faulty and device_settings._driver_problems(spec):  # probably because of the dropped field
+        raise faulty.popitem()[1]
+    return device
+
+
+def _check_field(device: str, key: str, value: yaml.Node) -> None:
+    types = load("schemas/kube32.yaml")["types"]
+    if key not in (spec_fields := types["DeviceSpec"]["fields"]):
+        example = " Write pins: {pin: NUMBER}" if key == "pin" else ""
+        raise error_at(value, f"{unknown('field', key, spec_fields, device)}{example}")
+    if key in ("driver", "nodeName") and not isinstance(yaml_io.value_of(value), str):
+        raise error_at(value, f"{key} must be text; put it in quotes")
+    with _findings.on_trial():
+        if key in ("pins", "config", "i2c", "calibration") and yaml_io.value_of(value) != {}:
+            fields.mapping(value, key)
+        for reading, correction in value.value if key == "calibration" else ():
             fields.mapping(
                 correction, f"the calibration of {reading.value}", types["DeviceCalibration"]["fields"]
             )
-        spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node, _as_typed)
-        device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
-        _check_settings(device, node)
-        entries.append(Entry(device, f"{file}:{node.start_mark.line + 1}"))
-    return entries
 
 
 def _check_program(given: dict[str, yaml.Node], project: Project) -> None:
@@ -184,9 +209,8 @@ def _as_typed(key: str, node: yaml.ScalarNode) -> Any:
 
 
 def _check_settings(device: Obj, spec: yaml.Node) -> None:
-    if found := device_settings.problem_of(spec_of(device)):
-        key, problem = found
-        raise error_at(_child(spec, "config", key) or spec, f"{name_of(device)}: {problem}")
+    for key, problem in device_settings._problems_of(spec_of(device)):
+        _findings.report(error_at(_child(spec, "config", key) or spec, f"{name_of(device)}: {problem}"))
 
 
 def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:

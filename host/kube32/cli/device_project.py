@@ -4,17 +4,15 @@ import copy
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kube32.cli import _release_defaults, device_file
+from kube32.cli import _release_defaults, device_file, device_settings
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _adoption, _deploy, planning
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
-from kube32.contract.devices import DRIVERS
-from kube32.formats.devices import built_in_of
-from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.rules.model import unknown
+from kube32.formats import _findings
+from kube32.formats.objects import Obj, spec_of
 from kube32.sdk.projects import DEVICES, MISNAMED, RULES, Project
 
 
@@ -54,8 +52,13 @@ def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
     files, defaults = Project(folder), defaults or _release_defaults.chosen_in(folder)
     for wrong, right in MISNAMED.items():
         if files.uses(wrong):
-            raise CliError(f"{folder / wrong}: rename it to {right}, which is the file that a project uses")
-    entries = device_file.read(folder / DEVICES, defaults=defaults) if files.uses(DEVICES) else []
+            _findings.report(
+                CliError(f"{folder / wrong}: rename it to {right}, which is the file that a project uses")
+            )
+    entries: list[device_file.Entry] = []
+    if files.uses(DEVICES):
+        with _findings.within(folder / DEVICES), _findings.tolerated():
+            entries = device_file.read(folder / DEVICES, defaults=defaults)
     rules = folder / RULES if files.uses(RULES) else None
     project = DeviceProject(entries, rules, device_file.project_name(folder), node, defaults)
     for device in project.devices:
@@ -68,19 +71,8 @@ def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
 def check_drivers(project: DeviceProject) -> None:
     """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
     for entry in project.entries:
-        spec, subject = spec_of(entry.device), f"{entry.place}: {name_of(entry.device)}"
-        driver = str(spec.get("driver"))
-        if built_in_of(spec):
-            wanted, pins = DRIVERS[driver].get("pins", []), spec.get("pins") or {}
-            if not isinstance(pins, dict) or pins.keys() != {*wanted}:
-                needs = (
-                    f"needs pins: {{{', '.join(f'{pin}: NUMBER' for pin in wanted)}}}"
-                    if wanted
-                    else "has no pins"
-                )
-                raise CliError(f"{subject}: the driver {driver} {needs}")
-        elif not spec.get("image"):
-            raise CliError(f"{subject}: {unknown('driver', driver, DRIVERS, 'Kube32')}")
+        if device_settings._driver_problems(spec_of(entry.device)):
+            raise CliError(planning._mistake_in(entry))
 
 
 async def plan(cluster: Cluster, project: DeviceProject, options: Options) -> Plan:

@@ -1,8 +1,10 @@
 """The verbs from nothing to a pod that runs: new, build, check, deploy, and dev. Each says which comes next."""
 
 import asyncio
+import re
 import signal
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +14,7 @@ from kube32.cli.cluster import Cluster, run_in_cluster, run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
+from kube32.formats.objects import Obj
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import (
     DEVICE_TEMPLATES,
@@ -26,6 +29,7 @@ from kube32.sdk.projects import (
 from kube32.system import loop, shell
 
 _HERE = Path()
+_NAMES_A_FILE = re.compile(r"\.(py|ya?ml)\b")
 _PROJECT_OPTIONS = {"source", "node", "output", "dry_run", "plan", "prune", "force"}  # they need no program
 
 
@@ -170,14 +174,44 @@ def build(folder: Path, debug: bool) -> None:
 
 
 @click.command()
-@click.argument("file", type=PATH, metavar="FILE.wasm")
+@click.argument("file", type=PATH, metavar="[DIR|FILE.wasm]", default=_HERE)
+@click.option(
+    "--board",
+    default="",
+    metavar="BOARD",
+    help="Check against this board's pins and limits (default: the board of test.yaml).",
+)
+@click.option(
+    "--devices",
+    type=PATH,
+    multiple=True,
+    metavar="FILE",
+    help="The devices.yaml of another project whose Devices this one uses; repeatable.",
+)
+@click.option("--strict", is_flag=True, help="Also exit with 1 after a warning.")
 @output_option
-def check(file: Path, output: str) -> None:
-    """Validate a module and list the resources it needs."""
+def check(
+    file: Path, output: str, board: str = "", devices: Sequence[Path] = (), strict: bool = False
+) -> None:
+    """List all mistakes in a project, or validate a module.
+
+    It needs no cluster. For a project, it prints each error and warning with its file and line, and exits with 1
+    after an error. A compiled program is built first. For a module, it lists the resources that it needs.
+    """
     from kube32.cli import check as checks
 
     def verb() -> int:
         as_json = wants_json(output)
+        if file.is_dir():
+            from kube32.cli._checking import command
+
+            return command.run(file, board, devices, strict=strict, as_json=as_json)
+        if file.exists() and file.suffix in (".py", ".yaml"):
+            raise CliError(
+                f"{file} is not a module; to check its project, run: {_typed('check', file.parent)}"
+            )
+        if file.exists() and (board or devices or strict):
+            raise CliError("--board, --devices and --strict apply only to a project's folder")
         facts = checks.facts_of(file)
         if as_json:
             print_json(facts)
@@ -237,6 +271,7 @@ def deploy(
     from kube32.cli.projects import _deploy, _folder, _objects, deploying
     from kube32.cli.projects._wanted import Wanted
     from kube32.cli.projects.plan import Options
+    from kube32.client.api import ApiError
 
     def flags() -> PodFlags:
         where = plain_name("Node", node)
@@ -274,13 +309,34 @@ def deploy(
             print(f"next: kube32-cli{cluster.namespace_option} devices")
         return 0
 
+    def with_other_errors(error: CliError, devices: list[Obj]) -> CliError:
+        from kube32.cli._checking import command
+
+        return command.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
+
+    def show_or_list_errors() -> int:
+        try:
+            return show()
+        except CliError as error:
+            raise with_other_errors(error, []) from None
+
+    async def deploy_or_list_errors(cluster: Cluster) -> int:
+        try:
+            return await verb(cluster)
+        except CliError as error:
+            if _NAMES_A_FILE.search(str(error)):
+                with suppress(ApiError, OSError):
+                    devices = await cluster.client.list("Device", cluster.namespace)
+                    raise with_other_errors(error, devices.items) from None
+            raise
+
     if (prune or force) and source.is_file():
         raise click.UsageError("--prune and --force apply only to a project's folder")
     if dry_run and (plan or ((prune or force) and not Project(source).is_python)):
         raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
     if dry_run:
-        run_verb(show)
-    run_in_cluster(context.obj, verb)
+        run_verb(show_or_list_errors)
+    run_in_cluster(context.obj, deploy_or_list_errors)
 
 
 @click.command()

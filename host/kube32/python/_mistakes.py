@@ -7,18 +7,22 @@ from pathlib import Path
 
 from kube32.python import _library
 
-_PACKAGE = "kube32/__init__.py"
+
+def package_names(package: str) -> list[str]:
+    """The functions of a package of the library, and the names that it loads on first use."""
+    path = f"{package}/__init__.py"
+    body = ast.parse(_library.sources()[path]).body
+    return [
+        *_library.references(path).lazy,
+        *(each.name for each in body if isinstance(each, ast.FunctionDef)),
+    ]
 
 
 def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
     """A message for each name that the top level imports from kube32, and that does not exist."""
     for node in tree.body:
         if isinstance(node, ast.ImportFrom) and (node.module, node.level) == ("kube32", 0):
-            package = ast.parse(_library.sources()[_PACKAGE]).body
-            known = [
-                *_library.references(_PACKAGE).lazy,
-                *(each.name for each in package if isinstance(each, ast.FunctionDef)),
-            ]
+            known = package_names("kube32")
             for name in (alias.name for alias in node.names):
                 if name not in known and not name.startswith(("_", "*")):
                     advice = "".join(

@@ -1,7 +1,11 @@
 """Finds the environment variables that a program reads. A miss would withhold a password, so only literals count."""
 
 import ast
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from kube32.sdk._loader import imports_in
 
 _READERS = ("env", "getenv")
 _RUNS_TEXT = ("eval", "exec")
@@ -30,3 +34,49 @@ def variables_of(trees: Iterable[ast.Module]) -> frozenset[str] | None:
     if not all(node in literals for node in mentions):
         return None
     return frozenset(literals[node] for node in mentions)
+
+
+@dataclass(frozen=True, slots=True)
+class Read:
+    """A call that reads a variable. It `is_optional` if it has a default, or the code tests its result."""
+
+    name: str
+    place: str
+    is_optional: bool
+
+
+def reads_in(file: Path, tree: ast.Module) -> Iterator[Read]:
+    """The calls of kube32.env and os.getenv with a literal name."""
+    nodes = list(ast.walk(tree))
+    imported = {each.variable: each.value for node in nodes for each in imports_in(node, ())}
+    tested = {operand for node in nodes for operand in _tested_by(node)}
+    tested_names = {node.id for node in tested if isinstance(node, ast.Name)}
+    for node in nodes:  # an assignment comes before its value
+        match node:
+            case ast.Assign([ast.Name(name)], value) | ast.NamedExpr(ast.Name(name), value):
+                if name in tested_names or node in tested:
+                    tested.add(value)
+            case ast.Call(function, [ast.Constant(str(name)), *rest], keywords):
+                if _dotted(function, imported) in ("kube32.env", "os.getenv"):
+                    yield Read(name, f"{file}:{node.lineno}", bool(rest or keywords or node in tested))
+
+
+def _dotted(function: ast.expr, imported: dict[str, str]) -> str:
+    match function:
+        case ast.Name(name):
+            return imported.get(name, "")
+        case ast.Attribute(ast.Name(owner), name):
+            return f"{imported.get(owner, '')}.{name}"
+    return ""
+
+
+def _tested_by(node: ast.AST) -> list[ast.expr]:
+    """The operands that may be None without harm."""
+    match node:
+        case ast.If(test) | ast.IfExp(test) | ast.UnaryOp(ast.Not(), test):
+            return [test]
+        case ast.Compare(test, [ast.Is() | ast.IsNot() | ast.Eq() | ast.NotEq()], [ast.Constant()]):
+            return [test]
+        case ast.BoolOp(_, values):
+            return values
+    return []

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
+from kube32.formats import _findings
 from kube32.python import (
     _adapting,
     _compaction,
@@ -14,6 +15,8 @@ from kube32.python import (
     _memory,
     _mistakes,
     _mpy,
+    _undefined,
+    _variables,
     archive,
     runtime,
 )
@@ -61,6 +64,7 @@ class Program:
     """The compact driver without that part of the library, for the heap that a node of 0.5.0 gives it."""
     whole_temperatures: tuple[str, ...] = ()
     """The members of `set` that the library rounds, except in its basic form."""
+    variable_reads: tuple[_variables.Read, ...] = ()
 
     @property
     def code_bytes(self) -> int:
@@ -96,7 +100,8 @@ def read(file: Path, *, is_of_0_4: bool = False) -> Program:
     cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
     if not is_of_0_4:
         try:
-            return _read(file, boot)
+            with _findings.on_trial():
+                return _read(file, boot)
         except SdkError as error:  # a board's boot.py often only sets up what the node manages
             cause = str(error)
     return replace(found, warnings=(*found.warnings, f"{_BOOT} is left out: {cause}"))
@@ -111,14 +116,17 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
     always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
     for path, source in sources.items():
         is_first = source.file in (file, boot)
-        modules[path] = _compiled(source, source.file.name if source.file and is_first else path)
+        with _findings.tolerated():
+            modules[path] = _compiled(source, source.file.name if source.file and is_first else path)
         references[path] = references_of(source.tree, path)
         if source.file:
             trees[source.file] = source.tree
         for problem in _missing_modules(source):
             if path in always_run:
-                raise SdkError(problem, 1)
-            warnings.append(f"{problem}. The program fails only if it imports this file.")
+                _findings.report(SdkError(problem, 1))
+            else:
+                warnings.append(f"{problem}. The program fails only if it imports this file.")
+    warnings += _undefined_names(trees, file, boot)
     if boot:  # both files have the same variables
         trees[file].body[:0] = [
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
@@ -135,6 +143,7 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
         heap_bytes,
         (*warnings, *notes),
         files=tuple(trees),
+        variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
     )
@@ -146,7 +155,19 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
     return replace(whole, compact=_compacted(whole, references, parsed), basic=basic)
 
 
+def _undefined_names(trees: dict[Path, ast.Module], main: Path, boot: Path | None) -> list[str]:
+    """The installed packages in `lib` are not the user's to fix."""
+    first = [tree for file, tree in trees.items() if file in (main, boot)]
+    found: list[str] = []
+    for file, tree in trees.items():
+        if not file.is_relative_to(main.parent / "lib"):
+            found += _undefined.names_in(file, tree, first if tree in first else [], available())
+    return found
+
+
 def _missing_modules(source: _loader.Source) -> list[str]:
+    if source.parse_error:  # its imports are only guessed
+        return []
     return [
         f"{source.file}:{line}: there is no module {name}; {advice_for(name)}"
         for name, line in source.required.items()
@@ -173,7 +194,7 @@ def _compacted(
 def _checked(main: Path, trees: dict[Path, ast.Module]) -> tuple[str, ...]:
     """Returns warnings. Raises SdkError only for the main file, because another one may never run."""
     for message in _mistakes.unknown_names(main, trees[main]):
-        raise SdkError(message, 1)
+        _findings.report(SdkError(message, 1))
     checks = (_mistakes.unknown_names, _mistakes.routes_without_request)
     return tuple(message for file, tree in trees.items() for check in checks for message in check(file, tree))
 

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 import yaml
 
-from kube32.formats import yaml_io
+from kube32.formats import _findings, yaml_io
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError
@@ -20,7 +20,7 @@ from kube32.rules import format as fmt
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
-from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, quoted, unknown
+from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, nearest, quoted, unknown
 from kube32.rules.words import Words, duration
 
 _FILE_FIELDS = ("name", "timezone", "location", "numbers", "flags", "interlocks", "rules")
@@ -34,6 +34,9 @@ _MAX_CHANGE_ALTERNATIVES = 8
 # A rule with this long a `for` also fires for a condition that is true at the start, unless it toggles or adds.
 _SAFE_DELAY_MS = 60_000
 _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
+_NO_ELSE = (
+    "a rule has no 'else'; to undo its action at the end, write 'while' instead of 'when', or add 'until'"
+)
 
 
 @contextmanager
@@ -60,6 +63,7 @@ def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) 
         listed = f" with the fields {', '.join(fields)}" if fields else ""
         raise error_at(node, f"{what} must be a mapping{listed}")
     found: dict[str, yaml.Node] = {}
+    misspelled: dict[str, yaml.Node] = {}
     for key, value in node.value:
         name = _text(key, "a field name")
         if name == "<<":
@@ -67,11 +71,15 @@ def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) 
         if fields is not None and name not in fields:
             if node.flow_style and value.tag == NULL:
                 raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
-            raise error_at(key, str(unknown("field", name, fields)))
-        if name in found:
-            raise error_at(key, f"{quoted(name)} is given twice in {what}")
-        found[name] = value
-    return found
+            is_else = name in ("else", "otherwise") and fields is _RULE_FIELDS
+            _findings.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
+            if not is_else and (meant := nearest(name, fields)):
+                misspelled[meant] = value
+        elif name in found:
+            _findings.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
+        else:
+            found[name] = value
+    return misspelled | found
 
 
 def _list(node: yaml.Node, what: str, most: int) -> list[yaml.Node]:
@@ -95,7 +103,8 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     except (KeyError, ValueError, OSError):
         pass
     zones = sorted(zoneinfo.available_timezones() - {"localtime"})
-    raise error_at(node, str(unknown("time zone", name, zones)))
+    _findings.report(error_at(node, str(unknown("time zone", name, zones))))
+    return zoneinfo.ZoneInfo("UTC")
 
 
 def _flag(name: str, node: yaml.Node) -> Obj:
@@ -132,7 +141,9 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
                 )
             if name in found:
                 raise error_at(entry, f"{quoted(name)} is given twice")
-            found[name] = spec_of(name, entry)
+            found[name] = {"driver": key.removesuffix("s")}  # lets the rules be checked after an error
+            with _findings.tolerated():
+                found[name] = spec_of(name, entry)
             if len(found) > fmt.MAX_DEVICES:
                 raise error_at(entry, f"there are more than {fmt.MAX_DEVICES} numbers and flags")
     return found
@@ -216,6 +227,21 @@ class _RuleReader:
         return Rule(
             self._name(), source, flags, when, until, condition, for_ms, actions, self._override(actions)
         )
+
+    def report_all(self) -> None:
+        """After `read` has failed, reports the mistakes in each of the other fields."""
+        for key in ("when", "while", "until", "if"):
+            with _findings.tolerated():
+                if key != "when" or not self._period():
+                    self._condition(key)
+        for check in (self._name, self._failsafe, lambda: self._delay(())):
+            with _findings.tolerated():
+                check()
+        if "then" in self._fields:
+            for item in _items(self._fields["then"], "'then'"):
+                with _findings.tolerated(), _at(item):
+                    list(parse_actions(Words(_text(item, "'then'"), self._devices)))
+            self._actions()
 
     def _check_fields(self) -> None:
         fields = self._fields
@@ -388,6 +414,19 @@ class _RuleReader:
         return action.kind == fmt.DO_OFF or (action.kind == fmt.DO_SEND and action.text.startswith("set "))
 
 
+def _rules(nodes: list[yaml.Node], devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> list[Rule]:
+    found = []
+    for node in nodes:
+        with _findings.tolerated():
+            reader = _RuleReader(node, devices, rule_set, text)
+            try:
+                found.append(reader.read())
+            except TextError as error:
+                _findings.report(error)
+                reader.report_all()
+    return found
+
+
 def _fields_and_name(text: str, name: str) -> tuple[dict[str, yaml.Node], str]:
     if (root := yaml_io.compose(text)) is None:
         raise TextError("the file is empty; it needs a list 'rules'")
@@ -421,13 +460,17 @@ def read(
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
     groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []
-    rule_set = replace(rule_set, interlocks=tuple(_interlock(group, devices) for group in groups))
+    errors, interlocks = _findings.error_count(), []
+    for group in groups:
+        with _findings.tolerated():
+            interlocks.append((group, _interlock(group, devices)))
+    rule_set = replace(rule_set, interlocks=tuple(names for _, names in interlocks))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
-    written = [_RuleReader(node, devices, rule_set, text).read() for node in nodes]
+    written = _rules(nodes, devices, rule_set, text)
     warnings = [
         (node.start_mark.line + 1, warning)
-        for node, group in zip(groups, rule_set.interlocks, strict=True)
-        for warning in traps.in_interlock(group, devices)
+        for node, names in interlocks
+        for warning in traps.in_interlock(names, devices)
     ]
     warnings += [
         (rule.source["line"], each) for rule in written for each in traps.in_rule(rule, written, devices)
@@ -438,4 +481,9 @@ def read(
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
-    return replace(rule_set, rules=rules, warnings=tuple(dict.fromkeys(sorted(warnings)))), devices
+    rule_set = replace(rule_set, rules=rules)
+    if _findings.error_count() == errors:  # a faulty rule may turn an output off
+        warnings += [
+            (rule.source["line"], each) for rule in rules for each in traps._latches(rule, rule_set, devices)
+        ]
+    return replace(rule_set, warnings=tuple(dict.fromkeys(sorted(warnings)))), devices

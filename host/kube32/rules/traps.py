@@ -10,7 +10,7 @@ from kube32.rules import format as fmt
 from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
-from kube32.rules.model import Action, Condition, Rule
+from kube32.rules.model import Action, Condition, Rule, RuleSet
 
 
 def _is_set(device: Known, key: str) -> bool:
@@ -45,6 +45,20 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
                 f"the driver of {device.name} has no time limit, so it stays on if the rules stop; "
                 + device.upgrade_advice
             )
+
+
+def _latches(rule: Rule, rule_set: RuleSet, devices: Mapping[str, Known]) -> Iterator[str]:
+    """The warnings for the outputs that a threshold turns on for good. A flag may be meant to stay on."""
+    if rule.flags & fmt.RULE_HOLDS or not (_has(rule.when, fmt.OP_LESS) or _has(rule.when, fmt.OP_MORE)):
+        return
+    ended = {*rule_set.numbers, *(name for group in rule_set.interlocks for name in group)}
+    for other in rule_set.rules:
+        holds = other.flags & fmt.RULE_HOLDS
+        ended.update(each.device for each in other.actions if holds or each.value or each.kind != fmt.DO_ON)
+    for name in [action.device for action in rule.actions if action.kind == fmt.DO_ON]:
+        device = name.partition(".")[0]
+        if ended.isdisjoint((name, device, f"{device}.all")) and "max-on-s" not in devices[name].config:
+            yield f"no rule turns {name} off again; write 'while' instead of 'when', or add 'until'"
 
 
 def _has(condition: Condition, op: int) -> bool:

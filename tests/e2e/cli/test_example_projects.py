@@ -130,7 +130,7 @@ def test_deploy_explains_pins_warnings_copies_and_a_full_node(own_cluster, tmp_p
     code, said = deploy(fan.replace("}}", "}, idleSeconds: 60}"))
     assert code == 0 and "warning: device/fan: spec.idleSeconds" in said and "rules delete" not in said
     code, said = deploy("x: {driver: button, pins: {pin: 15}}")
-    assert code and "no longer lists; add --prune" in said
+    assert code and "no longer lists; deploy --prune" in said
     code, said = deploy(fan, rules="name: attic\n")
     assert code == 0 and "also drives" not in said
     (tmp_path / "copy.yaml").write_text("rules: [{when: every 1h, then: fan toggle}]")

@@ -137,7 +137,7 @@ def test_edits_fit_a_full_board_or_change_nothing(house):
     house.write(
         "heating", devices | {"light": switch(5)}, f"name: warm\n{HEATING.replace('setpoint', 'goal')}"
     )
-    assert "add --prune" in house.refusal("deploy", folder)
+    assert "deploy --prune" in house.refusal("deploy", folder)
     assert "device/setpoint deleted with its value 28" in cli("deploy", folder, "--prune")
     assert house.items(DEVICES).keys() == {"boiler", "meter", "light", "goal"} and not house.is_high(
         "card", 5

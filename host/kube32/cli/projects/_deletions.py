@@ -68,7 +68,7 @@ def warn(plan: Plan) -> None:
             plan.warnings.append(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
     if plan.unlisted:
         hazards = _prune_hazards(plan)
-        advice = f"; pruning is not safe: {hazards}" if hazards else " until you add --prune"
+        advice = f"; pruning is not safe: {hazards}" if hazards else " until you run deploy --prune"
         plan.warnings.append(
             f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; "
             f"unlisted objects stay in the cluster{advice}"

@@ -15,6 +15,7 @@ from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _git, _placement, _program, _secrets
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
+from kube32.formats import _findings
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
 from kube32.sdk import _imports, manifests
@@ -41,16 +42,18 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted
     wanted.foreign_files = [file for file in candidates if file.exists() and not project.uses(file.name)]
     if not project.has_only_devices:
         node = flags.node or _imports.setting(source / DEVICES, "programNode")
-        _add_program(wanted, project, name, replace(flags, node=node))
+        with _findings.tolerated():
+            _add_program(wanted, project, name, replace(flags, node=node))
     elif name or flags != PodFlags(node=flags.node):
         raise CliError("only --node applies to a project with only Devices and rules")
-    wanted.notes += [note for entry in wanted.entries for note in entry.notes]
+    wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
     _add_secrets(wanted, source / _secrets.FILE)
     wanted.unreadable = _unreadable(project)
     sources = [file for _, program in wanted.python_programs for file in program.files]
     if wanted.program and wanted.program.script:
         wanted.notes += wanted.program.script.program.warnings
-    wanted.notes += _left_out(project, {source / file for file in used}.union(sources))
+    if not _findings.error_count():  # a faulty part may use any file
+        wanted.notes += _left_out(project, {source / file for file in used}.union(sources))
     wanted.uses_https = _uses_https(wanted, sources)
     return wanted
 
@@ -97,7 +100,7 @@ def _add_secrets(wanted: Wanted, file: Path) -> None:
         values = _secrets.read(file) or None
     except CliError as error:
         cause = fault = str(error)
-    if wanted.program or any(map(drivers.has_own_driver, wanted.objects)):
+    if wanted.program or any(map(drivers.has_own_driver, wanted.objects)) or _findings.error_count():
         wanted.secrets, wanted.secrets_error = values, fault
     else:
         cause = "the project has no program or driver that could read it"

@@ -10,7 +10,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.output import print_json
 from kube32.client.api import ApiError
 from kube32.contract import Resource, resource_of
-from kube32.formats import yaml_io
+from kube32.formats import _findings, yaml_io
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of, spec_of, uid_of
 
 MANAGER = "kube32-cli"
@@ -20,8 +20,9 @@ _STOP_S = 120
 
 
 def warn(message: str) -> None:
-    """Prints a warning."""
-    print(f"kube32-cli: warning: {message}", file=sys.stderr, flush=True)
+    """Prints a warning, unless `check` collects it."""
+    if not _findings.takes_warning(message):
+        print(f"kube32-cli: warning: {message}", file=sys.stderr, flush=True)
 
 
 def print_objects(objects: list[Obj], as_json: bool) -> None:

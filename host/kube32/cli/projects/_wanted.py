@@ -10,6 +10,7 @@ from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._program import Program
+from kube32.formats import _findings
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
 from kube32.rules import RulesError, compile_text
 
@@ -46,7 +47,11 @@ class Wanted:
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
-        self.rules_text = rules_files.read(self.rules) if self.rules else ""  # once, because it may be a pipe
+        try:  # once, because it may be a pipe
+            self.rules_text = rules_files.read(self.rules) if self.rules else ""
+        except CliError as error:
+            _findings.report(error)
+            self.rules, self.rules_text = None, ""
 
     @property
     def namespace(self) -> str:

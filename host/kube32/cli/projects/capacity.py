@@ -20,6 +20,7 @@ from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
 from kube32.controllers.load import Load
 from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import about_node, choose, reasons_against
+from kube32.formats import _findings
 from kube32.formats.devices import driver_of
 from kube32.formats.footprint import pool_overhead, reserved_bytes
 from kube32.formats.hardware import allocation
@@ -60,7 +61,7 @@ class _Start:
 
 async def check(cluster: Cluster, plan: Plan) -> None:
     """Also decides which old pods must stop before the new ones start. Raises CliError."""
-    _check_shared_pins(plan, cluster)
+    _check_shared_pins(plan, cluster.namespace_option)
     found = plan.inventory
     if found.nodes is None:
         plan.deletes_first = True
@@ -128,7 +129,7 @@ def _refusal(plan: Plan, cause: str) -> CliError:
     if plan.program and plan.main and "memory" in cause:
         parts.append(_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
-        parts.append(f"--prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
+        parts.append(f"deploy --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
     return CliError("; ".join(filter(None, parts)), 1)
 
 
@@ -194,7 +195,7 @@ def _pins(device: Obj) -> list[int]:
     return list(spec_of(device).get("pins", {}).values())
 
 
-def _check_shared_pins(plan: Plan, cluster: Cluster) -> None:
+def _check_shared_pins(plan: Plan, namespace_option: str) -> None:
     """Refuses a pin that another Device of the namespace has, by the Device's name."""
     found, listed = plan.inventory, {step.name for step in plan.steps}
     leaving = listed | {name_of(device) for device in plan.deleted}
@@ -209,14 +210,16 @@ def _check_shared_pins(plan: Plan, cluster: Cluster) -> None:
             if (holder := holders.setdefault((step.node, pin), step.name)) == step.name:
                 continue
             if holder in listed:
-                advice = ""
+                advice = "; choose another pin"
             elif f"device/{holder}" in plan.unlisted:
-                advice = f", which the project no longer lists; add --prune to remove it{prune_caveat(plan)}"
+                advice = f", which the project no longer lists; deploy --prune removes it{prune_caveat(plan)}"
             elif owner := project_of(found.devices[holder]):
                 advice = f" of project {owner}; choose another pin, or another node with --node"
             else:
-                advice = f"; to free it, run kubectl delete device {holder}{cluster.namespace_option}"
-            raise CliError(f"{step.place}: {step.name}: GPIO {pin} is also used by {holder}{advice}")
+                advice = f"; to free it, run kubectl delete device {holder}{namespace_option}"
+            _findings.report(
+                CliError(f"{step.place}: {step.name}: GPIO {pin} is also used by {holder}{advice}")
+            )
 
 
 def _starts(plan: Plan) -> list[_Start]:

@@ -17,6 +17,7 @@ from kube32.cli.projects import (
     _alias,
     _default_pins,
     _deletions,
+    _environment,
     _secret_plan,
     _storage,
     _workloads,
@@ -38,6 +39,7 @@ from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespac
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
+from kube32.sdk import _imports
 from kube32.sdk.projects import DEVICES, MANIFEST, RULES
 
 
@@ -93,6 +95,8 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _secret_plan.check_size(plan)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
+    stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
+    plan.warnings += _environment.warnings(wanted, stored)
     plan.warnings += _storage.warnings(plan)
     plan.warnings += _adoption.expiry_warnings(wanted, found)
     return plan
@@ -108,7 +112,7 @@ async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> Non
         main.after = (await _workloads.change_for(cluster, plan, main.manifest, main.before)).after
 
 
-def _warn_of_unknown_devices(plan: Plan) -> None:
+def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
     """They are not refused, because another project may add them later."""
     names = sorted({*plan.inventory.devices, *(step.name for step in plan.steps)})
     devices = [*plan.inventory.devices.values(), *(step.after for step in plan.steps)]
@@ -116,11 +120,22 @@ def _warn_of_unknown_devices(plan: Plan) -> None:
     for step in plan.steps:
         problems = [*missing_peers(step.after, names), *_peer_checks.problems(step.after, devices, rule_set)]
         plan.warnings += [f"device/{step.name}: {each}" for each in problems]
-    # No names may mean that the user cannot list Devices.
-    if names and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
+    is_complete = is_complete or bool(names)  # no names may mean that the user cannot list Devices
+    if is_complete and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
         missing = sorted(plan.program.script.program.needs.devices.difference(names))
         local = [name for name in missing if "." not in name]  # NAME.NAMESPACE is not in the inventory
-        plan.warnings += [f"the program: {unknown('Device', name, names)}" for name in local]
+        for name in local:
+            place = _first_mention(name, plan.program.script.program.files)
+            plan.warnings.append(f"{place}the program: {unknown('Device', name, names)}")
+
+
+def _first_mention(name: str, files: tuple[Path, ...]) -> str:
+    """The place of a string literal, as the start of a message; or ""."""
+    for file in files:
+        for number, line in enumerate(_imports.text_of(file).split("\n"), 1):
+            if f'"{name}"' in line or f"'{name}'" in line:
+                return f"{file}:{number}: "
+    return ""
 
 
 async def _inventory(cluster: Cluster, wanted: Wanted) -> Inventory:
@@ -214,11 +229,21 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
             raise
         # An older board has no server-side apply, and pod.yaml may create the namespace.
         if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE and not (error.is_not_found and plan.program):
-            raise CliError(f"{entry.place}: {error.message}{update_advice(error)}") from None
+            raise CliError(
+                _mistake_in(entry) or f"{entry.place}: {error.message}{update_advice(error)}"
+            ) from None
         after = device
     return Step(
         device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait
     )
+
+
+def _mistake_in(entry: Entry) -> str:
+    """The first error of a refused Device in the words of `check`, or ""."""
+    from kube32.cli._checking import admission, lines  # slow to import
+
+    file = Path(re.sub(r":[0-9]+$", "", entry.place))
+    return next(iter(admission.validate(entry.device, lines.Lines(file)).errors), "")
 
 
 def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from kube32.cli import _release_defaults, drivers
 from kube32.cli.errors import CliError
+from kube32.cli.projects._objects import warn
 from kube32.cli.python import _wiring, installing
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
@@ -45,7 +46,7 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
         _release_defaults.keep_earlier(device, program.library)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     for warning in _wiring.warnings(device, program.needs):
-        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
+        warn(warning)
     drivers.settle_memory(device, name_of(device), installing._minimum_for(program, is_device=True))
     return program
 

@@ -6,10 +6,11 @@ from collections.abc import Collection
 
 import yaml
 
-from kube32.formats import yaml_io
+from kube32.formats import _findings, yaml_io
 from kube32.formats.duration import duration_ms
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
+from kube32.rules.model import nearest
 
 
 def mapping(node: yaml.Node, what: str, known: Collection[str] | None = None) -> dict[str, yaml.Node]:
@@ -18,16 +19,23 @@ def mapping(node: yaml.Node, what: str, known: Collection[str] | None = None) ->
         fields = f"; the fields are {', '.join(known)}" if known else ""
         raise error_at(node, f"{what} must be a non-empty mapping{fields}")
     found: dict[str, yaml.Node] = {}
+    misspelled: dict[str, yaml.Node] = {}
     for key, value in node.value:
         name = text(key, "a field name")
         if known is not None and name not in known:
-            raise error_at(
+            error = error_at(
                 key, f"unknown field {reprlib.repr(name)} in {what}; the fields are {', '.join(known)}"
             )
-        if name in found:
-            raise error_at(key, f"duplicate field {reprlib.repr(name)} in {what}")
-        found[name] = value
-    return found
+            _findings.report(error)
+            if meant := nearest(name, known):
+                misspelled[meant] = value
+        elif name in found:
+            _findings.report(error_at(key, f"duplicate field {reprlib.repr(name)} in {what}"))
+        else:
+            found[name] = value
+    if not (found or misspelled):
+        raise error
+    return misspelled | found
 
 
 def text(node: yaml.Node, what: str) -> str:

@@ -18,7 +18,7 @@ from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
-from kube32.formats import yaml_io
+from kube32.formats import _findings, yaml_io
 from kube32.formats.duration import _duration_us
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io.nodes import error_at
@@ -173,10 +173,13 @@ def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
 def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
     if not isinstance(node, yaml.SequenceNode) or not node.value:
         raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
-    steps = [_step(item, file) for item in node.value]
+    steps = []
+    for item in node.value:
+        with _findings.tolerated():
+            steps.append((item, _step(item, file)))
     names: set[str] = set()
     is_stopped = False
-    for item, step in zip(node.value, steps, strict=True):
+    for item, step in steps:
         action = step.action
         is_wiring = isinstance(action, Input) and action.is_wiring
         if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock)):
@@ -193,7 +196,7 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
             if action.name in names:
                 raise error_at(item, f"an earlier screenshot is also named {action.name}")
             names.add(action.name)
-    return steps
+    return [step for _, step in steps]
 
 
 def _step(node: yaml.Node, file: Path) -> Step:

@@ -1,6 +1,6 @@
 """What a test deploys: a project, with everything on one node."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from datetime import UTC, tzinfo
 from pathlib import Path
@@ -35,25 +35,30 @@ class Subject:
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
-        has_log = self.name or any("python" in spec_of(device) for device in self.devices.values())
-        for step in plan.steps:
-            action, problem = step.action, ""
-            if isinstance(action, Click | Expect | Operate) and action.device:
-                spec = spec_of(self.devices.get(action.device, {}))
-                if action.device.partition(".")[0] not in self.devices:
-                    problem = f"unknown Device; the project has {', '.join(self.devices) or 'none'}"
-                elif isinstance(action, Click) and not (
-                    spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
-                ):
-                    problem = "click needs a GPIO number, or a Device with the driver button"
-            elif not self.has_code and (isinstance(action, Request) or action == Disruption("migrate")):
-                problem = "this step needs a project with source code"
-            elif not has_log and isinstance(action, Wait) and action.kind == "log":
-                problem = "the project has no rules, and so no log"
-            elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
-                problem = "the test has no mock for this host; add a mock step before this one"
-            if problem:
-                raise CliError(f"{step.title}: {problem}")
+        for problem in _step_problems(plan, self.devices, has_code=self.has_code, has_log=bool(self.name)):
+            raise CliError(problem)
+
+
+def _step_problems(plan: Plan, devices: dict[str, Obj], *, has_code: bool, has_log: bool) -> Iterator[str]:
+    has_log = has_log or any("python" in spec_of(device) for device in devices.values())
+    for step in plan.steps:
+        action, problem = step.action, ""
+        if isinstance(action, Click | Expect | Operate) and action.device:
+            spec = spec_of(devices.get(action.device, {}))
+            if action.device.partition(".")[0] not in devices:
+                problem = f"unknown Device; the project has {', '.join(devices) or 'none'}"
+            elif isinstance(action, Click) and not (
+                spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
+            ):
+                problem = "click needs a GPIO number, or a Device with the driver button"
+        elif not has_code and (isinstance(action, Request) or action == Disruption("migrate")):
+            problem = "this step needs a project with source code"
+        elif not has_log and isinstance(action, Wait) and action.kind == "log":
+            problem = "the project has no rules, and so no log"
+        elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
+            problem = "the test has no mock for this host; add a mock step before this one"
+        if problem:
+            yield f"{step.title}: {problem}"
 
 
 def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:

@@ -1,0 +1,117 @@
+"""Validates a project's object with the API server's own code, and words each mistake for its author."""
+
+import copy
+import re
+from dataclasses import dataclass, field
+
+from kube32.api.admission import no_effect
+from kube32.api.kinds import standalone
+from kube32.api.schema import scalars, schemas
+from kube32.api.status import ApiFailure
+from kube32.cli import device_settings
+from kube32.cli._checking.lines import Lines
+from kube32.cli.projects._objects import resource_for, short_title
+from kube32.contract import limits_for
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.rules.model import quoted, unknown
+
+_ANY_NODE = "any"
+_EXPECTED = {
+    "string": "text; put it in quotes",
+    "bool": "true or false",
+    "int32": "a whole number",
+    "int64": "a whole number",
+    "number": "a number",
+    "int-or-string": "a whole number or text",
+    "quantity": "a quantity such as 32Ki",
+    "bytes": "text in base64",
+}
+
+
+@dataclass(slots=True)
+class Verdict:
+    """Without `errors`, `stored` is the object with its defaults. Each message starts with its place."""
+
+    stored: Obj
+    errors: list[str] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+
+
+def validate(manifest: Obj, lines: Lines) -> Verdict:
+    """Raises CliError for an unknown kind."""
+    resource, obj = resource_for(manifest), copy.deepcopy(manifest)
+    subject = name_of(obj) if resource.kind == "Device" else short_title(obj)
+    problems: dict[str, str] = {}
+    if resource.kind == "Device":
+        problems |= device_settings._driver_problems(spec_of(obj))
+    _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
+    for path, message in _refusals(obj):
+        is_consequence = any(path.startswith(each) or each.startswith(path) for each in problems)
+        if not is_consequence:
+            problems[path] = message
+    verdict = Verdict(obj)
+    for path, message in problems.items():
+        verdict.errors.append(f"{lines.place_of(manifest, path)}: {subject}: {message}")
+    for message in () if problems else no_effect.warnings(resource, obj):
+        path = re.split("[: ]", message)[0]
+        verdict.warnings.append(f"{lines.place_of(manifest, path)}: {subject}: {message}")
+    return verdict
+
+
+def _refusals(obj: Obj) -> list[tuple[str, str]]:
+    """Each path with its message. This sets the object's defaults."""
+    resource, limits = resource_for(obj), limits_for("laptop")
+    schemas.decode(resource, obj)
+    if resource.namespaced:
+        obj["metadata"].setdefault("namespace", "default")
+    if resource.kind == "Device" and not spec_of(obj).get("nodeSelector"):
+        obj["spec"] = spec_of(obj) | {"nodeName": spec_of(obj).get("nodeName") or _ANY_NODE}
+    try:
+        standalone.default(resource, obj, limits)
+        if resource.kind == "Job":
+            obj["metadata"]["uid"] = "0"
+            standalone.generate_selector(obj)
+        standalone.validate_create(resource, obj, limits)
+    except ApiFailure as failure:
+        causes = (failure.details or {}).get("causes", ())
+        found = [(cause["field"], f"{cause['field']}: {cause['message']}") for cause in causes]
+        return found or [("", failure.message)]
+    return []
+
+
+def _check_types(value: object, kind: schemas.Type, path: str, problems: dict[str, str]) -> bool:
+    """Returns whether the value has the type. It clears the members that do not, so that validation can continue."""
+    if value is None:
+        return True
+    if expected := _mismatch(value, kind, path):
+        problems.setdefault(path, f"{path} must be {expected}")
+        return False
+    if kind.kind == "object" and isinstance(value, dict):
+        fields = schemas.shapes()[kind.name].fields
+        for key in value:
+            inner = f"{path}.{key}".lstrip(".")
+            if key not in fields:
+                problems[inner] = str(unknown("field", key, fields, path))
+            elif not _check_types(value[key], fields[key].type, inner, problems):
+                value[key] = None
+    elif kind.item and isinstance(value, dict | list):
+        for key in value if isinstance(value, dict) else range(len(value)):
+            if not _check_types(value[key], kind.item, f"{path}[{key}]", problems):
+                value[key] = None
+    return True
+
+
+def _mismatch(value: object, kind: schemas.Type, path: str) -> str:
+    """What the value should be, or ""."""
+    if kind.kind == "list":
+        return "" if isinstance(value, list) else "a list"
+    if kind.kind != "scalar":
+        return "" if isinstance(value, dict) else "a mapping"
+    try:
+        scalars.DECODERS[kind.name](value)
+    except (scalars.WrongType, ValueError):
+        expected = _EXPECTED.get(kind.name, f"a valid {kind.name}")
+        if isinstance(value, str) and expected.endswith("number"):
+            return f"{expected}, not {quoted(value)}{device_settings._number_advice(path, value)}"
+        return expected
+    return ""

@@ -1,0 +1,59 @@
+"""What the subcommands `check` and `deploy` do with a project's findings."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from kube32.cli import device_file
+from kube32.cli._checking import project, report
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.formats import boards
+from kube32.formats._findings import Finding
+from kube32.formats.objects import Obj
+from kube32.sdk.build import build
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import LANGUAGES, Project
+
+
+def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_json: bool) -> int:
+    """Returns the exit code. Raises CliError if an option is wrong."""
+    try:
+        if board:
+            boards.board(board, boards.user_folder())
+    except boards.BoardError as error:
+        raise CliError(f"--board: {error}") from None
+    others = [entry.device for file in devices for entry in device_file.read(file, is_project=False)]
+    failure = _build(Project(folder))
+    result = project.everything(folder, board, others)
+    findings = result.findings
+    if failure:
+        findings = [each for each in findings if "kube32-cli build" not in each.text]
+        findings.append(Finding(failure, is_error=True))
+    rows = report.rows_of(findings, folder)
+    report.show(rows, result.board, as_json=as_json)
+    return int(any(strict or row.severity == "error" for row in rows))
+
+
+def _build(files: Project) -> str:
+    """Compiles a module that is missing or outdated. Returns the error, or ""; the compiler prints its own."""
+    marks = [mark for language in LANGUAGES.values() for mark in language.marks]
+    if not any(any(files.folder.glob(mark)) for mark in marks):
+        return ""
+    try:
+        if not files.module.exists() or files.newer_source():
+            build(files)
+    except SdkError as error:
+        return str(error)
+    except OSError as error:
+        return f"{error.filename}: {error.strerror}"
+    return ""
+
+
+def with_other_errors(first: CliError, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> CliError:
+    """Adds a line for each further mistake, if `deploy` has failed because of one in the files."""
+    errors = [each for each in project.deployment(folder, flags, others) if each.is_error]
+    rest = [each for each in errors if each.text != str(first)]
+    if len(rest) == len(errors):
+        return first
+    lines = [str(row).replace(": error: ", ": ", 1) for row in report.rows_of(rest, folder)]
+    return CliError("\nkube32-cli: ".join([str(first), *lines]), first.code)

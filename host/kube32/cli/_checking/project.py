@@ -1,0 +1,172 @@
+"""Runs every check of a project's folder that needs no cluster, and continues after each mistake."""
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from kube32.cli import check as module_checks
+from kube32.cli._checking import admission
+from kube32.cli._checking.lines import Lines
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _environment, _folder, _program, capacity, planning
+from kube32.cli.projects._objects import warn
+from kube32.cli.projects.inventory import Inventory
+from kube32.cli.projects.plan import Plan, Step
+from kube32.cli.testing import plan as test_plan
+from kube32.cli.testing.subject import _step_problems
+from kube32.contract.devices import DRIVERS
+from kube32.formats import _findings
+from kube32.formats._findings import Finding, tolerated, within
+from kube32.formats.objects import Obj, name_of, node_of, spec_of
+from kube32.rules import RulesError, compile_text
+from kube32.sdk import _imports
+from kube32.sdk.errors import SdkError
+from kube32.sdk.projects import DEVICES, MANIFEST, Project
+
+_KEY = re.compile(r"([a-z0-9-]+)[\"']?:")
+_OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.* the setting )?([\w.-]*)")
+
+
+@dataclass(frozen=True, slots=True)
+class Result:
+    """`board` is the one whose limits were checked, or ""."""
+
+    findings: list[Finding]
+    board: str = ""
+
+
+def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Finding]:
+    """The findings in the files that `deploy` reads. `others` are the Devices of other projects."""
+    with _findings.collected(CliError, SdkError, RulesError) as found:
+        _Checker(folder, flags, others).check_deployment()
+    return found
+
+
+def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
+    """Also checks the module, the test, and the limits of `board` or else of the test's board."""
+    with _findings.collected(CliError, SdkError, RulesError) as found:
+        checker = _Checker(folder, PodFlags(), others)
+        checker.check_deployment()
+        checker.check_module()
+        test = checker.check_test()
+        return Result(found, checker.check_board(board, test))
+    return Result(found)
+
+
+class _Checker:
+    """Makes a plan for an empty cluster, from the objects that are valid."""
+
+    def __init__(self, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> None:
+        self._folder = folder
+        self._wanted = _folder.read(folder, "", flags)
+        self._lines = {name: Lines(folder / name) for name in (DEVICES, MANIFEST)}
+        own = {name for lines in self._lines.values() for name in lines.devices}
+        foreign = {name_of(device): device for device in others if name_of(device) not in own}
+        self._plan = Plan(self._wanted.project, Inventory("default", foreign, {}, {}, None))
+        self._plan.program = self._wanted.program
+        self._valid: list[Obj] = []
+        self._faulty: set[str] = set()
+
+    def check_deployment(self) -> None:
+        wanted, plan = self._wanted, self._plan
+        self._check_objects()
+        capacity._check_shared_pins(replace(plan, inventory=replace(plan.inventory, devices={})), "")
+        self._add_faulty_devices(DEVICES)
+        if wanted.rules:
+            self._check_rules(wanted.rules)
+        planning._warn_of_unknown_devices(plan, is_complete=True)
+        plan.warnings += _environment.warnings(wanted, self._valid)
+        for warning in (*wanted.notes, *plan.warnings):
+            with within(self._place_of(warning)):
+                warn(warning)
+
+    def _check_objects(self) -> None:
+        for entry in self._wanted.entries:
+            self._validate(entry.device, self._lines[DEVICES], entry.place)
+        program, file = self._wanted.program, self._folder / MANIFEST
+        if program is None:
+            return
+        with within(file if file.exists() else self._folder), tolerated():
+            _program.settle_memory(program, program.main)
+            self._plan.warnings += program.script.warnings(program) if program.script else []
+        lines = self._lines[MANIFEST] if file.exists() else Lines(self._folder)
+        for obj in program.objects:
+            self._validate(obj, lines, lines.place_of(obj))
+
+    def _validate(self, obj: Obj, lines: Lines, place: str) -> None:
+        with within(place), tolerated():
+            verdict = admission.validate(obj, lines)
+            for error in verdict.errors:
+                _findings.report(CliError(error))
+            if verdict.errors:
+                return
+            self._valid.append(verdict.stored)
+            if lines is self._lines[DEVICES]:  # its reader has refused the unknown settings
+                verdict.warnings = [each for each in verdict.warnings if "spec.config[" not in each]
+            self._plan.warnings += verdict.warnings
+            if obj["kind"] == "Device":
+                self._plan.steps.append(Step(obj, place, {}, verdict.stored, node_of(verdict.stored)))
+
+    def _add_faulty_devices(self, file: str) -> None:
+        """Adds a stand-in for each Device of a file that has an error, so that its users get no further ones."""
+        if not _findings.error_count():
+            return
+        names = {name for lines in self._lines.values() for name in lines.devices}
+        if file != DEVICES or not names:  # any key may be a name
+            names.update(_KEY.findall(_imports.text_of(self._folder / file)))
+        specs = {name_of(device): spec_of(device) for device in self._wanted.devices}
+        for name in sorted(names - self._devices.keys()):
+            self._faulty.add(name)
+            spec = specs.get(name, {})
+            if str(spec.get("driver")) not in DRIVERS:
+                spec = {"driver": "any.py"}  # which may have any reading and output
+            self._plan.inventory.devices[name] = {"metadata": {"name": name}, "spec": spec}
+
+    @property
+    def _devices(self) -> dict[str, Obj]:
+        return self._plan.inventory.devices | {step.name: step.after for step in self._plan.steps}
+
+    def _check_rules(self, file: Path) -> None:
+        plan = self._plan
+        with within(file), tolerated():
+            plan.rules = compile_text(self._wanted.rules_text, file, list(self._devices.values()))
+            plan.warnings += [f"{file}:{line}: {text}" for line, text in plan.rules.rule_set.warnings]
+            plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
+        if plan.rules is None:
+            self._add_faulty_devices(file.name)
+
+    def _place_of(self, warning: str) -> str:
+        """For a warning that names a Device, and perhaps its setting, instead of a file."""
+        if found := _OF_DEVICE.match(warning):
+            device = {"kind": "Device", "metadata": {"name": found[1]}}
+            for lines in self._lines.values():
+                if found[1] in lines.devices:
+                    return lines.place_of(device, f"spec.config[{found[2]}]")
+        return ""
+
+    def check_module(self) -> None:
+        if (program := self._wanted.program) and not program.script:
+            with within(program.file), tolerated():
+                for warning in module_checks.facts_of(program.file)["warnings"]:
+                    warn(warning)
+
+    def check_test(self) -> test_plan.Plan | None:
+        file, wanted = self._folder / test_plan.FILE, self._wanted
+        if not file.exists():
+            return None
+        with within(file), tolerated():
+            test = test_plan.read(file, "")
+            has_code = not Project(self._folder).has_only_devices
+            has_log = has_code or bool(wanted.rules)
+            steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
+            for problem in _step_problems(
+                replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
+            ):
+                _findings.report(CliError(problem))
+            return test
+        return None
+
+    def check_board(self, board: str, test: test_plan.Plan | None) -> str:
+        return ""

@@ -1,0 +1,39 @@
+"""Runs `kube32-cli check` in this process."""
+
+import json
+import re
+
+from click.testing import CliRunner
+
+from kube32.cli.command import app
+
+
+def run(*words):
+    return CliRunner().invoke(app, [str(word) for word in words], catch_exceptions=False)
+
+
+def write(folder, files):
+    for name, text in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_text(text)
+    return folder
+
+
+def findings(folder, *options):
+    return json.loads(run("check", folder, "-o", "json", *options).stdout)["items"]
+
+
+def assert_marked(folder, files, *options):
+    """The findings are exactly those that comments such as `# error: PART OF THE MESSAGE` mark."""
+    expected = [
+        (f"{folder / name}:{number}: {mark[1]}: ", mark[2])
+        for name, text in sorted(files.items())
+        for number, line in enumerate(text.splitlines(), 1)
+        if (mark := re.search("# (error|warning): (.*)", line))
+    ]
+    done = run("check", write(folder, files), *options)
+    lines = done.stdout.splitlines()[:-1]
+    assert len(lines) == len(expected), done.output
+    for line, (start, part) in zip(lines, expected, strict=True):
+        assert line.startswith(start) and part in line, line
+    assert done.exit_code == any("error" in start.split()[-1] for start, _ in expected)
