@@ -44,7 +44,7 @@ speaker:
   esp_idf: [esp_driver_i2s]
 sd:
   note: claims, assets and blobs on microSD
-  sources: [src/hardware/card*, src/kubelet/storage/*, node/card_journal.cpp, platform/esp32s3/driver_card.cpp]
+  sources: [src/hardware/card*, node/card_journal.cpp, platform/esp32s3/driver_card.cpp]
   esp_idf: [esp_driver_sdspi, esp_driver_spi, fatfs, sdmmc]
   sdkconfig:
     CONFIG_SPI_MASTER_ISR_IN_IRAM: false

@@ -27,7 +27,7 @@ constexpr char flash_id_file[] = "/store/id";
 // The log reads its records in place, and a card cannot be mapped, so the whole file is mirrored in PSRAM.
 class CardFlash final : public Flash {
   public:
-    explicit CardFlash(hardware::Card &card) : card_(card), path_(card.absolute(card_journal_file)) {
+    explicit CardFlash(hardware::SlotCard &card) : card_(card), path_(card.absolute(card_journal_file)) {
         geometry_.sectors = card_journal_bytes / k32l::sector_bytes;
     }
     ~CardFlash() override {
@@ -81,7 +81,7 @@ class CardFlash final : public Flash {
                        write(file_, &mirror_[offset], bytes) == ssize_t(bytes));
     }
 
-    hardware::Card &card_;
+    hardware::SlotCard &card_;
     const std::string path_;
     k32l::Geometry geometry_;
     Array<uint8_t> mirror_;
@@ -137,7 +137,7 @@ async::Task<Error> move_objects(async::Loop &loop, Flash &journal, Flash &module
                     : FlashFiles(*from, modules).write(card_journal_mark, as_bytes(card_journal_file));
 }
 
-async::Task<Error> pair_card(hardware::Card &card, const std::string &id) {
+async::Task<Error> pair_card(hardware::SlotCard &card, const std::string &id) {
     int32_t result = co_await card.size(card_journal_file);
     if (result >= 0) {
         co_return Error::of(ErrorKind::refused, text::card::journal_foreign,
@@ -153,8 +153,9 @@ async::Task<Error> pair_card(hardware::Card &card, const std::string &id) {
 
 } // namespace
 
-async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules, hardware::Card &card,
-                                     size_t psram_bytes, Machine &machine, std::unique_ptr<Flash> &into) {
+async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules,
+                                     hardware::SlotCard &card, size_t psram_bytes, Machine &machine,
+                                     std::unique_ptr<Flash> &into) {
     if (psram_bytes < limits::cluster_large_psram_bytes) {
         machine.report(words(text::card::journal_stays, text::card::journal_psram.text));
         co_return Error();

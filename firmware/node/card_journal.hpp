@@ -19,7 +19,8 @@ inline constexpr size_t card_journal_bytes = 4 << 20;
 inline constexpr std::string_view card_journal_mark = "/store/on-card";
 
 // Sets `into` unless the objects stay in the internal `journal`. The first boot with a card moves them.
-async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules, hardware::Card &card,
-                                     size_t psram_bytes, Machine &machine, std::unique_ptr<Flash> &into);
+async::Task<Error> open_card_journal(async::Loop &loop, Flash &journal, Flash &modules,
+                                     hardware::SlotCard &card, size_t psram_bytes, Machine &machine,
+                                     std::unique_ptr<Flash> &into);
 
 } // namespace kube32::node

@@ -33,9 +33,10 @@ ControlPlaneStorage::open([[maybe_unused]] async::Loop &loop, Flash &journal, Fl
                           [[maybe_unused]] Machine &machine) {
     std::unique_ptr<Flash> on_card;
     if constexpr (board::has_sd) {
-        if (card != nullptr && card->is_mounted()) {
+        if (card != nullptr && !card->is_flash() && card->is_mounted()) {
+            auto &microsd = static_cast<hardware::SlotCard &>(*card);
             Error error =
-                co_await open_card_journal(loop, journal, modules, *card, psram_bytes, machine, on_card);
+                co_await open_card_journal(loop, journal, modules, microsd, psram_bytes, machine, on_card);
             if (error) {
                 co_return error;
             }

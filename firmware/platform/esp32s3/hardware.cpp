@@ -2,6 +2,7 @@
 #include "hardware.hpp"
 
 #include "drivers.hpp"
+#include "flash_storage.hpp"
 #include "tasks.hpp"
 
 #include "node/peripherals.hpp"
@@ -166,8 +167,11 @@ hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node:
 hardware::Card *start_card([[maybe_unused]] async::Loop &loop, [[maybe_unused]] hardware::Board &started) {
     if constexpr (has_sd) {
         if (started.layout().sd.spi >= 0) {
-            return new hardware::Card(loop, *started.seam().slow, card_driver(started.layout()));
+            return new hardware::SlotCard(loop, *started.seam().slow, card_driver(started.layout()));
         }
+    }
+    if constexpr (has_flash_storage) {
+        return open_flash_storage(loop);
     }
     return nullptr;
 }

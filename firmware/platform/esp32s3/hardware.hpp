@@ -11,7 +11,7 @@ void release_pins();
 // Call it once, on the node's task and before Wi-Fi fragments the heap.
 hardware::Board &start_hardware(async::Loop &loop, node::Machine &machine, node::Commands &commands);
 
-// nullptr if the board has no microSD slot.
+// nullptr if the board has neither a microSD slot nor flash storage.
 hardware::Card *start_card(async::Loop &loop, hardware::Board &started);
 
 } // namespace kube32::board

@@ -3,6 +3,9 @@
 
 #include "storage.hpp"
 
+#include <freertos/FreeRTOS.h>
+#include <freertos/task.h>
+
 #include <string>
 
 namespace kube32::board {
@@ -48,6 +51,7 @@ Error Partition::erase(uint32_t slot) {
     in_storage([&] {
         code = esp_partition_erase_range(partition_, size_t(slot) * k32l::sector_bytes, k32l::sector_bytes);
     });
+    vTaskDelay(2); // the timer of the outputs must run between two erases
     return code == ESP_OK ? Error() : failed(partition_->label, "cannot be erased", code);
 }
 

@@ -10,6 +10,12 @@ namespace kube32::board {
 // One lies in internal RAM, and its buffer with it.
 class Partition final : public Flash {
   public:
+    Partition() = default;
+    // For the start of a partition, which the caller has mapped.
+    Partition(const esp_partition_t &partition, Bytes image) : partition_(&partition), image_(image) {
+        geometry_.sectors = uint32_t(image.size() / k32l::sector_bytes);
+    }
+
     // Error names the partition and what is wrong with it. On a task with an internal stack.
     Error open(const char *name);
 

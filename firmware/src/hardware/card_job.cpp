@@ -55,7 +55,7 @@ int32_t write_whole(int file, const void *data, size_t bytes) {
 
 } // namespace
 
-CardJob::CardJob(Card &card, Operation operation, std::string_view relative_path)
+CardJob::CardJob(SlotCard &card, Operation operation, std::string_view relative_path)
     : path(card.absolute(relative_path)), card_(card), operation_(operation), is_pinned_(card.is_pinned_) {
     // FAT takes a backslash for a separator.
     if (relative_path.find('\\') != relative_path.npos || !card.slot_.apply_fat_names(path)) {

@@ -8,7 +8,7 @@ namespace kube32::hardware {
 class CardJob final : public SlowJob {
   public:
     using Operation = int32_t (CardJob::*)();
-    CardJob(Card &card, Operation operation, std::string_view relative_path);
+    CardJob(SlotCard &card, Operation operation, std::string_view relative_path);
     void work() override;
 
     int32_t probe();
@@ -34,7 +34,7 @@ class CardJob final : public SlowJob {
     int open(int mode);
     int32_t close();
 
-    Card &card_;
+    SlotCard &card_;
     const Operation operation_;
     const bool is_pinned_;
     std::string replacement_; // a complete file that is about to take the place of `path`

@@ -178,7 +178,7 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
         co_return std::nullopt;
     }
     const std::string digest = hex(module->digest);
-    if constexpr (board::has_sd) {
+    if constexpr (board::has_node_storage) {
         if (node_.facts.card != nullptr && wasm::may_use_files(*module)) {
             settings.storage = std::make_shared<PodStorage>(node_.loop, *node_.facts.card, record_.image,
                                                             pod->annotation(names::ann_blobs));

@@ -144,7 +144,7 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
                                 request.query);
         co_return;
     }
-    if constexpr (board::has_sd) {
+    if constexpr (board::has_node_storage) {
         if (node_.facts.card != nullptr && (first == "storage" || first == "claims")) {
             co_await card_files(exchange, first == "claims",
                                 path.substr(std::min(first.size() + 2, path.size())));

@@ -87,7 +87,7 @@ async::Task<void> Endpoints::capacity(Request request) {
     const bool has_pool = memory::pod_pool_bytes() != 0;
     JsonText text;
     text.json.begin_object();
-    if constexpr (board::has_sd) {
+    if constexpr (board::has_node_storage) {
         if (node_.facts.card != nullptr) {
             co_await storage::put_bundles(*node_.facts.card, text);
         }
@@ -166,7 +166,7 @@ async::Task<void> Endpoints::footprint(Request request) {
         put_instance(text, *run);
         put_files(text, found.pod->empty_dirs());
         put(text, "configBytes", found.container->saved_config_bytes());
-        if constexpr (board::has_sd) {
+        if constexpr (board::has_node_storage) {
             const auto &imports = run->module().imports;
             if (node_.facts.card != nullptr &&
                 std::count(imports.begin(), imports.end(), uint16_t(wasm::AbiFunctionId::k32_resp_asset))) {

@@ -234,7 +234,7 @@ async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &di
         co_return module;
     }
     const async::Turn::Taken turn = co_await turn_.take();
-    if constexpr (board::has_sd) {
+    if constexpr (board::has_node_storage) {
         if (card != nullptr && image.starts_with(names::image_stored)) {
             const Error error = co_await storage::cache_module(*card, image, folder_, digest);
             if (!error && !digest.empty()) {

@@ -51,6 +51,18 @@ JsonView with_hardware(const client::ObjectPtr &before) {
                : JsonView();
 }
 
+bool has_microsd(const Options &options) {
+    return has_card(options) && !options.card->is_flash();
+}
+
+std::string flash_storage_of(const Options &options) {
+    if (options.card == nullptr || !options.card->is_flash()) {
+        return {};
+    }
+    return has_card(options) ? decimal(limits::flash_storage_bytes)
+                             : std::string(names::flash_storage_foreign);
+}
+
 void write_hardware_resources(JsonText &text, JsonView old, const Options &options) {
     using abi::Grant;
     for (const Grant grant :
@@ -65,7 +77,7 @@ void write_hardware_resources(JsonText &text, JsonView old, const Options &optio
         }
         put_or_remove(text, old, name, amount);
     }
-    put_or_remove(text, old, names::resource_sd, has_card(options) ? decimal(options.pods) : "");
+    put_or_remove(text, old, names::resource_sd, has_microsd(options) ? decimal(options.pods) : "");
 }
 
 void write_status(JsonText &text, const client::ObjectPtr &before, const Options &options, const NodeNow &now,
@@ -217,9 +229,10 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     text.put(names::ann_stored_programs, names::version);
     text.put(names::ann_constant_segments, names::version);
     text.put(names::ann_storage, has_card(options) ? "true" : "false");
+    put_or_remove(text, old["annotations"], names::ann_flash_storage, flash_storage_of(options));
     put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);
     std::string capabilities(layout.capabilities);
-    capabilities += !has_card(options) ? "" : capabilities.empty() ? "SD" : ",SD";
+    capabilities += !has_microsd(options) ? "" : capabilities.empty() ? "SD" : ",SD";
     put_or_remove(text, old["annotations"], names::ann_capabilities, capabilities);
     if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
         std::array<char, 32> mops{};

@@ -179,7 +179,7 @@ void Run::release_outputs() {
 }
 
 bool Run::call_storage([[maybe_unused]] const DeviceCall &call, [[maybe_unused]] std::string_view path) {
-    if constexpr (board::has_sd) {
+    if constexpr (board::has_node_storage) {
         if (auto task = settings_.storage ? settings_.storage->start(call, path, host_) : std::nullopt) {
             device_call_ = std::move(*task);
             return true;

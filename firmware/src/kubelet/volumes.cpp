@@ -7,6 +7,7 @@
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_card.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
@@ -152,9 +153,11 @@ async::Task<std::unique_ptr<Mounted>> Mounted::make(client::ObjectPtr pod, Progr
             co_return nullptr;
         }
     }
-    // A container that mounts no claim still finds the files of the pod's first one.
+    // A container that mounts no claim still finds the files of the pod's first one. It waits for a card
+    // to be inserted, but not for foreign data in flash to be erased.
+    const bool expects_storage = node.card != nullptr && (!node.card->is_flash() || node.card->is_mounted());
     for (const JsonView volume : (*pod)["spec"]["volumes"]) {
-        if (volume["persistentVolumeClaim"] && node.card != nullptr && made->table().claim() == nullptr) {
+        if (volume["persistentVolumeClaim"] && expects_storage && made->table().claim() == nullptr) {
             co_await made->mount(pod, JsonView(), volume, empty_dirs, source, node, environment, obstacle);
             if (obstacle) {
                 obstacle.kind = Obstacle::Kind::mount;
@@ -216,7 +219,7 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
         }
     } else {
         const bool is_storage = storage::is_stored(volume);
-        if constexpr (board::has_sd) {
+        if constexpr (board::has_node_storage) {
             if (is_storage && node.card != nullptr && node.card->is_mounted()) {
                 std::string directory =
                     co_await storage::directory_of(*node.card, *pod, volume, below, source, obstacle);
@@ -227,6 +230,10 @@ async::Task<void> Mounted::mount(client::ObjectPtr pod, JsonView mount, JsonView
                 mounts_.push_back({mount["mountPath"].text("/volumes/" + name), nullptr, is_read_only,
                                    volume["persistentVolumeClaim"] || volume["ephemeral"],
                                    std::move(directory)});
+                co_return;
+            }
+            if (is_storage && node.card != nullptr && node.card->is_flash()) {
+                obstacle = config_obstacle(words(text::card::flash_foreign, node.name));
                 co_return;
             }
         }

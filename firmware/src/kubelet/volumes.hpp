@@ -1,4 +1,4 @@
-// What a pod's containers find in their files. Claims are on the microSD card, the rest is in memory.
+// What a pod's containers find in their files. Claims are on the node's storage, the rest is in memory.
 #pragma once
 
 #include "config.hpp"

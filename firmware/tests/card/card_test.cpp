@@ -86,7 +86,7 @@ struct Booted {
 
     async::Loop loop;
     InlineCalls calls{loop};
-    std::optional<Card> card;
+    std::optional<hardware::SlotCard> card;
 };
 
 } // namespace

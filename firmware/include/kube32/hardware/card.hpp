@@ -1,4 +1,4 @@
-// The microSD card: a node's own storage. Every operation runs on the task for slow calls.
+// A node's own storage: a microSD card, or a flash partition in its place.
 //
 // Callers hold no file open, so the card can be removed and inserted at any time, and FAT never has one file
 // open twice. Paths are relative to the card's root. Negative results are errors of the pod ABI.
@@ -29,44 +29,74 @@ class CardSlot {
     ~CardSlot() = default;
 };
 
-class CardJob;
-
+// A SlotCard or a FlashCard.
 class Card {
   public:
     // The most that one read or write moves.
     static constexpr size_t piece_bytes = 4096;
     static constexpr uint32_t at_end = UINT32_MAX;
+    static constexpr std::string_view upload_path = "kube32/~upload";
 
+    // Flash is small and wears, so the node stores nothing of its own there.
+    virtual bool is_flash() const = 0;
+    virtual bool is_mounted() const = 0;
+
+    // A file's size; K32_ERR_ISDIR for a directory.
+    virtual async::Task<int32_t> size(std::string_view path) = 0;
+    // `into` gets up to `most` bytes; returns how many.
+    virtual async::Task<int32_t> read(std::string_view path, uint32_t at, size_t most, std::string &into) = 0;
+    // Writes into an existing file and returns the position after the data. A gap is filled with zeros.
+    virtual async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data,
+                                       bool is_durable = true) = 0;
+    // Creates or empties a file.
+    virtual async::Task<int32_t> create(std::string_view path) = 0;
+    // Makes what `create` and `write` did to a file durable. Only flash needs it; elsewhere `is_durable`
+    // does.
+    virtual int32_t sync(std::string_view) { return 0; }
+    // With its parents.
+    virtual async::Task<int32_t> make_directory(std::string_view path) = 0;
+    // A file or an empty directory; K32_ERR_EXIST for another directory.
+    virtual async::Task<int32_t> remove(std::string_view path) = 0;
+    async::Task<int32_t> remove_all(std::string path);
+    // Replaces a file at `to`.
+    virtual async::Task<int32_t> rename(std::string_view from, std::string_view to) = 0;
+    // `into` gets the first names after `after` that fit into `most` bytes, sorted, one in each line. Those
+    // of directories end with `mark`. Returns the number of bytes.
+    virtual async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
+                                      std::string &into) = 0;
+
+    // Uploads share the temporary file `upload_path`.
+    async::Turn upload;
+
+  protected:
+    explicit Card(async::Loop &loop) : upload(loop) {}
+    ~Card() = default;
+};
+
+class CardJob;
+
+// A microSD card. Every operation runs on the task for slow calls.
+class SlotCard final : public Card {
+  public:
     // Blocks while it mounts a card that is inserted.
-    Card(async::Loop &loop, SlowCalls &slow, CardSlot &slot);
+    SlotCard(async::Loop &loop, SlowCalls &slow, CardSlot &slot);
 
-    bool is_mounted() const { return state_ == CardSlot::State::mounted; }
+    bool is_flash() const override { return false; }
+    bool is_mounted() const override { return state_ == CardSlot::State::mounted; }
     // For the journal, which keeps a file open: from now on, a removed card is not mounted again.
     void pin() { is_pinned_ = true; }
     std::string absolute(std::string_view path) const;
 
-    // A file's size; K32_ERR_ISDIR for a directory.
-    async::Task<int32_t> size(std::string_view path);
-    // `into` gets up to `most` bytes; returns how many.
-    async::Task<int32_t> read(std::string_view path, uint32_t at, size_t most, std::string &into);
-    // Writes into an existing file and returns the position after the data. A gap is filled with zeros.
-    async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data, bool is_durable = true);
-    // Creates or empties a file.
-    async::Task<int32_t> create(std::string_view path);
-    // With its parents.
-    async::Task<int32_t> make_directory(std::string_view path);
-    // A file or an empty directory; K32_ERR_EXIST for another directory.
-    async::Task<int32_t> remove(std::string_view path);
-    async::Task<int32_t> remove_all(std::string path);
-    // Replaces a file at `to`.
-    async::Task<int32_t> rename(std::string_view from, std::string_view to);
-    // `into` gets the first names after `after` that fit into `most` bytes, sorted, one in each line. Those
-    // of directories end with `mark`. Returns the number of bytes.
+    async::Task<int32_t> size(std::string_view path) override;
+    async::Task<int32_t> read(std::string_view path, uint32_t at, size_t most, std::string &into) override;
+    async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data,
+                               bool is_durable = true) override;
+    async::Task<int32_t> create(std::string_view path) override;
+    async::Task<int32_t> make_directory(std::string_view path) override;
+    async::Task<int32_t> remove(std::string_view path) override;
+    async::Task<int32_t> rename(std::string_view from, std::string_view to) override;
     async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
-                              std::string &into);
-
-    // Uploads share one temporary file.
-    async::Turn upload;
+                              std::string &into) override;
 
   private:
     friend class CardJob;

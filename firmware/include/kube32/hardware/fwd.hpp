@@ -6,6 +6,7 @@ namespace kube32::hardware {
 class Board;
 class Card;
 class CardSlot;
+class SlotCard;
 class Claim;
 class SignalCalls;
 struct NodeStatus;

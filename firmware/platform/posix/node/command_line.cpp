@@ -33,6 +33,7 @@ const std::string_view usage =
     "  --data-dir DIR       directory for modules, credentials and saved pods (default: kube32-board)\n"
     "  --ephemeral          do not save pod state on shutdown or persist a control plane's objects\n"
     "  --worker-flash       store a worker's files in flash images in DIR/flash, as a board does\n"
+    "  --no-flash-storage   model a board without the storage partition, which is DIR/storage.img\n"
     "  --profile NAME       limits profile: sim, board-psram or board\n"
     "  --memory SIZE        pod memory capacity, such as 320Ki (default: from the profile)\n"
     "  --pods COUNT         maximum number of pods (default: from the profile)\n"
@@ -196,11 +197,13 @@ Error read_command_line(int count, char **words, CommandLine &into) {
         into.has_ingress = into.has_ingress && word != "--no-ingress";
         server.has_flash = server.has_flash || word == "--enable-flash";
         into.has_worker_flash = into.has_worker_flash || word == "--worker-flash";
+        into.has_flash_storage = into.has_flash_storage && word != "--no-flash-storage";
         if (misplaced.has(word)) {
             return wrong(word, into.is_control_plane ? "cannot be combined with --control-plane"
                                                      : "needs --control-plane");
         }
-        if (WordList("--worker --worker-flash --control-plane --ephemeral --enable-flash --no-ingress")
+        if (WordList("--worker --worker-flash --control-plane --ephemeral --enable-flash --no-ingress "
+                     "--no-flash-storage")
                 .has(word)) {
             continue;
         }

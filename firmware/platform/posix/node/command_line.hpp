@@ -18,6 +18,7 @@ struct CommandLine {
     bool is_told_on_console = false; // where its control plane is
 
     bool has_worker_flash = false;
+    bool has_flash_storage = true; // if its hardware has no card slot
     bool is_control_plane = false;
     ServerOptions server;
     bool has_ingress = true; // on a control plane, also without --ingress

@@ -39,7 +39,7 @@ class FolderCard final : hardware::CardSlot, hardware::SlowCalls {
 
     const std::vector<char> driver_heap_ = std::vector<char>(driver_heap_bytes());
     const std::string folder_;
-    hardware::Card card_{loop_, *this, *this};
+    hardware::SlotCard card_{loop_, *this, *this};
 };
 
 } // namespace kube32::node

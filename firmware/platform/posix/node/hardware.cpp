@@ -34,6 +34,22 @@ Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folde
     return {};
 }
 
+// Like a board without the partition, the node runs without storage if the image is unusable.
+void SimulatedHardware::open_flash_storage(async::Loop &loop, Options &options) {
+    constexpr uint64_t bytes = limits::flash_storage_partition_bytes;
+    const std::string path = options.data_dir + "/storage.img";
+    Error error = storage_image_.open(path, bytes);
+    if (!error && storage_image_.geometry().size() != bytes) {
+        error = Error(ErrorKind::refused, path + " must have " + std::to_string(bytes) + " bytes");
+    }
+    if (error) {
+        platform::print_error("k32node: warning: the node has no storage: " + std::string(error.text()) +
+                              "\n");
+        return;
+    }
+    options.card = &flash_storage_.emplace(loop, storage_image_);
+}
+
 Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &machine, Commands &commands,
                                hardware::models::Wires::Probes *probes) {
     const std::string name = line.hardware.empty() ? machine.setting("board") : line.hardware;
@@ -73,6 +89,9 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
         models_.get());
     commands.note_hardware(line.options.hardware = &*board_);
     timeouts_.emplace(hardware::timeout_poll_ms, [this] { board_->enforce_timeouts(); });
+    if (board::has_node_storage && layout.sd.spi < 0 && line.has_flash_storage) {
+        open_flash_storage(loop, line.options);
+    }
     return !board::has_sd || layout.sd.spi < 0
                ? Error()
                : insert_card(loop, line.options.data_dir + "/card", line.options);

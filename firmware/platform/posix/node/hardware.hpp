@@ -2,7 +2,9 @@
 #pragma once
 
 #include "command_line.hpp"
+#include "file_flash.hpp"
 #include "folder_card.hpp"
+#include "image_card.hpp"
 #include "layout_file.hpp"
 #include "models/simulated_board.hpp"
 #include "timer_thread.hpp"
@@ -19,12 +21,15 @@ class SimulatedHardware {
 
   private:
     Error insert_card(async::Loop &loop, const std::string &folder, Options &options);
+    void open_flash_storage(async::Loop &loop, Options &options);
 
     LayoutFile file_;
     std::unique_ptr<hardware::models::SimulatedBoard> models_;
     std::optional<hardware::Board> board_;
     hardware::models::DriverMemory card_memory_ = hardware::models::driver_memory();
     std::optional<FolderCard> card_;
+    FileFlash storage_image_;
+    std::optional<ImageCard> flash_storage_;
     std::optional<TimerThread> timeouts_;
 };
 

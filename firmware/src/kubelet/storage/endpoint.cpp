@@ -1,5 +1,5 @@
 // /storage/PATH lists, reads, writes and deletes the files below kube32/. /claims/VOLUME deletes a claim's
-// data.
+// data. DELETE /storage?erase=true erases foreign data in flash.
 #include "../endpoints.hpp"
 #include "../query.hpp"
 #include "layout.hpp"
@@ -7,12 +7,13 @@
 #include "kube32/formats/strings.hpp"
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/messages_card.hpp"
+#include "kube32/hardware/flash_card.hpp"
 
 namespace kube32::kubelet {
 
 namespace {
 
-constexpr std::string_view upload_path = "kube32/~upload";
+constexpr std::string_view upload_path = hardware::Card::upload_path;
 
 // The methods return 0 once they have answered, or else an error of the card or one of these.
 constexpr int32_t body_too_large = 1, body_incomplete = 2;
@@ -81,7 +82,14 @@ class StorageRequest {
     }
 
     async::Task<int32_t> remove(bool with_content) {
-        async::Task<int32_t> removal = with_content ? card_.remove_all(stored_) : card_.remove(stored_);
+        return answer_after(with_content ? card_.remove_all(stored_) : card_.remove(stored_));
+    }
+
+    async::Task<int32_t> erase_foreign() {
+        return answer_after(static_cast<hardware::FlashCard &>(card_).erase_foreign());
+    }
+
+    async::Task<int32_t> answer_after(async::Task<int32_t> removal) {
         const int32_t error = co_await removal;
         if (error == 0) {
             co_await send(200);
@@ -106,7 +114,8 @@ class StorageRequest {
         default:
             return {"InsufficientStorage",
                     words(text::storage::failed, node_.facts.name,
-                          card_.is_mounted() ? storage::cause_of(error) : words(text::card::removed))};
+                          card_.is_mounted() || card_.is_flash() ? storage::cause_of(card_, error)
+                                                                 : words(text::card::removed))};
         }
     }
 
@@ -196,16 +205,25 @@ async::Task<void> Endpoints::card_files(net::Exchange &exchange, bool is_claim, 
     const std::string whole = net::unescaped(escaped).value_or(std::string(escaped));
     std::string path = whole.substr(0, whole.find_last_not_of('/') + 1);
     path.erase(0, path.find_first_not_of('/'));
+    const hardware::Card &card = *node_.facts.card;
+    const bool is_foreign = card.is_flash() && !card.is_mounted();
+    const bool erases = !is_claim && path.empty() && method == "DELETE" &&
+                        after_last(exchange.request.target, '?') == "erase=true";
     const bool is_valid = is_claim ? storage::is_plain_path(whole) && !contains(whole, "/")
                           : path.empty()
-                              ? method == "GET"
+                              ? method == "GET" || erases
                               : storage::is_plain_path(path) && whole.size() <= abi::file_path_bytes;
     std::pair<const char *, std::string> why;
     if (!WordList(is_claim ? "DELETE" : "GET PUT DELETE").has(method)) {
         why = {"MethodNotAllowed",
                words(text::answers::method_unknown, is_claim ? "/claims/" + whole : "/storage",
                      is_claim ? "DELETE" : "GET, PUT, DELETE")};
-    } else if (!node_.facts.card->is_mounted()) {
+    } else if (erases && !is_foreign) {
+        why = {"Conflict", words(text::card::flash_in_use)};
+    } else if (is_foreign && !erases) { // it has no claim's data, so a claim's deletion must not wait
+        why = {is_claim ? "NotFound" : "ServiceUnavailable",
+               words(text::card::flash_foreign, node_.facts.name)};
+    } else if (!card.is_mounted() && !erases) {
         why = {"ServiceUnavailable", words(text::storage::none, node_.facts.name)};
     } else if (!is_valid) {
         why = {"BadRequest", words(text::storage::path, first_chars(is_utf8(whole) ? whole : escaped, 200),
@@ -216,6 +234,7 @@ async::Task<void> Endpoints::card_files(net::Exchange &exchange, bool is_claim, 
         StorageRequest request(node_, exchange, is_claim ? "volumes/" + path : path);
         async::Task<int32_t> work = method == "GET"   ? request.get()
                                     : method == "PUT" ? request.put()
+                                    : erases          ? request.erase_foreign()
                                                       : request.remove(is_claim);
         const int32_t error = co_await work;
         if (error == 0) {

@@ -24,7 +24,7 @@ async::Task<Error> read_module(hardware::Card &card, const std::string &path, pl
     std::string piece;
     for (uint32_t at = 0;; at += uint32_t(piece.size())) {
         const int32_t got = co_await card.read(path, at, card.piece_bytes, piece);
-        Error error = got < 0           ? Error(ErrorKind::io, cause_of(got))
+        Error error = got < 0           ? Error(ErrorKind::io, cause_of(card, got))
                       : copy != nullptr ? copy->write(as_bytes(piece))
                                         : Error();
         if (error || got == 0) {
@@ -52,14 +52,15 @@ std::string_view bundle_name(std::string_view image) {
     return is_plain_name(name) ? name : "~";
 }
 
-std::string cause_of(int32_t error) {
-    return error == abi::K32_ERR_NOSPC   ? words(text::card::full)
-           : error == abi::K32_ERR_NOMEM ? words(text::statuses::no_memory_now)
-                                         : words(text::card::failed, int(error));
+std::string cause_of(const hardware::Card &card, int32_t error) {
+    return error == abi::K32_ERR_NOSPC ? words(card.is_flash() ? text::card::flash_full : text::card::full)
+           : error == abi::K32_ERR_NOMEM
+               ? words(text::statuses::no_memory_now)
+               : words(card.is_flash() ? text::card::flash_failed : text::card::failed, int(error));
 }
 
 // A claim's directory is named after its volume, so a new claim of the same name starts empty. Upstream
-// Kube32 names it after the claim, and such a directory is taken over.
+// Kube32 names it after the claim, and such a directory on a card is taken over.
 async::Task<std::string> directory_of(hardware::Card &card, const client::Object &pod, JsonView volume,
                                       const std::string &sub_path, ConfigSource &source, Obstacle &obstacle) {
     const std::string name = volume["name"].text();
@@ -81,7 +82,7 @@ async::Task<std::string> directory_of(hardware::Card &card, const client::Object
         directory = "kube32/volumes/" + bound;
         const std::string upstream = "kube32/volumes/" + claim;
         // A claim that is named like another claim's volume must not get its data.
-        if (!obstacle && is_plain_name(claim) && !contains(claim, "-pvc-")) {
+        if (!obstacle && !card.is_flash() && is_plain_name(claim) && !contains(claim, "-pvc-")) {
             const int32_t found = co_await card.size(directory);
             if (found == abi::K32_ERR_NOENT) {
                 co_await card.rename(upstream, directory);
@@ -97,7 +98,7 @@ async::Task<std::string> directory_of(hardware::Card &card, const client::Object
     if (!obstacle) {
         const int32_t error = co_await card.make_directory(directory);
         if (error != 0 && (error != abi::K32_ERR_EXIST || sub_path.empty())) { // a subPath may be a file
-            obstacle = config_obstacle(cause_of(error));
+            obstacle = config_obstacle(cause_of(card, error));
         }
     }
     co_return directory;

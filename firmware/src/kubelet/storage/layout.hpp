@@ -15,7 +15,7 @@ bool is_plain_path(std::string_view path);
 // The name of an image's directory of assets: the last part of the image's name, without its tag.
 std::string_view bundle_name(std::string_view image);
 // For an error of the card.
-std::string cause_of(int32_t error);
+std::string cause_of(const hardware::Card &card, int32_t error);
 
 // Whether the volume is kept on the node's storage.
 inline bool is_stored(JsonView volume) {

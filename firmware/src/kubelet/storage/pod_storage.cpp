@@ -12,6 +12,8 @@ using Function = wasm::AbiFunctionId;
 
 namespace {
 
+constexpr uint32_t changing_flags = K32_FS_O_WRONLY | K32_FS_O_RDWR | K32_FS_O_CREAT;
+
 std::string card_path(const wasm::FileTable::Place &place) {
     return place.mount->directory + (place.path.empty() ? "" : "/") + place.path;
 }
@@ -23,6 +25,12 @@ PodStorage::PodStorage(async::Loop &loop, hardware::Card &card, std::string_view
     : loop_(loop), card_(card), bundle_(storage::bundle_name(image)), blob_names_(std::move(blob_names)) {
     for (char &c : blob_names_) {
         c = c == ',' || uint8_t(c) < ' ' ? ' ' : c;
+    }
+}
+
+PodStorage::~PodStorage() {
+    for (const std::string &path : written_) {
+        card_.sync(path);
     }
 }
 
@@ -43,6 +51,7 @@ std::optional<async::Task<int32_t>> PodStorage::start(const wasm::DeviceCall &ca
     case Function::k32_fs_write:
     case Function::k32_fs_seek:
     case Function::k32_fs_size:
+    case Function::k32_fs_close:
         if (const auto *file = files.find(call.arguments[0]); file == nullptr || file->volume != nullptr) {
             return std::nullopt;
         }
@@ -76,6 +85,9 @@ async::Task<int32_t> PodStorage::open(wasm::FileTable &files, std::string path, 
     if (error == 0 && (size < 0 || flags & K32_FS_O_TRUNC)) {
         error = co_await card_.create(stored);
     }
+    if (error == 0 && card_.is_flash() && flags & changing_flags) {
+        written_.push_back(stored);
+    }
     co_return error != 0 ? error
                          : files.add({nullptr, std::move(path), nullptr, std::move(stored), flags, 0});
 }
@@ -104,6 +116,9 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
     const uint32_t *a = call.arguments;
     wasm::FileTable::Open &file = *files.find(a[0]);
     int32_t result = 0;
+    if (call.function == Function::k32_fs_close) {
+        co_return close(files, a[0]);
+    }
     if (call.function == Function::k32_fs_size || call.function == Function::k32_fs_seek) {
         const bool seeks = call.function == Function::k32_fs_seek;
         if (!seeks || a[2] == K32_SEEK_END) {
@@ -119,7 +134,9 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
     if (reads) {
         result = co_await read(file.place, file.position, buffer);
         file.position += result > 0 ? uint32_t(result) : 0;
-    } else if (!buffer.empty()) {
+    } else if (buffer.empty()) {
+        result = card_.sync(file.place);
+    } else {
         result = co_await card_.write(file.place, file.flags & K32_FS_O_APPEND ? card_.at_end : file.position,
                                       buffer);
         if (result > 0) {
@@ -127,6 +144,18 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
         }
     }
     co_return result;
+}
+
+int32_t PodStorage::close(wasm::FileTable &files, uint32_t descriptor) {
+    const wasm::FileTable::Open &file = *files.find(descriptor);
+    const auto written = std::find(written_.begin(), written_.end(), file.place);
+    int32_t error = 0;
+    if (written != written_.end() && file.flags & changing_flags) {
+        error = card_.sync(file.place);
+        written_.erase(written);
+    }
+    files.close(descriptor);
+    return error;
 }
 
 async::Task<int32_t> PodStorage::read(const std::string &path, uint32_t at, MutableBytes into) {

@@ -13,8 +13,9 @@ class PodStorage {
   public:
     // `blob_names` is the pod's annotation kube32.io/blobs.
     PodStorage(async::Loop &loop, hardware::Card &card, std::string_view image, std::string blob_names);
+    ~PodStorage();
 
-    bool has_card() const { return card_.is_mounted(); }
+    bool has_card() const { return card_.is_mounted() && !card_.is_flash(); }
     // The task that yields the call's result; nothing if the call is not about the card. The arguments of
     // file and asset functions have been checked, and `path` is their path, if they have one.
     std::optional<async::Task<int32_t>> start(const wasm::DeviceCall &call, std::string_view path,
@@ -24,6 +25,7 @@ class PodStorage {
     async::Task<int32_t> open(wasm::FileTable &files, std::string path, uint32_t flags);
     async::Task<int32_t> use_path(wasm::FileTable &files, std::string path, wasm::DeviceCall call);
     async::Task<int32_t> use_descriptor(wasm::FileTable &files, wasm::DeviceCall call);
+    int32_t close(wasm::FileTable &files, uint32_t descriptor);
     async::Task<int32_t> read(const std::string &path, uint32_t at, MutableBytes into);
     async::Task<int32_t> open_blob(wasm::DeviceCall call);
     async::Task<int32_t> use_blob(wasm::DeviceCall call);
@@ -35,6 +37,7 @@ class PodStorage {
     const std::string bundle_;
     std::string blob_names_;
     std::array<std::string, abi::K32_BLOB_MAX_OPEN> blobs_; // paths, by handle
+    std::vector<std::string> written_; // paths of the files in flash that are open for writing
 };
 
 } // namespace kube32::kubelet

@@ -79,7 +79,7 @@ uint64_t HostCall::k32_fs_seek() {
 }
 
 uint64_t HostCall::k32_fs_close() {
-    return result(services().files().close(a[0]));
+    return waits_for_storage() ? 0 : result(services().files().close(a[0]));
 }
 
 uint64_t HostCall::k32_fs_size() {
