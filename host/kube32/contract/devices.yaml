@@ -375,6 +375,8 @@ reports:
   quiet_ms: 4000      # a driver is checked after this long without an event or a report
   recheck_ms: 1000    # the shortest time between two checks
   timeout_ms: 5000
+  pause_ms: 2000      # of all checks of a node after a timeout; it doubles with each further timeout in a row
+  pause_max_ms: 16000
   max_bytes: 4096
   sdk_bytes: 2048     # the buffer of the SDK's wrappers, which is on a pod's stack
   message_chars: 200  # of the error, and of the wiring, in the status

@@ -7,7 +7,7 @@ import re
 SUBJECTS = (
     "bad_moments causes checkpoint_failures checkpoint_journeys checkpoint_moves checkpoint_restarts drain_race "
     "evictions evictions_without_room fit full_nodes housekeeping missing_inputs policies protection restores "
-    "homes scheduler state_handover taint_eviction"
+    "device_checks homes scheduler state_handover taint_eviction"
 )
 # These intercept the controllers' API client, stop them, or change limits and rules that the firmware has compiled in.
 NEEDS_PYTHON = re.compile(r"cell\.transport|\.stop\(\)|cell\.start\(\w|moves_end|pool\._protected")

@@ -19,6 +19,7 @@ struct KubeletLink {
     std::string proof;
     uint64_t used_ms = 0;
     uint64_t generation = 0;
+    size_t background_requests = 0;
     bool is_local = false;
     bool is_unlinked = false;
     bool has_idle = false; // the client may be keeping its one idle socket
@@ -28,6 +29,7 @@ namespace {
 
 // A node may have rebooted without closing a connection that is idle for longer.
 constexpr uint64_t keep_alive_ms = 60'000;
+constexpr uint64_t background_wait_ms = 2000;
 constexpr size_t small_answer_bytes = 32 * 1024;
 
 Failure never_sent(Failure failure) {
@@ -89,6 +91,7 @@ void KubeletStream::close() {
             link_->client.renew();
         }
     }
+    background_.release();
     link_.reset();
     connection_.release();
 }
@@ -206,6 +209,13 @@ async::Task<Failure> Kubelets::request(std::string_view node, net::Client::Reque
     into.close();
     K32_CO_TRY(link_to(node, into.link_));
     KubeletLink &link = *into.link_;
+    if (into.is_background && !link.is_local) {
+        const uint64_t until_ms = cluster_.loop.now_ms() + background_wait_ms;
+        while (link.background_requests != 0 && cluster_.loop.now_ms() < until_ms) {
+            co_await cluster_.loop.sleep(10);
+        }
+        into.background_.take(link.background_requests, SIZE_MAX);
+    }
     const size_t limit = limits::cluster_kubelet_connections;
     const uint64_t end_ms = cluster_.loop.now_ms() +
                             (into.caller == Caller::control_plane ? into.answer_ms : limits::proxy_hold_ms);

@@ -25,6 +25,7 @@ async::Task<void> request_json(Cluster &cluster, std::string_view node_name, std
     const net::Client::Request request{.method = "GET", .target = target};
     KubeletStream stream;
     stream.caller = Caller::user;
+    stream.is_background = true;
     if (const Failure failure = co_await cluster.kubelets->request(node->name, request, stream); !failure) {
         json = co_await stream.read_json(max_bytes);
         is_ok = stream.status() == 200;

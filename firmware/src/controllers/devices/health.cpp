@@ -71,19 +71,44 @@ void HealthChecks::heard(std::string_view key, std::string_view payload) {
     }
 }
 
+std::shared_ptr<HealthChecks::NodeQueue> HealthChecks::queue_of(std::string_view node) {
+    for (const auto &queue : queues_) {
+        if (queue->node == node) {
+            return queue;
+        }
+    }
+    std::erase_if(queues_, [this](const auto &queue) { return !cluster_.get(Kind::Node, queue->node); });
+    return queues_.emplace_back(std::make_shared<NodeQueue>(cluster_.loop, node));
+}
+
 async::Task<void> HealthChecks::check(Value device, std::string run) {
-    const Value report = co_await read_device_report(cluster_, device);
     const std::string key = key_of(device);
-    Value *entry = known_.edit_if(key);
-    if (entry == nullptr || !entry->is("run", run)) {
+    const std::shared_ptr<NodeQueue> queue = queue_of(device.str("status.nodeName"));
+    const async::Turn::Taken turn = co_await queue->turn.take();
+    if (!known_[key].is("run", run)) {
         co_return;
     }
+    const uint64_t deadline_ms = cluster_.loop.now_ms() + devices::report_timeout_ms;
+    const Value report = co_await read_device_report(cluster_, device);
+    if (known_[key].is("run", run)) {
+        record(key, report);
+    }
+    if (report || cluster_.loop.now_ms() < deadline_ms) {
+        queue->pause_ms = 0;
+        co_return;
+    }
+    queue->pause_ms = std::clamp(2 * queue->pause_ms, devices::report_pause_ms, devices::report_pause_max_ms);
+    co_await cluster_.loop.sleep(queue->pause_ms);
+}
+
+void HealthChecks::record(const std::string &key, const Value &report) {
+    Value *entry = &known_.edit(key);
     entry->erase("busy");
     entry->set("quiet_since", int64_t(cluster_.loop.now_ms()));
     controller_.add(key);
     if (!report) {
         entry->set("due", int64_t(cluster_.loop.now_ms()) + devices::report_quiet_ms);
-        co_return;
+        return;
     }
     const bool is_ok = bool(report["ok"]);
     const std::string_view error = report_text(report["error"]), wiring = report_text(report["wiring"]);

@@ -159,6 +159,7 @@ class RouteController final : public Controller {
         request.body = table.str();
         KubeletStream stream;
         stream.answer_ms = push_timeout_ms;
+        stream.is_background = true;
         const Failure failure = co_await cluster.kubelets->request(sender.node, request, stream);
         KubeletAnswer reply;
         if (!failure) {

@@ -1,7 +1,8 @@
 """The health of Running Devices, from their drivers' reports. It is kept in memory."""
 
 import asyncio
-from dataclasses import dataclass
+from contextlib import suppress
+from dataclasses import dataclass, field
 from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
@@ -11,6 +12,9 @@ from kube32.contract import resource_of
 from kube32.contract.devices import NO_READING, REPORTS
 from kube32.formats.devices import invalid_report, parse_report, problem_of, report_text
 from kube32.formats.objects import Key, Obj, key_of, node_of, status_of, uid_of
+
+# asyncio runs a timer early by up to the resolution of its clock.
+_EARLY_S = 0.05
 
 
 @dataclass(slots=True)
@@ -30,6 +34,17 @@ class _Known:
     quiet_since: float = 0.0
 
 
+@dataclass(slots=True)
+class _NodeQueue:
+    """The checks of one node take turns.
+
+    A timeout closes the connection, and the next one costs a board a TLS handshake, so all of them pause then.
+    """
+
+    turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+    pause_ms: int = 0
+
+
 def _outcome_of(report: Obj) -> tuple[bool, str]:
     return report["ok"], report_text(report, "error")
 
@@ -41,7 +56,7 @@ class HealthChecks:
         self._client = client
         self._queue = queue
         self._known: dict[Key, _Known] = {}
-        self._turns: dict[str, asyncio.Lock] = {}  # a board has memory for few connections
+        self._nodes: dict[str, _NodeQueue] = {}
         self._tasks = Tasks()
 
     def follow(self, key: Key, pod: Obj) -> tuple[str, str]:
@@ -76,13 +91,26 @@ class HealthChecks:
         await self._tasks.close()
 
     async def _check(self, key: Key, pod: Obj, known: _Known) -> None:
-        try:
-            report = await self._read(pod)
-        except (ApiError, OSError, TimeoutError):
-            report = {}
-        finally:
-            known.is_busy, known.quiet_since = False, asyncio.get_running_loop().time()
-            self._queue.add(key)
+        node, clock = self._nodes.setdefault(node_of(pod), _NodeQueue()), asyncio.get_running_loop().time
+        async with node.turn:
+            if self._known.get(key) is not known:
+                return
+            deadline = clock() + REPORTS["timeout_ms"] / 1000 - _EARLY_S
+            report: Obj = {}
+            try:
+                with suppress(ApiError, OSError, TimeoutError):
+                    report = await self._read(pod)
+            finally:
+                self._record(key, known, report)
+            if report or clock() < deadline:
+                node.pause_ms = 0
+                return
+            node.pause_ms = min(2 * node.pause_ms or REPORTS["pause_ms"], REPORTS["pause_max_ms"])
+            await asyncio.sleep(node.pause_ms / 1000)
+
+    def _record(self, key: Key, known: _Known, report: Obj) -> None:
+        known.is_busy, known.quiet_since = False, asyncio.get_running_loop().time()
+        self._queue.add(key)
         if not report:
             known.due = known.quiet_since + REPORTS["quiet_ms"] / 1000
             return
@@ -96,7 +124,6 @@ class HealthChecks:
         path = resource_of("Pod").object_path(*key_of(pod), "proxy") + "/"
         async with (
             asyncio.timeout(REPORTS["timeout_ms"] / 1000),
-            self._turns.setdefault(node_of(pod), asyncio.Lock()),
             await self._client.raw("GET", path) as response,
         ):
             report = parse_report(await response.read())

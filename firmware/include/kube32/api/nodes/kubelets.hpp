@@ -44,6 +44,9 @@ class KubeletStream final : public net::BodySource {
     // Whether the last read failed on that limit.
     bool has_stalled = false;
     Caller caller = Caller::control_plane;
+    // Background requests to a node wait briefly for one another, because a second connection costs a
+    // handshake.
+    bool is_background = false;
     // The node on whose behalf the request is forwarded, if any.
     std::string_view origin;
 
@@ -60,6 +63,7 @@ class KubeletStream final : public net::BodySource {
     std::shared_ptr<KubeletLink> link_;
     std::optional<net::Response> response_;
     CountedUse connection_;
+    CountedUse background_;
 };
 
 // The status of a response, or of the failure to get one, and its body or Status.
