@@ -118,6 +118,12 @@ std::string_view missing_capability(const Value &node, const Value &pod) {
     return {};
 }
 
+int64_t flash_capacity(const Value &node) {
+    const std::string_view size = annotation(node, names::ann_flash_storage).str();
+    return annotation(node, names::ann_storage) == "true" && is_digits(size) ? parse_integer(size).value_or(0)
+                                                                             : 0;
+}
+
 bool lacks_storage(const Value &node, const Value &pod) {
     return annotation(node, names::ann_storage) == "false" && volume_claims(pod);
 }

@@ -211,7 +211,8 @@ bool Choice::choose() {
     node.clear();
     reason.clear();
     Value fitting, counts;
-    int64_t fastest = 0;
+    const bool keeps_files = bool(volume_claims(pod));
+    std::pair<bool, int64_t> best_rank; // storage that is not in flash counts first, then speed
     for (const Member &candidate : nodes) {
         if (only && only != candidate.key()) {
             continue;
@@ -221,8 +222,9 @@ bool Choice::choose() {
             add_amount(counts, refusal.str(), 1);
         }
         const int64_t speed = wants_fastest(pod) ? speed_of(candidate) : 0;
-        if (!found && speed >= fastest) {
-            if (speed > std::exchange(fastest, speed)) {
+        const std::pair rank(keeps_files && flash_capacity(candidate) == 0, speed);
+        if (!found && rank >= best_rank) {
+            if (rank > std::exchange(best_rank, rank)) {
                 fitting = Value();
             }
             fitting.push(candidate.key());

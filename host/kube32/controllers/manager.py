@@ -12,6 +12,7 @@ from kube32.controllers._state_handover import StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.controller import CheckpointController
 from kube32.controllers.checkpoint.replacement import Replacements
+from kube32.controllers.claims._capacity import ClaimCapacity
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.claims.keeper import ClaimKeeper
 from kube32.controllers.devices.controller import DeviceController
@@ -204,7 +205,7 @@ class Controllers:
         if classes is not None:
             classes.subscribe(keeper.look_again)
             classes.subscribe(scheduler.look_again)
-        return [scheduler, keeper]
+        return [scheduler, keeper, ClaimCapacity(client, claims, watches["Node"])]
 
     def _policies(self, watches: dict[str, Informer], placer: Placer) -> list[_Controller]:
         """Returns what moves and saves pods although nobody asks."""

@@ -22,11 +22,12 @@ from kube32.controllers.node_match import (
     untolerated_taints,
 )
 from kube32.controllers.resources import allocatable, requests
+from kube32.formats import _flash_storage
 from kube32.formats._programs import needs_update_for
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import Request, is_pin_resource, request_of
 from kube32.formats.legacy import lacks_abi
-from kube32.formats.needs import Amounts
+from kube32.formats.needs import Amounts, volume_claims
 from kube32.formats.objects import Obj, is_true, name_of, spec_of
 from kube32.formats.policies import mops_of, wants_fastest
 from kube32.formats.workloads import state_generation, workload_of
@@ -67,6 +68,7 @@ def choose(
 
     A pod that tolerates the taint of cordoned nodes may go to one, unless `allow_cordoned` is False, as in moves.
     With kube32.io/placement: fastest it goes to the fastest that fits.
+    With a PVC it goes to a node with flash storage only if no other one fits.
     `volumes_on` are the nodes that hold its claims: it must go there, and if they are several it can go nowhere.
     """
     if not nodes:
@@ -88,6 +90,8 @@ def choose(
             fitting.append(node)
     if not fitting:
         return Placement(None, _reason(len(nodes), refusals))
+    if next(volume_claims(pod), None) is not None:
+        fitting = [node for node in fitting if not _flash_storage.capacity_of(node)] or fitting
     if wants_fastest(pod):
         fastest = max(mops_of(node) for node in fitting)
         fitting = [node for node in fitting if mops_of(node) == fastest]

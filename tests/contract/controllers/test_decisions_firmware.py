@@ -108,7 +108,8 @@ def random_node(chance, name):
     marks = {
         NAMES.ann_interp_mops: pick(["8.2", "1400", "x"]),
         NAMES.ann_capabilities: "SD, DISPLAY",
-        NAMES.ann_storage: "false",
+        NAMES.ann_storage: pick(["false", "true"]),
+        NAMES.ann_flash_storage: pick(["188416", "188416", "foreign"]),
     }
     return node(
         name,

@@ -261,3 +261,36 @@ async def test_an_ephemeral_volume_has_a_claim_that_goes_with_its_pod(cell: Cell
         return await found(cell, "p-v") is None
 
     await eventually(gone)
+
+
+async def with_flash_storage(cell: Cell, *nodes: str) -> None:
+    annotations = {NAMES.ann_storage: "true", NAMES.ann_flash_storage: str(LIMITS.flash_storage_bytes)}
+    for node in nodes:
+        await cell.client.patch("Node", node, {"metadata": {"annotations": annotations}})
+
+
+async def test_flash_storage_is_the_last_choice_for_a_claim(cell: Cell) -> None:
+    await with_flash_storage(cell, "a", "b")
+    await cell.start()
+    for name in ("one", "two"):
+        await claim(cell, name)
+        await cell.add_pod(name, "", volumes=volume(name))
+        assert (await bound(cell, name))["metadata"]["annotations"][NAMES.ann_selected_node] == "c"
+
+
+async def test_a_claim_shows_no_more_than_the_flash_of_its_node_holds(cell: Cell) -> None:
+    async def shows(size: str) -> bool:
+        return bool((await bound(cell))["status"]["capacity"] == {"storage": size})
+
+    await with_flash_storage(cell, "a")
+    await without_storage(cell, "b", "c")
+    await cell.start()
+    await claim(cell)
+    await cell.add_pod("one", "", volumes=volume())
+    await eventually(lambda: shows("184Ki"))
+    moved = {"metadata": {"annotations": {NAMES.ann_selected_node: "b"}}}
+    await cell.client.patch("Node", "b", {"metadata": {"annotations": {NAMES.ann_storage: "true"}}})
+    await cell.client.patch("PersistentVolumeClaim", "data", moved, "default")
+    await eventually(lambda: shows("1Mi"))
+    await with_flash_storage(cell, "b")
+    await eventually(lambda: shows("184Ki"))

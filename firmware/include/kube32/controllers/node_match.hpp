@@ -19,6 +19,8 @@ int soft_taints(const Value &node, const Value &pod);
 // The first capability that the pod adds and the node lacks; "" if it has all.
 std::string_view missing_capability(const Value &node, const Value &pod);
 bool lacks_storage(const Value &node, const Value &pod);
+// The bytes for files if the node's storage is in flash, and otherwise 0.
+int64_t flash_capacity(const Value &node);
 bool runs_firmware(const Value &node);
 bool uses_legacy_abi(const Value &pod);
 // Whether the pod uses the legacy ABI, which the node cannot run.

@@ -5,7 +5,9 @@
 #include "kube32/controllers/claims/binding.hpp"
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/finalizers.hpp"
+#include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/workloads.hpp"
+#include "kube32/formats/quantity.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -24,10 +26,17 @@ class ClaimKeeper final : public Controller {
     explicit ClaimKeeper(Cluster &in) : Controller(in) {
         watch(claim_kind);
         watch(Kind::Pod);
+        watch(Kind::Node);
     }
 
     void changed(Kind kind, const Value &old, const Value &now) override {
         const Value &object = now ? now : old;
+        if (kind == Kind::Node) {
+            if (flash_capacity(old) != flash_capacity(now)) {
+                add_all(claim_kind);
+            }
+            return;
+        }
         if (kind == Kind::Pod) {
             for (const Member &use : claims::of(object)) {
                 add(cat(namespace_of(object), "/", use.key()));
@@ -69,10 +78,27 @@ class ClaimKeeper final : public Controller {
             claim.edit_at("metadata.finalizers").push(names::finalizer_pvc);
             return cluster.update(claim);
         }
-        return claim.is("status.phase", "Bound") ? Failure() : advance(claim, key, first_user);
+        return claim.is("status.phase", "Bound") ? correct_capacity(claim) : advance(claim, key, first_user);
     }
 
   private:
+    // A claim shows no more than its node's flash holds. Once it has left the flash, it shows its request
+    // again.
+    Failure correct_capacity(const Value &claim) {
+        const Value node = cluster.get(Kind::Node, "", claims::holder(claim).str());
+        const int64_t flash = flash_capacity(node);
+        const int64_t shown = Quantity::of(claim.str("status.capacity.storage")).to_int();
+        std::string size(claim.str("spec.resources.requests.storage"));
+        const bool has_left = flash == 0 && annotation(node, names::ann_storage) == "true" &&
+                              shown == limits::flash_storage_bytes && shown < Quantity::of(size).to_int();
+        if (flash != 0 && shown > flash) {
+            size = Quantity{flash}.text(Quantity::Format::binary);
+        } else if (!has_left) {
+            return {};
+        }
+        return cluster.patch_status(claim, make_json("{capacity:{storage:$}}", size));
+    }
+
     // An ephemeral volume's claim is owned by its pod. Another one is created if nobody does so in time.
     Failure create_for(const Value &pod, std::string_view key, std::string_view name,
                        const Value &claim_template) {
