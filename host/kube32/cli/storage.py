@@ -11,6 +11,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, read_module
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, resource_of
+from kube32.formats import _flash_storage
 from kube32.formats.objects import Obj, annotation, status_of
 
 _IMAGES, _BLOBS = "images", "blobs"
@@ -45,6 +46,8 @@ async def _refuse_board(cluster: Cluster, node: str) -> None:
         found = await cluster.client.get("Node", node)
     except ApiError:
         return  # the upload needs no permission to read Nodes, and reports a missing one itself
+    if _flash_storage.is_foreign(found):
+        return  # the node's response names the remedy
     is_board = (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node"
     if is_board and annotation(found, NAMES.ann_storage) != "true":
         raise CliError(

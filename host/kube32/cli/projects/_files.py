@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import partial
 from http import HTTPStatus
+from pathlib import PurePosixPath
 
 import orjson
 
@@ -21,8 +22,10 @@ from kube32.cli.projects.inventory import Inventory
 from kube32.client.api import ApiError
 from kube32.contract import ABI, NAMES, limits_for, resource_of
 from kube32.controllers.claims.facts import holder_of, uses
+from kube32.formats import _flash_storage
 from kube32.formats.needs import volume_claims
 from kube32.formats.objects import Obj, annotation, name_of, namespace_of, node_of, spec_of
+from kube32.formats.quantity import human_bytes
 
 _KIND = "PersistentVolumeClaim"
 _REPLACED = "replaced"
@@ -40,7 +43,7 @@ class _Folder:
 
     @property
     def url(self) -> str:
-        return f"{resource_of('Node').object_path('', self.node, 'proxy')}/storage/{self.path}"
+        return f"{resource_of('Node').object_path('', self.node, 'proxy')}/storage/{self.path}".rstrip("/")
 
     def can_address(self, name: str) -> bool:
         return len(f"{self.path}/{name}") <= ABI.limits["file_path_bytes"] and not name.endswith(_UNNAMED)
@@ -144,13 +147,37 @@ def _other_user(found: Inventory, change: Change, claim: Obj) -> str:
     return ""
 
 
+def _flash_bytes(sizes: dict[str, int]) -> int:
+    """With their directories."""
+    directories = {parent for name in sizes for parent in PurePosixPath(name).parents}
+    return _flash_storage.bytes_needed([*sizes.values(), *[0] * len(directories)])
+
+
+async def _shortage(found: Inventory, new: _Folder, sizes: dict[str, int], present: dict[str, int]) -> str:
+    """Why files of these `sizes` may not fit into a node's flash, or "". Those `present` may be set aside."""
+    capacity = _flash_storage.capacity_of((found.nodes or {}).get(new.node, {}))
+    if not capacity:
+        return ""
+    stored, obstacle = await _inspect(found, _Folder(new.cluster, new.node, ""))
+    copies = {f"{new.path}/{name}": sizes[name] for name in new.copyable(sizes)}
+    if present:  # one file at a time exists twice while it is set aside
+        copies[f"{_REPLACED}/date/file"] = max(present.values())
+    needed, free = _flash_bytes(copies), max(capacity - _flash_bytes(stored), 0)
+    if obstacle or needed <= free:
+        return obstacle
+    return (
+        f"the copy needs {human_bytes(needed)}, and the flash of node {new.node} has {human_bytes(free)} free"
+    )
+
+
 async def _add_copy(
     actions: Actions, found: Inventory, change: Change, claim: Obj, old: _Folder, new: _Folder
 ) -> None:
     subject = f"pvc/{name_of(claim)}"
     sizes, unreadable = await _inspect(found, old) if _has_storage(found, old.node) else ({}, "")
     present, unwritable = await _inspect(found, new)
-    if obstacle := unreadable or unwritable or _other_user(found, change, claim):
+    obstacle = unreadable or unwritable or _other_user(found, change, claim)
+    if obstacle := obstacle or await _shortage(found, new, sizes, present):
         if sizes or unreadable:
             actions.warnings.append(_staying(claim, old, list(sizes), obstacle))
         return
@@ -159,9 +186,13 @@ async def _add_copy(
         return
     names = old.copyable(sizes)
     if rest := sorted(sizes.keys() - names):
+        nodes = [(found.nodes or {}).get(folder.node, {}) for folder in (old, new)]
+        remedy = f"; copy them from kube32/{old.path} on its card to the same folder on that of {new.node}"
+        if any(map(_flash_storage.capacity_of, nodes)):
+            remedy = ""
         actions.warnings.append(
             f"files of {subject} ({_listed(rest)}) stay on node {old.node}, because their name or size does not "
-            f"allow an upload; copy them from kube32/{old.path} on its card to the same folder on that of {new.node}"
+            f"allow an upload{remedy}"
         )
     if present:
         actions.warnings.append(

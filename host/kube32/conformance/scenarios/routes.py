@@ -36,7 +36,7 @@ async def kubelet(s: Session) -> None:
 
     module = pods.module_bytes("probe")
     preload = f"preload?image={await pods.image(s)}&digest={hashlib.sha256(module).hexdigest()}"
-    has_storage = not node.is_firmware or NAMES.resource_sd in node.obj["status"]["allocatable"]
+    has_storage = not node.is_firmware or node.obj["metadata"]["annotations"].get(NAMES.ann_storage) == "true"
     can_update = NAMES.ann_firmware_kind in node.obj["metadata"]["annotations"]
     for code, method, endpoint, body in (
         (400, "PUT", "routes", b"not JSON"),
