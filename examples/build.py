@@ -3,8 +3,8 @@
     python examples/build.py [NAME ...] [--out DIR]
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
-The name driver-X stands for firmware/modules/drivers/X.c, and rules-engine for firmware/modules/rules.
-Their modules are written to the packages kube32.contract and kube32.rules.
+The name driver-X stands for firmware/modules/drivers/X.c, rules-engine for firmware/modules/rules, and project-page
+for firmware/modules/page. Their modules are written to the packages kube32.contract, kube32.rules and kube32._page.
 """
 
 import argparse
@@ -14,6 +14,7 @@ from pathlib import Path
 
 from kube32_build.driver_header import driver_header
 
+from kube32._page import format as page_format
 from kube32.contract import devices
 from kube32.contract.hardware import LATIN1_FONT
 from kube32.formats.rule_reasons import Note
@@ -34,12 +35,18 @@ DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES = "rules-engine"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
 RULES_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
+PAGE = "project-page"
+
+
+def macros(constants: dict[str, object]) -> list[str]:
+    """The compiler's options that define those in uppercase."""
+    return [f"-D{name}={json.dumps(value)}" for name, value in constants.items() if name.isupper()]
 
 
 def rules_macros() -> list[str]:
     """The compiler's options that define the constants of the compiled form of rules."""
     constants = vars(rules_format) | {f"NOTE_{note.name}": note.value for note in Note}
-    return [f"-D{name}={json.dumps(value)}" for name, value in constants.items() if name.isupper()]
+    return macros(constants)
 
 
 def names() -> list[str]:
@@ -77,6 +84,13 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
             if name == RULES:
                 source, link, options = MODULES / "rules" / "main.c", RULES_LINK, ["-Oz", *rules_macros()]
                 made[name] = (out or Path(rules_format.__file__).parent) / "rules.wasm"
+            if name == PAGE:
+                source, link, options = (
+                    MODULES / "page" / "main.c",
+                    RULES_LINK,
+                    ["-Os", *macros(vars(page_format))],
+                )
+                made[name] = (out or Path(page_format.__file__).parent) / "page.wasm"
             try:
                 c_compiler().build(
                     [source],
@@ -103,7 +117,7 @@ def main() -> None:
         help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
-    known = [*names(), *DRIVERS, RULES]
+    known = [*names(), *DRIVERS, RULES, PAGE]
     unknown = sorted(set(arguments.names) - set(known))
     if unknown:
         parser.error(f"no such example: {', '.join(unknown)}; choose from {', '.join(known)}")

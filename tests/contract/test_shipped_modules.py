@@ -1,17 +1,18 @@
-"""The drivers and the rules engine in the packages are exactly what their sources compile to."""
+"""The drivers, the rules engine and the page in the packages are exactly what their sources compile to."""
 
 import runpy
 import subprocess
 
 import pytest
 
+from kube32._page.module import prebuilt
 from kube32.contract.devices import driver_module
 from kube32.rules import objects
 from kube32.sdk.compilers import c_compiler
 from tests.conftest import ROOT
 
 BUILD = runpy.run_path(str(ROOT / "examples/build.py"))
-DRIVERS, RULES = BUILD["DRIVERS"], BUILD["RULES"]
+DRIVERS, OTHERS = BUILD["DRIVERS"], {BUILD["RULES"]: objects.module, BUILD["PAGE"]: prebuilt}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -24,9 +25,9 @@ def _reference_compiler():
             pytest.skip("the shipped modules are built with Debian 12's clang and lld 14.0.6")
 
 
-@pytest.mark.parametrize("name", [*DRIVERS, RULES])
+@pytest.mark.parametrize("name", [*DRIVERS, *OTHERS])
 def test_a_shipped_module_matches_its_source(name, tmp_path):
-    shipped = objects.module() if name == RULES else driver_module(DRIVERS[name])
+    shipped = OTHERS[name]() if name in OTHERS else driver_module(DRIVERS[name])
     is_equal = BUILD["build"]([name], tmp_path)[name].read_bytes() == shipped
     assert is_equal, f"run `python examples/build.py {name}`, and commit the module"
 

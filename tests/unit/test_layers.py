@@ -47,9 +47,11 @@ MAY_KNOW = {
     "rules": {"contract", "formats"},
     "sdk": {"contract", "formats"},
     "python": {"contract", "formats", "sdk", "wasm"},
-    "ui": {"contract", "formats", "client"},
+    "_page": {"contract", "formats", "client"},
+    "ui": {"contract", "formats", "client", "_page"},
     "conformance": {"contract", "formats", "client", "python", "rules", "sdk"},
     "cli": {
+        "_page",
         "api",
         "controllers",
         "mqtt",

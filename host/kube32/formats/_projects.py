@@ -6,6 +6,14 @@ from kube32.formats.objects import Obj, annotation, labels_of
 SHARED_WITH = NAMES.ann_shared_with
 """The annotation with the projects that list an object, besides the one in its label."""
 WORKLOADS = ("Deployment", "DaemonSet", "Job", "Pod")
+COMPONENT = "app.kubernetes.io/component"
+PAGE_COMPONENT, RULES_COMPONENT = "project-page", "rules-engine"
+"""Its values on the objects of a project's page, and on a pod that runs rules."""
+
+
+def is_of_page(obj: Obj) -> bool:
+    """Whether it is the Deployment, the pod or a Service of a project's page."""
+    return labels_of(obj).get(COMPONENT) == PAGE_COMPONENT
 
 
 def owners_of(obj: Obj) -> list[str]:

@@ -9,6 +9,7 @@ from importlib.resources import files
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import NAMES, limits_for
+from kube32.formats._projects import COMPONENT, RULES_COMPONENT
 from kube32.formats.objects import Obj, labels_of, name_of, spec_of
 from kube32.formats.rule_sets import LABEL as LABEL
 from kube32.formats.rule_sets import SUMMARY_KEY as SUMMARY_KEY
@@ -207,4 +208,5 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
         NAMES.ann_wasm_base64: base64.b64encode(module()).decode(),
     }
     metadata = _metadata(rule_set, pod_name(rule_set.name)) | {"annotations": annotations}
+    metadata["labels"][COMPONENT] = RULES_COMPONENT  # the drivers of its numbers also have LABEL
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}

@@ -1,0 +1,148 @@
+// The pod that serves a project's page, and records its history.
+//
+// A GET of any path returns the page. Everything else is a POST whose query names the operation, and whose
+// first line is the credential. docs/internals/rules.md lists the operations.
+#include "access.h"
+#include "history.h"
+
+static void set_header(const char *name, const char *value) {
+    k32_resp_header(name, text_length(name), value, text_length(value));
+}
+
+static int32_t begin(int32_t status, const char *type) {
+    answer_begin(status, type);
+    set_header("Cache-Control", "no-store");
+    set_header("X-Content-Type-Options", "nosniff");
+    return status;
+}
+
+static int32_t begin_text(int32_t status) {
+    return begin(status, "text/plain");
+}
+
+// A pod cannot see Accept-Encoding, and every browser takes gzip. The HTML has the rest of its policy.
+static int32_t answer_file(const char *type, Span file) {
+    begin(200, type);
+    set_header("Content-Encoding", "gzip");
+    set_header("Content-Security-Policy", "frame-ancestors 'none'");
+    answer_content(file);
+    return 200;
+}
+
+// The length comes first, so that no response can pass for that of another peer.
+static void relay_response(void) {
+    k32_resp_write(&response.length, sizeof response.length);
+    k32_resp_write(buffer, response.length);
+}
+
+static int32_t answer_state(void) {
+    begin(200, CONTENT_TYPE);
+    k32_resp_write(&content.version, sizeof content.version);
+    for (uint32_t device = 0; device < content.devices; device++) {
+        fetch(device, "/");
+        relay_response();
+    }
+    if (content.has_rules) {
+        if (fetch(content.devices, "/why") == K32_ERR_TOOBIG)
+            fetch(content.devices, "/");
+        relay_response();
+    }
+    return 200;
+}
+
+static int32_t answer_login(Text password) {
+    const uint32_t wait_s = seconds_until_next_guess();
+    if (wait_s) {
+        begin_text(429);
+        answer_number(wait_s);
+        return 429;
+    }
+    if (!log_in(password))
+        return begin_text(401);
+    begin_text(200);
+    k32_resp_write(session.key, KEY_CHARS);
+    return 200;
+}
+
+// The body has the Device's name, and the command in the next line.
+static int32_t answer_command(Text body) {
+    const uint32_t device = device_named(cut(&body, '\n'));
+    if (device == content.devices)
+        return begin_text(404);
+    if (!is_manual_command(body))
+        return begin_text(400);
+    const int32_t status = begin_text(call(device, "/", body) == 200 ? 200 : 502);
+    k32_resp_write(buffer, response.length);
+    return status;
+}
+
+// A page of another site can send this type only after a CORS preflight, which is never granted.
+static int has_own_type(Text headers) {
+    while (headers.length)
+        if (text_is(cut(&headers, '\n'), "Content-Type: " CONTENT_TYPE))
+            return 1;
+    return 0;
+}
+
+static int32_t answer_operation(Text operation, Text body) {
+    const Text credential = cut(&body, '\n');
+    const int is_login = text_is(operation, "login"), is_command = text_is(operation, "command");
+    if (content.is_public && (is_login || is_command))
+        return begin_text(403);
+    if (is_login)
+        return answer_login(credential);
+    if (text_is(operation, "import"))
+        return begin_text(is_pod_uid(credential) && advance() && import_series(body) ? 200 : 403);
+    const int is_history = text_is(operation, "history");
+    if (!(content.is_public || is_session_key(credential) || (is_history && is_pod_uid(credential))))
+        return begin_text(401);
+    if (is_command)
+        return answer_command(body);
+    if (text_is(operation, "state"))
+        return answer_state();
+    if (text_is(operation, "project"))
+        return answer_file("text/plain", content.project);
+    if (!is_history)
+        return begin_text(404);
+    if (!advance())
+        return begin_text(503);
+    begin(200, CONTENT_TYPE);
+    answer_history();
+    return 200;
+}
+
+K32_EXPORT("k32_init") int32_t k32_init(void) {
+    read_content(&content, 0, sizeof content);
+    clear_history();
+    if (start_access())
+        return 0;
+    log_line(PASSWORD_VARIABLE " is missing, too short or too long");
+    return 1;
+}
+
+K32_EXPORT("k32_restored") int32_t k32_restored(void) {
+    resume_history();
+    return 0;
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
+    (void)argument;
+    if (is_unsaved)
+        save_session();
+    if (advance())
+        sample();
+    return 0;
+}
+
+K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
+    return size <= sizeof buffer ? buffer : 0;
+}
+
+K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
+    const Request request = read_request(block, length);
+    if (text_is(request.method, "GET") || text_is(request.method, "HEAD"))
+        return answer_file("text/html; charset=utf-8", content.html);
+    if (!text_is(request.method, "POST") || !has_own_type(request.headers))
+        return begin_text(403);
+    return answer_operation(request.query, request.body);
+}

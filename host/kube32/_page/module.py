@@ -1,0 +1,96 @@
+"""Makes a project's module: the prebuilt one, with the content that firmware/modules/page/content.h reads."""
+
+import struct
+import zlib
+from dataclasses import dataclass
+from importlib.resources import files
+
+import orjson
+
+from kube32._page import bundle
+from kube32._page.format import NAME_BYTES, STEP_MS
+from kube32.formats.objects import Obj
+from kube32.formats.wasm_module import parse_module
+
+_HEADER = struct.Struct("<11I")
+_NAME = struct.Struct(f"{NAME_BYTES - 1}sx")
+_CODE, _DATA, _DATA_COUNT = 10, 11, 12
+_ARGUMENTS = bytes.fromhex("200020012002")
+_COPY, _INIT, _END, _PASSIVE = b"\xfc\x0a\0\0", b"\xfc\x08", b"\x0b", b"\1"
+_GZIP = 16 + zlib.MAX_WBITS
+_GZIP_SYSTEM_AT = 9
+
+
+@dataclass(frozen=True, slots=True)
+class Content:
+    """`devices`, `rules` and `series` are as web/items.js reads them. `rules` is {} if the project has none.
+
+    `revision` is never served. It only changes the module's digest.
+    """
+
+    project: str
+    is_public: bool
+    devices: list[Obj]
+    rules: Obj
+    rules_service: str
+    series: list[Obj]
+    zone: str = ""
+    revision: bytes = b""
+
+
+def prebuilt() -> bytes:
+    """The module without content, compiled from firmware/modules/page."""
+    return files("kube32._page").joinpath("page.wasm").read_bytes()
+
+
+def build(content: Content) -> bytes:
+    """The same content gives the same bytes."""
+    wasm, segment = prebuilt(), _segment(content)
+    info = parse_module(wasm)
+    index = len(info.data_segments)
+    built = bytearray(wasm[:8])
+    for section in info.sections:
+        payload = wasm[section.payload_offset : section.payload_offset + section.size]
+        if section.id == _CODE:
+            built += bytes([_DATA_COUNT, 1, index + 1])
+            before, after = payload.split(_ARGUMENTS + _COPY + _END)  # the body of read_content
+            payload = before + _ARGUMENTS + _INIT + bytes([index, 0]) + _END + after
+        elif section.id == _DATA:
+            payload = bytes([index + 1]) + payload[1:] + _PASSIVE + _sized(segment)
+        built += bytes([section.id]) + _sized(payload)
+    return bytes(built)
+
+
+def _sized(data: bytes) -> bytes:
+    """After its length, as a LEB128 that is padded to four bytes."""
+    low = [len(data) >> shift & 0x7F | 0x80 for shift in (0, 7, 14)]
+    return bytes([*low, len(data) >> 21]) + data
+
+
+def _gzip(data: bytes) -> bytes:
+    packed = bytearray(zlib.compress(data, zlib.Z_BEST_COMPRESSION, _GZIP))
+    packed[_GZIP_SYSTEM_AT] = 0xFF  # "unknown", so that another computer makes the same module
+    return bytes(packed)
+
+
+def _segment(content: Content) -> bytes:
+    names = [device["name"] for device in content.devices]
+    tables = b"".join(_NAME.pack(name.encode()) for name in (*names, content.rules_service))
+    for series in content.series:
+        tables += struct.pack("<I", names.index(series["device"])) + _NAME.pack(series["reading"].encode())
+    html = bundle.html_of(content.project).encode()
+    legend = orjson.dumps({"stepMs": STEP_MS, "zone": content.zone, "series": content.series}) + b"\n"
+    project = {
+        "name": content.project,
+        "isPublic": content.is_public,
+        "devices": content.devices,
+        "rules": content.rules or None,
+    }
+    version = zlib.crc32(html + legend + orjson.dumps(project))
+    parts = [_gzip(html), _gzip(orjson.dumps(project | {"version": version})), legend]
+    spans, position = [], _HEADER.size + len(tables)
+    for part in parts:
+        spans += [position, len(part)]
+        position += len(part)
+    counts = (content.is_public, len(names), bool(content.rules), len(content.series))
+    return b"".join([_HEADER.pack(version, *counts, *spans), tables, *parts, content.revision])

@@ -1,0 +1,102 @@
+// Logs in, and then polls the board while the page is visible, with one request at a time.
+
+import { $, write } from "./dom.js";
+import { historyChange, parsed, stateChanges, versionOf } from "./items.js";
+import { ask, logIn, logOut } from "./link.js";
+import { drawProjects } from "./projects.js";
+import { take } from "./state.js";
+
+const REFRESH_MS = 2000;
+const HISTORY_MS = 60_000;
+const STALE_MS = 7000;
+// Rules react to a command within this time.
+const SETTLE_MS = 150;
+
+let project = null;
+let needsLogin = false;
+let updatedAt = 0;
+let historyAt = 0;
+let hasFailed = false;
+let wake = () => {};
+
+const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
+
+// Returns the body of a successful response.
+async function read(operation) {
+  const { status, body } = await ask(operation);
+  needsLogin = status === 401;
+  return status === 200 ? body : undefined;
+}
+
+function show(changes) {
+  take({ changes });
+  drawProjects(() => {});
+  drawStatus();
+}
+
+async function refresh() {
+  project ??= parsed(await read("project"));
+  // A phone can sleep between a request and its response, so the values count as that old.
+  const askedAt = Date.now();
+  const state = project && await read("state");
+  hasFailed = !state;
+  if (!state) return;
+  if (versionOf(state) !== project.version) return location.reload();
+  const changes = stateChanges(project, state);
+  updatedAt = askedAt;
+  show(changes);
+  const history = Math.abs(Date.now() - historyAt) > HISTORY_MS && await read("history");
+  if (!history) return;
+  historyAt = Date.now();
+  show([historyChange(project.name, history)]);
+}
+
+function drawStatus() {
+  const isStale = Math.abs(Date.now() - updatedAt) > STALE_MS;
+  const isPublic = Boolean(project?.isPublic);
+  let [look, word] = ["good", isPublic ? "live, read-only" : "live"];
+  if (isStale) [look, word] = hasFailed ? ["bad", "disconnected"] : ["busy", "connecting"];
+  $("#link").dataset.look = look;
+  $("#link").hidden = needsLogin;
+  write($("#link"), word);
+  const trouble = [hasFailed && "The board is not responding.", updatedAt && `These values are from ${new Date(updatedAt).toLocaleString()}.`];
+  write($("#trouble"), isStale && !needsLogin ? trouble.filter(Boolean).join(" ") : "");
+  $("#trouble").hidden = !$("#trouble").textContent;
+  document.body.classList.toggle("stale", isStale);
+  document.body.classList.toggle("public", isPublic);
+  $("#projects").disabled = isStale || isPublic;
+  $("#projects").hidden = needsLogin || !updatedAt;
+  $("#logout").hidden = $("#projects").hidden || isPublic;
+  $("#login").hidden = !needsLogin;
+}
+
+async function poll() {
+  for (;;) {
+    const woken = new Promise((resume) => (wake = resume));
+    if (!document.hidden && !needsLogin) await refresh().catch(console.error);
+    drawStatus();
+    await Promise.race([woken, pause(REFRESH_MS)]);
+  }
+}
+
+$("#login").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  write($("#login p"), "");
+  const problem = await logIn($("#password").value);
+  write($("#login p"), problem);
+  if (problem) return $("#password").select();
+  $("#password").value = "";
+  needsLogin = hasFailed = false;
+  wake();
+});
+$("#logout").addEventListener("click", () => {
+  logOut();
+  location.reload();
+});
+addEventListener("commanded", () => pause(SETTLE_MS).then(() => wake()));
+document.addEventListener("visibilitychange", () => {
+  drawStatus();
+  wake();
+});
+setInterval(drawStatus, 1000);
+poll();
