@@ -1,21 +1,25 @@
-"""Polls what is not worth one of a board's few watch slots: rules, programs, exceptions, URLs and restores."""
+"""Polls what is not worth one of a board's few watch slots: rules, programs, histories, exceptions and more."""
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from http import HTTPStatus
 from urllib.parse import quote
 
+from kube32._page import history
 from kube32.client import rules
 from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
+from kube32.formats._projects import is_of_page
 from kube32.formats.objects import Obj, key_of, labels_of, name_of, namespace_of, spec_of, status_of
 from kube32.formats.rule_sets import LABEL
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 
 _TICK_S = 0.2
+_HISTORY_S = 20
 Lookup = Callable[[ApiClient, Feed, str], Awaitable[dict[str, Item]]]
 
 
@@ -68,8 +72,24 @@ async def _programs(client: ApiClient, feed: Feed, namespace: str) -> dict[str, 
             "project": project,
         }
         for obj in objects
-        if (project := labels_of(obj).get(NAMES.label_project))
+        if (project := labels_of(obj).get(NAMES.label_project)) and not is_of_page(obj)
     }
+
+
+async def _histories(client: ApiClient, feed: Feed, _: str) -> dict[str, Item]:
+    """What the pages of projects have recorded. Each is read when its pod is new, and then every _HISTORY_S."""
+    known, found = {item["uid"]: item for item in feed.all("history")}, {}
+    for pod in feed.all("pod"):
+        if not (pod["ready"] and is_of_page({"metadata": pod})):
+            continue
+        project, item = pod["labels"].get(NAMES.label_project, ""), known.get(pod["uid"])
+        if item is None or time.monotonic() - item["readAt"] > _HISTORY_S:
+            item = {"namespace": pod["namespace"], "name": project, "project": project, "uid": pod["uid"]}
+            item |= {"readAt": time.monotonic(), "series": []}
+            with suppress(ApiError, OSError):
+                item |= (await history.read(client, {"metadata": pod})).item()
+        found[f"{pod['namespace']}/{project}"] = item
+    return found
 
 
 async def _exceptions(client: ApiClient, _: Feed, namespace: str) -> dict[str, Item]:
@@ -131,6 +151,7 @@ async def _restores(client: ApiClient, _: Feed, namespace: str) -> dict[str, Ite
 LOOKUPS: dict[str, tuple[Lookup, float]] = {
     "rules": (_rule_sets, 2),
     "program": (_programs, 10),
+    "history": (_histories, 2),
     "exception": (_exceptions, 10),
     "service": (_services, 10),
     "restore": (_restores, 5),

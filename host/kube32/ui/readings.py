@@ -7,7 +7,8 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
-from kube32.formats._entities import Description, state_of
+from kube32.formats._cards import card_of
+from kube32.formats._entities import state_of
 from kube32.formats.devices import problem_of
 from kube32.formats.objects import Obj
 from kube32.ui.facts import Item
@@ -104,10 +105,8 @@ class Readings:
             (now, readings),
         ]
         description = known.description or {"readings": {}, "actions": {}}
-        item = {"units": description["readings"], "actions": description["actions"], "problem": problem}
-        item |= {key: description.get(key, {}) for key in ("ranges", "classes")}
-        item["controls"] = Description.of_remote(description).controls()
-        self._feed.put("reading", _id_of(device), item | {"history": known.history})
+        item = card_of(description) | {"problem": problem, "history": known.history}
+        self._feed.put("reading", _id_of(device), item)
 
 
 def _id_of(device: Item) -> str:

@@ -1,8 +1,10 @@
 // Makes and fills elements. Text from the cluster only ever becomes text: nothing here reads HTML.
 
 // An element with attributes, `on...` listeners and children. An attribute that is false or missing is left out.
-export function el(name, attributes = {}, ...children) {
-  const element = document.createElement(name);
+export const el = (name, ...content) => fill(document.createElement(name), ...content);
+export const svg = (name, ...content) => fill(document.createElementNS("http://www.w3.org/2000/svg", name), ...content);
+
+function fill(element, attributes = {}, ...children) {
   for (const [key, value] of Object.entries(attributes)) {
     if (key.startsWith("on")) element.addEventListener(key.slice(2), value);
     else if (value !== false && value != null) element.setAttribute(key, value === true ? "" : value);

@@ -1,6 +1,7 @@
-// One card for each project: its readings, then its controls, its program and its rules.
+// One card for each project: its readings, then its controls, its program, its rules and its history.
 
 import { $, arrange, el, some, write } from "./dom.js";
+import { drawHistories } from "./history.js";
 import { drawDevices } from "./readings.js";
 import { drawRules } from "./rules.js";
 import { byName, cluster, exceptionOf, idOf, item, items, lookOf } from "./state.js";
@@ -18,9 +19,10 @@ const podsOf = ({ namespace, kind, name }) => items("pod").filter((pod) =>
 export function drawProjects(choose) {
   const devices = drawDevices(choose).sort(([a], [b]) => hasControls(a) - hasControls(b));
   const rules = drawRules(choose);
-  const parts = [...devices, ...drawPrograms(choose), ...rules];
+  const parts = [...devices, ...drawPrograms(choose), ...rules, ...drawHistories()];
   const of = (pairs, project) => pairs.filter(([part]) => projectOf(part) === project);
   for (const [section, pairs] of [["#devices", of(devices, "")], ["#rules", of(rules, "")]]) {
+    if (!$(section)) continue; // a project's own page has neither
     $(section).hidden = !pairs.length;
     arrange($(`${section} > ul`), pairs.map(([, element]) => element));
   }

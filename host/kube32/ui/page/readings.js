@@ -1,18 +1,17 @@
 // A card for each Device: its health, its readings with their plots, and its controls.
 
-import { $, arrange, el, write } from "./dom.js";
+import { $, arrange, el, svg, write } from "./dom.js";
 import { drawEntities } from "./entities.js";
 import { act, path } from "./link.js";
 import { notice } from "./notices.js";
 import { byName, cluster, idOf, item, items } from "./state.js";
 
-const SVG = "http://www.w3.org/2000/svg";
 const [WIDTH, HEIGHT] = [100, 24];
 const UNITS = new Map([["C", "°C"], ["ohm", "Ω"], ["bool", ""], ["count", ""], ["uid", ""], ["adc", ""], ["text", ""], ["str", ""], ["string", ""]]);
 const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {}, controls: {} };
 // These readings have controls in every card.
 const COMMON = ["on", "brightness_pct", "value"];
-const STATES = new Map([["on", ["off", "on"]], ["open", ["closed", "open"]], ["detected", ["clear", "detected"]]]);
+export const STATES = new Map([["on", ["off", "on"]], ["open", ["closed", "open"]], ["detected", ["clear", "detected"]]]);
 const cards = new Map();
 
 // Returns each Device with its card. `choose` opens the panel of a pod.
@@ -88,7 +87,7 @@ function drawCard(card, device, { units, actions, problem, history, ranges, clas
   const own = Object.fromEntries(Object.entries(controls).filter(([name]) => !COMMON.includes(name)));
   $(".entities", card).hidden = !isRunning || Boolean(problem);
   drawEntities($(".entities", card), own, readings, (action) => sendTo(device, action), (name) => {
-    const unit = UNITS.get(units[name]) ?? units[name];
+    const unit = unitOf(units[name]);
     return (unit ? `${withoutUnit(name)} (${unit})` : name).replaceAll("_", " ");
   });
   const list = $("ul", card);
@@ -102,17 +101,19 @@ function drawCard(card, device, { units, actions, problem, history, ranges, clas
 }
 
 function newReading() {
-  const plot = document.createElementNS(SVG, "svg");
-  for (const [key, value] of Object.entries({ viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img" })) {
-    plot.setAttribute(key, value);
-  }
-  plot.append(document.createElementNS(SVG, "title"), document.createElementNS(SVG, "path"));
-  return el("li", {}, el("span", { class: "name quiet" }), plot, el("b"));
+  const plot = svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img" }, svg("title"), svg("path"));
+  return el("li", {}, el("span", { class: "name quiet" }), el("b"), plot);
 }
 
 // A name such as temperature_c ends with its unit.
 const withoutUnit = (name) => name.replace(/(_per)?_[^_]+$/, "");
 const isPlottable = (value) => typeof value === "number";
+export const unitOf = (described) => UNITS.get(described) ?? described;
+
+export function labelOf(name, described, kind) {
+  const label = kind ?? (STATES.has(name) ? "state" : unitOf(described) ? withoutUnit(name) : name);
+  return String(label).replaceAll("_", " ");
+}
 
 function textOf(name, value) {
   if (typeof value === "boolean") return (STATES.get(name) ?? ["no", "yes"])[Number(value)];
@@ -120,10 +121,8 @@ function textOf(name, value) {
 }
 
 function drawReading(row, name, value, described, history, kind) {
-  const unit = UNITS.get(described) ?? described;
-  const label = kind ?? (STATES.has(name) ? "state" : unit ? withoutUnit(name) : name);
-  write($(".name", row), String(label).replaceAll("_", " "));
-  write($("b", row), `${textOf(name, value)} ${unit}`.trim());
+  write($(".name", row), labelOf(name, described, kind));
+  write($("b", row), `${textOf(name, value)} ${unitOf(described)}`.trim());
   const values = history.map(([, readings]) => readings[name]).filter(isPlottable);
   const [least, most] = [Math.min(...values), Math.max(...values)];
   const hasPlot = isPlottable(value) && most > least;
