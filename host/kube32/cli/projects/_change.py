@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 from kube32.cli import manifests
 from kube32.contract import NAMES
+from kube32.formats._projects import is_of_page
 from kube32.formats.objects import Obj, annotation, is_finished, is_true, labels_of, node_of, spec_of
 from kube32.formats.template_hash import template_hash
 
@@ -47,6 +48,11 @@ class Change:
     def kind(self) -> str:
         """The object's kind."""
         return str(self.manifest["kind"])
+
+    @property
+    def is_page(self) -> bool:
+        """Whether it is the Deployment of the project's page."""
+        return self.kind == "Deployment" and is_of_page(self.manifest)
 
     @property
     def node(self) -> str:

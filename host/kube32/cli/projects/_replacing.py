@@ -154,6 +154,8 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
     )
     if source in ("", change.node) or change.node in change.homes[: change.replicas]:
         return None
+    if change.is_page:  # its saved state is a login, which a browser keeps for the old address only
+        return Move(source)
     if down := next(filter(found.is_down, (source, change.node)), ""):
         choice = None
         with suppress(ApiError, OSError):

@@ -5,14 +5,14 @@ import sys
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import _files, _homing, inventory
+from kube32.cli.projects import _files, _homing, _page_address, inventory
 from kube32.cli.projects._change import destination_of, stop_of
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.cli.rules_log import local_line
 from kube32.client._exceptions import last_exceptions
 from kube32.contract import NAMES, text
-from kube32.formats._projects import WORKLOADS, owners_of
+from kube32.formats._projects import WORKLOADS, is_of_page, owners_of
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -62,6 +62,8 @@ def _placement_problems(found: Inventory, workload: Obj, claims: list[Obj], stal
             continue
         if place := _homing.displacement(found, pod):
             problems.append(f"{short_title(workload)} is {place}")
+        if is_of_page(pod):  # its saved state is only a login
+            continue
         if node := annotation(pod, NAMES.ann_newer_state_on):
             problems.append(f"{short_title(workload)} started without its newer saved state on node {node}")
         elif name_of(pod) in stale:
@@ -140,12 +142,14 @@ def _item(
         if (last := exceptions.get(key_of(pod)))
         and (last["uid"] == uid_of(pod) or obj["kind"] == "Deployment")
     ]
+    page = _page_address.find(found.objects_of(project), found.nodes or {})
     return {
         "name": project,
         "nodes": sorted(nodes - {""}),
         "devices": list(devices),
         "rules": rules,
-        "programs": list(map(name_of, programs)),
+        "programs": [name_of(obj) for obj in programs if not is_of_page(obj)],
+        **({"page": page.url} if page else {}),
         "problems": problems,
         "exceptions": raised,
         "restarts": {name: count for name, count in restarts.items() if count},
@@ -174,6 +178,8 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
     widths = [max(map(len, column)) for column in zip(*table, strict=True)]
     for row in table:
         print("   ".join(map(str.ljust, row, widths)).rstrip())
+    if pages := [f"{item['name']}: {item['page']}" for item in items if "page" in item]:
+        print("\nPages:", *pages, sep="\n")
     if raised := [last for item in items for last in item["exceptions"]]:
         print("\nLast exceptions:")
     for last in raised:

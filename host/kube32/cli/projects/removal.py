@@ -27,6 +27,7 @@ from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_
 from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
+from kube32.formats._projects import is_of_page
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of, uid_of
 from kube32.rules import RulesError, pod_name
 from kube32.rules.objects import name_in
@@ -166,6 +167,8 @@ def _add_rules(actions: Actions, cluster: Cluster, names: list[str]) -> None:
 def _fate_of_other(found: Inventory, obj: Obj) -> str:
     if obj["kind"] == "Secret" and obj.get("data"):
         return f"deleted with {', '.join(sorted(obj['data']))}"
+    if obj["kind"] == "Deployment" and is_of_page(obj):
+        return "deleted with its history"
     fate = "deleted with its saved state" if _replacing.state_node(found, obj) else "deleted"
     if claims := _files.claims_in(obj):
         option = "" if namespace_of(obj) == "default" else f" -n {namespace_of(obj)}"

@@ -1,0 +1,40 @@
+"""Finds the address of a project's page."""
+
+from dataclasses import dataclass
+
+from kube32.formats._projects import is_of_page
+from kube32.formats.hosts import is_loopback
+from kube32.formats.objects import Obj, name_of, node_of, spec_of, status_of
+
+
+@dataclass(frozen=True, slots=True)
+class Address:
+    """`host` is "" if the node's address is unknown."""
+
+    service: str
+    host: str
+    port: int
+
+    @property
+    def url(self) -> str:
+        """With a placeholder for an unknown host."""
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return f"http://{host or 'NODE-ADDRESS'}:{self.port}/"
+
+    @property
+    def caveat(self) -> str:
+        """Follows the URL if a phone cannot open it."""
+        return " (on this computer)" if self.host and is_loopback(self.host) else ""
+
+
+def find(objects: list[Obj], nodes: dict[str, Obj]) -> Address | None:
+    """Among a project's stored objects. Every node has the port, but only the page's own works offline."""
+    own = list(filter(is_of_page, objects))
+    service = next((obj for obj in own if spec_of(obj).get("type") == "NodePort"), None)
+    deployment = next((obj for obj in own if obj["kind"] == "Deployment"), None)
+    if service is None or deployment is None:
+        return None
+    node = nodes.get(node_of(spec_of(deployment)["template"]) or min(nodes, default=""), {})
+    addresses = status_of(node).get("addresses") or []
+    host = next((str(each["address"]) for each in addresses if each["type"] == "InternalIP"), "")
+    return Address(name_of(service), host, spec_of(service)["ports"][0]["nodePort"])
