@@ -74,9 +74,9 @@ def pod_of(cluster, app):
     return cluster.until(f"{app} has a Ready pod", find)
 
 
-def ask(cluster, service):
+def ask(cluster, service, path=""):
     def attempt():
-        status, _, body = cluster.http("GET", f"/api/v1/namespaces/default/services/{service}/proxy/")
+        status, _, body = cluster.http("GET", f"/api/v1/namespaces/default/services/{service}/proxy/{path}")
         return status == 200 and [json.loads(body)]
 
     return cluster.until(f"{service} responds", attempt)[0]
