@@ -1,6 +1,7 @@
 """Boards that nobody has to own: their firmware as a process of this computer (k32node)."""
 
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -10,8 +11,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32 import system
-from kube32.contract import NAMES, limits_for, paths
-from kube32.formats import boards, firmware_image
+from kube32.contract import NAMES, paths
+from kube32.formats import _board_limits, boards, firmware_image
+from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.disk import write_atomic
 from kube32.formats.hardware import layout_file
 from kube32.sim.clusters import ClusterFolder, Record
@@ -25,6 +27,7 @@ PROGRAM_VARIABLE = "KUBE32_K32NODE"
 _PROGRAM = "k32node"
 _QUIET_S = 3  # a build that takes longer is told
 _THIS_MACHINE = "native"
+_I386_ELF = re.compile(rb"\x7fELF.{14}\x03\x00", re.DOTALL)  # a build with a board's heap
 _EMULATED_CORE = "qemu-xtensa"  # runs tests only, not a node
 
 
@@ -70,11 +73,8 @@ def room(board: str, folder: str = "") -> Room | None:
     facts = read(board, folder)
     if not facts.is_esp:
         return None
-    limits = limits_for("board-psram" if facts.psram_bytes else "board")
-    # As the firmware sizes its pool (platform/esp32s3/heap.cpp).
-    own = limits.node_psram_own_bytes + limits.pod_stack_bytes
-    free = facts.psram_bytes - own if facts.psram_bytes else facts.internal_pod_bytes
-    return Room(limits.profile, min(free, limits.node_memory_bytes))
+    worker = _board_limits.of(facts, is_worker=True)
+    return Room(worker.limits.profile, worker.memory_bytes)
 
 
 def hardware_option(board: str) -> list[str]:
@@ -118,8 +118,8 @@ def program(*, fresh: bool = False) -> Path:
     Raises StartError, which says what is missing.
     """
     _need_linux()
-    if named := os.environ.get(PROGRAM_VARIABLE):
-        return _prebuilt(Path(named).expanduser().absolute())
+    if os.environ.get(PROGRAM_VARIABLE):
+        return _prebuilt().path
     try:
         return _built(_THIS_MACHINE, "", fresh=fresh)
     except StartError as error:
@@ -136,6 +136,8 @@ def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
     if facts.partition_table != paths.PARTITIONS:
         gaps.append("its flash is not modeled: the node has the partitions of an 8 MB board")
     if os.environ.get(PROGRAM_VARIABLE):
+        if (prebuilt := _prebuilt(board)).kind != _THIS_MACHINE:
+            return Model(prebuilt.path, tuple(gaps))
         cause = f"{PROGRAM_VARIABLE} is set, and overrides the board's 32-bit build"
     else:
         try:
@@ -178,14 +180,24 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
     return found
 
 
-def _prebuilt(path: Path) -> Path:
-    """Returns `path` if it is a k32node that runs on this machine. Raises StartError."""
+def _prebuilt(board: str = "") -> firmware_image.FirmwareImage:
+    """The k32node that KUBE32_K32NODE names. It may have the heap of `board`, but of no other. Raises StartError."""
+    path = Path(os.environ[PROGRAM_VARIABLE]).expanduser().absolute()
     try:
-        kind = firmware_image.read(path).kind
+        image = firmware_image.read(path)
     except firmware_image.ImageError as error:
         raise StartError(f"{PROGRAM_VARIABLE}: {error}") from None
-    if kind != _THIS_MACHINE:
-        raise StartError(f"{PROGRAM_VARIABLE}: {path} is firmware for {kind}, not a k32node for Linux")
+    has_board_heap = image.kind != _THIS_MACHINE
+    if has_board_heap and not _I386_ELF.match(image.content):
+        raise StartError(f"{PROGRAM_VARIABLE}: {path} is firmware for {image.kind}, not a k32node for Linux")
+    if has_board_heap and not (board and image.board == board):
+        uses = f"--board {image.board}"
+        if CONTROL_PLANE in image.components:
+            uses += f" or --control-plane {image.board} --chip-heap"
+        raise StartError(
+            f"{PROGRAM_VARIABLE}: {path} has the heap of the board {image.board}, so it runs only as {uses}; "
+            "for other nodes, name a release's k32node or unset the variable"
+        )
     if not os.access(path, os.X_OK):
         raise StartError(f"{PROGRAM_VARIABLE}: {path} is not executable: chmod +x {shlex.quote(str(path))}")
     try:
@@ -194,7 +206,7 @@ def _prebuilt(path: Path) -> Path:
         cause = error.strerror
     else:
         if probe.returncode == 0:
-            return path
+            return image
         cause = probe.stderr.strip().partition("\n")[0] or f"exit code {probe.returncode}"
     raise StartError(f"{PROGRAM_VARIABLE}: {path} does not run on this machine: {cause}")
 

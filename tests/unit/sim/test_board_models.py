@@ -3,6 +3,7 @@
 from pathlib import Path
 
 import pytest
+from tests.e2e.support.cardputer import cardputer
 
 from kube32.sim import boards
 from kube32.sim.options import StartError
@@ -35,6 +36,17 @@ def test_a_board_with_other_partitions_says_so(builds):
     assert boards.model("cardputer") == boards.Model(Path("cardputer"))
     (gap,) = boards.model("generic-s3-4mb").gaps
     assert "flash is not modeled" in gap
+
+
+@pytest.mark.long
+def test_a_prebuilt_program_with_a_heap_runs_only_its_own_board(monkeypatch):
+    monkeypatch.setenv(boards.PROGRAM_VARIABLE, str(cardputer()))
+    assert boards.model("cardputer") == boards.Model(cardputer())
+    for other in (boards.program, lambda: boards.model("devkit")):
+        with pytest.raises(
+            StartError, match="has the heap of the board cardputer, so it runs only as --board"
+        ):
+            other()
 
 
 def test_without_any_build_the_start_fails(builds):

@@ -1,0 +1,68 @@
+"""What a physical board offers to pods, from its board file and the contract."""
+
+from dataclasses import dataclass
+
+from kube32.contract import CONSTANTS, Limits, limits_for
+from kube32.formats import boards
+from kube32.formats.components import CONTROL_PLANE
+from kube32.formats.hardware.layout import Layout
+
+
+@dataclass(frozen=True, slots=True)
+class BoardLimits:
+    """`memory_bytes` is the pod budget. A board with a card slot is assumed to have a card."""
+
+    board: boards.Board
+    layout: Layout | None
+    limits: Limits
+    pods: int
+    memory_bytes: int
+    is_control_plane: bool
+
+    @property
+    def title(self) -> str:
+        """Its name in a message."""
+        return f"a real {self.board.id}{' control plane' if self.is_control_plane else ''}"
+
+    @property
+    def has_psram(self) -> bool:
+        return self.board.psram_bytes > 0
+
+    @property
+    def has_card_slot(self) -> bool:
+        return self.layout is not None and "sd" in self.layout.parts
+
+
+def of(board: boards.Board, layout: Layout | None = None, *, is_worker: bool) -> BoardLimits:
+    """For a board with an ESP32 chip. One that cannot be a control plane is always a worker."""
+    limits = limits_for("board-psram" if board.psram_bytes else "board")
+    is_control_plane = not is_worker and board.psram_bytes > 0 and CONTROL_PLANE in board.components
+    # The firmware computes these in platform/esp32s3/heap.cpp and node/control_plane.cpp.
+    if not board.psram_bytes:
+        pods, budget = limits.node_pods, board.internal_pod_bytes
+    elif not is_control_plane:
+        free = board.psram_bytes - limits.node_psram_own_bytes - limits.pod_stack_bytes
+        pods, budget = limits.node_pods, min(free, limits.node_memory_bytes)
+    elif board.psram_bytes < CONSTANTS.cluster_large_psram_bytes:
+        pods, budget = CONSTANTS.cluster_own_pods, CONSTANTS.cluster_own_memory_bytes
+    else:
+        pods, budget = CONSTANTS.cluster_large_own_pods, board.psram_bytes * 3 // 8
+    return BoardLimits(board, layout, limits, pods, budget, is_control_plane)
+
+
+def named(name: str, *, is_worker: bool) -> BoardLimits | None:
+    """By the name of a board, a variant or a Node's label. None for a computer. Raises BoardError."""
+    board, layout = _find("devkit" if name == "generic" else name)
+    return of(board, layout, is_worker=is_worker) if board.is_esp else None
+
+
+def _find(name: str) -> tuple[boards.Board, Layout | None]:
+    own = boards.user_folder()
+    known = boards.names(own)
+    for candidate in () if name in known else known:
+        board = boards.board(candidate, own)
+        for layout in board.hardware:
+            if name in (layout.name, layout.label):
+                return board, layout
+    board = boards.board(name, own)
+    return board, next(iter(board.hardware), None)
