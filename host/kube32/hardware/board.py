@@ -5,6 +5,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
@@ -20,6 +21,9 @@ from kube32.hardware.parts import Parts
 from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseCounter, PulseTrain
 from kube32.hardware.saved_outputs import SavedOutputs
+
+if TYPE_CHECKING:
+    from kube32.formats._board_limits import BoardLimits  # slow to import
 
 MODES = ("input", "output", "pull-up", "pull-down")
 
@@ -127,6 +131,7 @@ class Board:
 
     def __init__(self, layout: Layout) -> None:
         self.layout = layout
+        self.real_limits: BoardLimits | None = None  # set if the node warns of them instead of applying them
         self.lock = threading.Lock()
         self.clock: Callable[[], float] = time.monotonic
         self.claims: list[Claim] = []

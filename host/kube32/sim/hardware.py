@@ -1,7 +1,7 @@
 """--hardware and --sim-i2c: gives a simulated node a board."""
 
 from kube32.contract import NAMES, hardware, text
-from kube32.formats import boards
+from kube32.formats import _board_limits, boards
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.parts import from_option
 from kube32.hardware.board import Board
@@ -33,6 +33,11 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
         hardware.NAMES.label_simulator: "true",
     } | options.labels
     options.annotations[NAMES.ann_hardware] = layout.offer
+
+
+def _warn_of_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
+    assert options.hardware is not None
+    options.hardware.real_limits = _board_limits.named(options.hardware.layout.name, is_worker=is_worker)
 
 
 def _layout(name: str) -> Layout:

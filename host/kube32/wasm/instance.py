@@ -216,6 +216,8 @@ class Instance:
 
     def event(self, event: HeldEvent) -> None:
         """Has the pod handle an event."""
+        if self.services.usage:
+            self.services.usage.received(event.topic, len(event.payload))
         self._abi.event(event)
 
     def tick(self) -> int | None:
@@ -470,6 +472,8 @@ class Instance:
             self._out_of_memory = text.traps.memory_node
             return -1
         self._out_of_memory = None
+        if self.services.usage:
+            self.services.usage.memory_grew(self._memory.size)
         return before
 
     def _on_fault(self, function: str, fault: BaseException) -> int:

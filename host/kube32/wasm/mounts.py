@@ -3,7 +3,7 @@
 import errno
 import os
 import stat
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -44,7 +44,8 @@ class VolumeQuotas:
 class Mount:
     """A volume in a container. `path` is where the pod sees it; `quota` is in bytes, None for no limit.
 
-    `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`.
+    `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`. `on_growth` gets the bytes and
+    the number of the files whenever one of them rises.
     """
 
     path: str
@@ -53,6 +54,7 @@ class Mount:
     quota: int | None = None
     claim: bool = False
     shared: VolumeQuotas | None = None
+    on_growth: Callable[[int, int], None] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,7 +97,7 @@ class Room:
         files = Quota(None if mount.quota is None else files_limit)
         self._quotas = mount.shared or VolumeQuotas(Quota(mount.quota), files, Quota(), mount.source)
         self._below = tuple(map(shown, mount.source.relative_to(self._quotas.root).parts))
-        if mount.shared is None and mount.quota is not None:
+        if mount.shared is None and (mount.quota is not None or mount.on_growth):
             self._count(mount.source)
 
     def resize(self, before: int, after: int) -> None:
@@ -120,6 +122,8 @@ class Room:
             raise NoRoom
         for quota, more in charges:
             quota.used += more
+        if self.mount.on_growth and max(content, files) > 0:
+            self.mount.on_growth(quotas.content.used, quotas.files.used)
 
     def _count(self, source: Path) -> None:
         if not source.is_dir():  # a single file, there or not yet

@@ -23,6 +23,7 @@ from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource,
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.inputs.volumes import MountFailed
+from kube32.kubelet.pods._limit_warnings import LimitWarnings
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
@@ -130,6 +131,9 @@ class Starter:
         if (states := node.saved_states) is not None:
             services.save_state = lambda value: states.save(context.pod, value)
             services.load_state = lambda: states.load(context.pod)
+        if node.hardware and node.hardware.real_limits:
+            has_limit = "memory" in ((container.get("resources") or {}).get("limits") or {})
+            services.usage = LimitWarnings(node.hardware.real_limits, log.write, has_memory_limit=has_limit)
         return services
 
     async def _surround_fresh(
@@ -180,6 +184,9 @@ class Starter:
         )
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)
         await self._share_quotas(module, mounts)
+        if services.usage:
+            for mount in mounts:
+                services.usage.observe(mount)
         words = node.volumes.last_words(pod, container)
         # A volume at the same path goes before the last words.
         services.files.mount(mounts if words is None else [words, *mounts])

@@ -1,0 +1,92 @@
+"""Logs where a container on a simulated board exceeds a limit of the physical board. Nothing is refused."""
+
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING
+
+from kube32.contract import CONSTANTS, NAMES
+from kube32.formats._flash_storage import bytes_needed
+from kube32.formats.footprint import allocatable_bytes
+from kube32.kubelet.calls.buckets import TokenBucket
+from kube32.wasm import Mount
+
+if TYPE_CHECKING:
+    from kube32.formats._board_limits import BoardLimits  # slow to import
+
+_PVC_DIRECTORIES = 3
+
+
+class LimitWarnings:
+    """The UsageObserver of one run of a container. It logs each limit once."""
+
+    def __init__(self, board: "BoardLimits", log: Callable[[str], None], *, has_memory_limit: bool) -> None:
+        self._board = board
+        self._limits = board.limits
+        self._log = log
+        self._has_memory_limit = has_memory_limit
+        self._bucket = TokenBucket(board.limits.pod_publish_per_s, board.limits.pod_publish_burst)
+        self._logged: set[str] = set()
+
+    def published(self, topic: str, size: int) -> None:
+        limits = self._limits
+        is_retried = topic.startswith(NAMES.device_topic_prefix)  # by the driver libraries
+        if size > limits.pod_payload_bytes:
+            self._warn(
+                f"publishes messages of at most {limits.pod_payload_bytes} bytes",
+                f"one on {topic!r} has {size}; shorten or split it",
+            )
+        elif not (is_retried or self._bucket.take()):
+            self._warn(
+                f"lets a pod publish {limits.pod_publish_burst} messages at once and then "
+                f"{limits.pod_publish_per_s} per second",
+                f"would refuse one on {topic!r}; publish less often",
+            )
+
+    def received(self, topic: str, size: int) -> None:
+        if size > (most := self._limits.pod_payload_bytes):
+            self._warn(
+                f"receives messages of at most {most} bytes",
+                f"one on {topic!r} has {size}; shorten or split it",
+            )
+
+    def memory_grew(self, size: int) -> None:
+        """The planner checks a container that has a limit."""
+        budget = allocatable_bytes(self._board.memory_bytes, self._limits)
+        most = min(self._limits.pod_memory_default_max_bytes, budget)
+        if size > most and not self._has_memory_limit:
+            self._warn(
+                f"gives a pod without a memory limit at most {most >> 10}Ki",
+                f"this one has grown to {size >> 10}Ki; set a limit with --memory",
+            )
+
+    def observe(self, mount: Mount) -> None:
+        """Follows the growth of a volume."""
+        if mount.shared is not None:
+            mount.on_growth = partial(self._empty_dir_grew, mount.path)
+        elif mount.claim and not self._board.has_card_slot:
+            mount.on_growth = partial(self._claim_grew, self._board.board.flash_storage_bytes)
+
+    def _claim_grew(self, capacity: int, size: int, files: int) -> None:
+        """The planner warns of a board without any storage."""
+        taken = bytes_needed([size, *[0] * (files - 1 + _PVC_DIRECTORIES)])  # an upper bound
+        if 0 < capacity < taken:
+            self._warn(
+                f"stores {capacity} bytes of files", f"those of this pod take up to {taken}; delete old data"
+            )
+
+    def _empty_dir_grew(self, path: str, size: int, files: int) -> None:
+        limits = self._limits
+        if files > limits.pod_empty_dir_files:
+            self._warn(f"holds at most {limits.pod_empty_dir_files} files in {path}", f"there are {files}")
+        usage = f"the files have {size}; keep them in a PVC"
+        if self._board.has_psram and size > limits.pod_empty_dir_bytes:
+            self._warn(f"holds at most {limits.pod_empty_dir_bytes} bytes in {path}", usage)
+        elif not self._board.has_psram and size > CONSTANTS.board_empty_dir_bytes:
+            self._warn(
+                f"may lack the memory for over {CONSTANTS.board_empty_dir_bytes} bytes in {path}", usage
+            )
+
+    def _warn(self, limit: str, usage: str) -> None:
+        if limit not in self._logged:
+            self._logged.add(limit)
+            self._log(f"{NAMES.limit_prefix}{self._board.title} {limit}, and {usage}")
