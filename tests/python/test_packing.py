@@ -7,7 +7,7 @@ import pytest
 
 from kube32.cli.errors import CliError
 from kube32.cli.python import devices, installing, repl
-from kube32.cli.testing import _board_memory
+from kube32.cli.testing.run import _check_python_memory
 from kube32.cli.testing.subject import subject_of
 from kube32.python import _library, _limits, _memory, archive
 from tests.python.cluster import write
@@ -145,10 +145,10 @@ def test_a_test_applies_the_memory_of_its_board(tmp_path):
         "test.yaml": "hardware: cardputer\nsteps: [migrate]",
     }
     write(folder, files | {"devices.yaml": "devices: {a: {driver: a.py, memory: 150Ki}}"})
-    needed = subject_of(folder, "node", None).python_bytes
+    subject = subject_of(folder, "node", None)
     with pytest.raises(CliError, match=r"has 166Ki of memory, and a cardputer has \d+Ki for pods"):
-        _board_memory.check(needed, "cardputer", folder)
-    _board_memory.check(needed, "devkit", folder)
+        _check_python_memory(subject, "cardputer", folder)
+    _check_python_memory(subject, "devkit", folder)
 
 
 def test_the_memory_of_a_device_in_pod_yaml_counts(tmp_path):

@@ -282,7 +282,9 @@ def test_a_secret_that_a_cardputer_cannot_load_stops_nothing(own_cluster, tmp_pa
     assert "may not start" in own_cluster.cli(
         "deploy", with_token(4000), "--node", "tiny", "--plan", code=None
     )
-    assert "can load at most 8192" in House(own_cluster).refusal("deploy", with_token(6000), "--node", "tiny")
+    assert "may not start" in House(own_cluster).refusal(
+        "deploy", with_token(6000), "--node=tiny", "--strict"
+    )
     assert ask(own_cluster, "keys") == [1, "x" * 2500, 1]
 
 

@@ -30,7 +30,16 @@ from kube32.system import loop, shell
 
 _HERE = Path()
 _NAMES_A_FILE = re.compile(r"\.(py|ya?ml)\b")
-_PROJECT_OPTIONS = {"source", "node", "output", "dry_run", "plan", "prune", "force"}  # they need no program
+_PROJECT_OPTIONS = {
+    "source",
+    "node",
+    "output",
+    "dry_run",
+    "plan",
+    "prune",
+    "force",
+    "strict",
+}  # they need no program
 
 
 class _Port(click.types.IntParamType):
@@ -235,6 +244,11 @@ def check(
     help="Delete the project's objects that its files no longer list.",
 )
 @click.option("--force", is_flag=True, help="Also change or delete what another project owns or uses.")
+@click.option(
+    "--strict",
+    is_flag=True,
+    help="Refuse what may exceed the limits of a board, also of a simulated one, instead of warning.",
+)
 @output_option
 @click.pass_context
 def deploy(
@@ -255,6 +269,7 @@ def deploy(
     plan: bool = False,
     prune: bool = False,
     force: bool = False,
+    strict: bool = False,
 ) -> None:
     """Deploy a project or a module.
 
@@ -295,7 +310,7 @@ def deploy(
 
     async def verb(cluster: Cluster) -> int:
         as_json, wanted = wants_json(output), read()
-        options = Options(prune, force, replace=replace)
+        options = Options(prune, force, replace=replace, strict=strict)
         if plan:
             planned = await _deploy.plan(cluster, wanted, options)
             await deploying.show(_deploy.home(cluster, wanted), planned, as_json=as_json)
@@ -332,7 +347,7 @@ def deploy(
 
     if (prune or force) and source.is_file():
         raise click.UsageError("--prune and --force apply only to a project's folder")
-    if dry_run and (plan or ((prune or force) and not Project(source).is_python)):
+    if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):
         raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
     if dry_run:
         run_verb(show_or_list_errors)

@@ -1,21 +1,12 @@
 """The planner's part for the Secret of secrets.yaml. The functions raise CliError."""
 
-import orjson
-
-from kube32.cli import _delivery
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _objects, _placement, _secrets, _workloads
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
-from kube32.contract import NAMES, limits_for
 from kube32.formats._projects import owners_of
 from kube32.formats.objects import Obj, annotation, name_of
-
-# The firmware needs a free block of four times a Secret's JSON (kubelet/config.cpp). A Cardputer's largest has 32 KiB,
-# and about half of that beside two Python pods.
-_CARDPUTER_JSON_BYTES = 8 << 10
-_SAFE_JSON_BYTES = 4 << 10
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
@@ -101,31 +92,3 @@ async def _add_from_file(
         secret["metadata"]["annotations"][_secrets.REVISION] = revision
     plan.changes.append(change)
     _secrets.attach(wanted, change.after)
-
-
-def check_size(plan: Plan) -> None:
-    """For each Secret that a new pod reads on a board without PSRAM."""
-    starts = [(step.after, step.node) for step in plan.steps if step.restarts]
-    starts += [(change.after, change.node) for change in plan.changes if change.restarts]
-    objects = (*plan.inventory.others, *(change.after for change in plan.changes))
-    secrets = {name_of(obj): obj for obj in objects if obj["kind"] == "Secret"}
-    for name, secret in secrets.items():
-        for node in sorted({node for obj, node in starts if _secrets.refers_to(obj, name)}):
-            _check_size_on(plan, secret, (plan.inventory.nodes or {}).get(node, {}))
-
-
-def _check_size_on(plan: Plan, secret: Obj, node: Obj) -> None:
-    metadata = {key: value for key, value in secret["metadata"].items() if key != "managedFields"}
-    size, board = (
-        len(orjson.dumps(secret | {"metadata": metadata})),
-        annotation(node, NAMES.ann_firmware_board),
-    )
-    is_small = _delivery.memory_of(node) <= limits_for("board").node_memory_bytes
-    if not board or not is_small or size <= _SAFE_JSON_BYTES:
-        return
-    cause = f"secret/{name_of(secret)} takes {size} bytes as JSON, and node {name_of(node)}"
-    if board.startswith("cardputer") and size > _CARDPUTER_JSON_BYTES:
-        raise CliError(f"{cause} can load at most {_CARDPUTER_JSON_BYTES}; remove or shorten values", 1)
-    plan.warnings.append(
-        f"{cause} may lack the memory for over {_SAFE_JSON_BYTES}, so its readers may not start"
-    )

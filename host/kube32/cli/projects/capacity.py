@@ -277,11 +277,9 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         if plan.inventory.is_down(name):
             return f"{arriving[0].subject}: node {name} is not Ready; try again when it is back"
         limit = allocatable(nodes[name]).get("pods", 0)
-        if (count := load.used(name, {}).get("pods", 0) + len(arriving)) > limit:
-            return (
-                f"node {name} runs at most {limit} pods, and would need {count}: each Device, number, flag, "
-                f"rules file and program takes one. {_ADVICE}"
-            )
+        count = load.used(name, {}).get("pods", 0) + len(arriving)
+        if cause := _slot_shortage(f"node {name}", limit, count):
+            return cause
         if cause := _shortage(name, budgets, arriving, staying):
             return cause
     placed: dict[str, list[_Start]] = {}
@@ -293,6 +291,15 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         placed.setdefault(node, []).append(start)
     shortages = (_shortage(name, budgets, arriving, staying) for name, arriving in placed.items())
     return next(filter(None, shortages), "")
+
+
+def _slot_shortage(subject: str, limit: int, count: int) -> str:
+    if count <= limit:
+        return ""
+    return (
+        f"{subject} runs at most {limit} pods, and would need {count}: each Device, number, flag, "
+        f"rules file and program takes one. {_ADVICE}"
+    )
 
 
 def _shortage(

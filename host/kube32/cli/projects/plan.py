@@ -1,5 +1,6 @@
 """What a deployment will change. Making a plan changes nothing."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -17,12 +18,16 @@ class Options:
 
     With `plugs_parts`, a simulated board gets the parts that its Devices describe. `replace` allows
     the deletion of a bare pod that has the program's name.
+
+    `strict` refuses what may exceed a board's limits. Otherwise that goes to `warn_of_limit`, or the plan's warnings.
     """
 
     prune: bool = False
     force: bool = False
     plugs_parts: bool = True
     replace: bool = False
+    strict: bool = False
+    warn_of_limit: Callable[[str], None] | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,11 +15,11 @@ from kube32.cli.errors import CliError
 from kube32.cli.projects import (
     _adoption,
     _alias,
+    _board_fit,
     _default_pins,
     _deletions,
     _environment,
     _secret_plan,
-    _storage,
     _workloads,
     capacity,
     inventory,
@@ -86,20 +86,30 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     if wanted.python_programs:
         async for resized in _python_memory.fit(cluster, plan, wanted):
             await _preview_again(cluster, plan, resized)
+    if options.strict:
+        await _preview_again(cluster, plan, _board_fit.lower_defaults(plan, wanted))
     try:
         await capacity.check(cluster, plan)
     except CliError as error:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
-    _secret_plan.check_size(plan)
+    _check_boards(plan, wanted, options)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
     plan.warnings += _environment.warnings(wanted, stored)
-    plan.warnings += _storage.warnings(plan)
     plan.warnings += _adoption.expiry_warnings(wanted, found)
     return plan
+
+
+def _check_boards(plan: Plan, wanted: Wanted, options: Options) -> None:
+    problems = _board_fit.problems(plan, wanted)
+    if problems and options.strict:
+        raise CliError("\n".join(problems), 1)
+    warn = options.warn_of_limit or plan.warnings.append
+    for problem in problems:
+        warn(problem)
 
 
 async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> None:

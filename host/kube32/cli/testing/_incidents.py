@@ -88,15 +88,29 @@ class Incidents:
     _exits: dict[str, Incident] = field(default_factory=dict)
     _tracebacks: dict[Line, Incident] = field(default_factory=dict)
     _summaries: dict[tuple[str, str], Incident] = field(default_factory=dict)
+    _limits: dict[Line, str] = field(default_factory=dict)
+    _taken_limits: set[str] = field(default_factory=set)
 
     def add_log(self, pod: Obj, lines: Sequence[Line]) -> None:
-        """Records the exceptions in a log that are not known yet."""
+        """Records the exceptions and exceeded limits in a log that are not known yet."""
         for found in _logs.tracebacks(lines):
             self._tracebacks.setdefault(found[0], Incident(pod, self.step, found[0].unix_us / 1e6, found))
         for line in lines:
             if summary := _SUMMARY.match(line.text):
                 incident = Incident(pod, self.step, line.unix_us / 1e6, [line])
                 self._summaries.setdefault((name_of(pod), summary[0]), incident)
+            elif line.text.startswith(NAMES.limit_prefix):
+                self._limits.setdefault(
+                    line, f"pod {name_of(pod)}: {line.text.removeprefix(NAMES.limit_prefix)}"
+                )
+
+    def take_exceeded_limits(self) -> list[str]:
+        """The limits that nodes have logged since the last call."""
+        new = [
+            message for message in dict.fromkeys(self._limits.values()) if message not in self._taken_limits
+        ]
+        self._taken_limits.update(new)
+        return new
 
     def knows_exit(self, run: str) -> bool:
         """Whether the terminated state of the container with this ID is recorded."""

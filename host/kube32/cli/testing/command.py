@@ -39,8 +39,8 @@ from kube32.sdk.projects import Project
 @click.option(
     "--strict",
     is_flag=True,
-    help="Fail on an unexpected exception, and require a new log line for each wait, as strict: true in "
-    "test.yaml does.",
+    help="Fail on an unexpected exception or an exceeded limit of the board, and require a new log line "
+    "for each wait, as strict: true in test.yaml does.",
 )
 @click.pass_context
 def run_test(

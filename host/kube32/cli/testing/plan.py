@@ -134,6 +134,7 @@ class Plan:
     setup: list[Step]
     steps: list[Step]
     strict: bool = False
+    is_worker: bool = False
 
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
         """The first step, also of `setup`, whose action matches."""
@@ -158,7 +159,7 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
 
 
 def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
-    given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout", "strict"))
+    given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout", "strict", "worker"))
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     return Plan(
@@ -167,6 +168,7 @@ def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
         _steps(given["setup"], "setup", file) if "setup" in given else [],
         _steps(given["steps"], "steps", file),
         fields.flag(given.get("strict"), "strict", False),
+        fields.flag(given.get("worker"), "worker", False),
     )
 
 

@@ -12,9 +12,9 @@ from kube32.cli.cluster import Cluster, connected
 from kube32.cli.errors import CliError
 from kube32.cli.nodes import invite
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import _board_memory, screenshots
+from kube32.cli.testing import screenshots
 from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
-from kube32.cli.testing.plan import START, STOP, Disruption, Input, Plan, Wait
+from kube32.cli.testing.plan import FILE, START, STOP, Disruption, Input, Plan, Wait, read
 from kube32.cli.testing.steps import Observation, Steps
 from kube32.cli.testing.subject import Subject, subject_of
 from kube32.cli.testing.world import Mock
@@ -22,6 +22,8 @@ from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
 from kube32.contract.hardware import PARTS
+from kube32.formats import _board_limits
+from kube32.formats.boards import BoardError
 from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")
@@ -54,11 +56,14 @@ class Run:
         """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
         subject = subject_of(self.folder, NAME, self.lines)  # fails before a cluster starts
         subject.check(self.plan)
-        if subject.python_bytes:
-            _board_memory.check(subject.python_bytes, hardware, self.folder)
+        _check_python_memory(subject, hardware, self.folder)
         pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
         is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
+        if not is_alone:  # the simulated board takes the role whose limits apply
+            limits = _limits_of(hardware, is_worker=False)
+            has_two_roles = limits is not None and limits.is_control_plane
+            is_worker |= self.plan.is_worker or (bool(board) and has_two_roles)
         sides = [
             _Side("simulator", [], WORKER, pins) if is_worker else _Side("simulator", [*second, *pins], NAME)
         ]
@@ -90,7 +95,7 @@ class Run:
             )
         names = [name_of(node) for node in (await cluster.client.list("Node")).items]
         node = side.node or next(name for name in names if name != NAME)
-        subject = subject_of(self.folder, node, self.lines)
+        subject = subject_of(self.folder, node, self.lines, strict=self.plan.strict)
         steps = Steps(
             replace(cluster, namespace=subject.namespace),
             nodes,
@@ -131,11 +136,12 @@ class Run:
                 continue
             begun = time.monotonic()
             steps.begin(title)
+            result.warnings = steps.warnings if step else subject.warnings
             try:
                 work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, subject)
                 seen[number] = await work
-                result.warnings = steps.warnings
                 await steps.monitor.poll()
+                self._add_exceeded_limits(steps, result)
             except _FAILURES as error:
                 has_failed = True
                 result.problems = [getattr(error, "message", "") or str(error) or "timed out"]
@@ -154,12 +160,17 @@ class Run:
             if result.problems or result.warnings:
                 self._report(result)
 
+    def _add_exceeded_limits(self, steps: Steps, result: Result) -> None:
+        messages = result.problems if self.plan.strict else result.warnings
+        messages.extend(steps.monitor.incidents.take_exceeded_limits())
+
     async def _add_incidents(self, steps: Steps, result: Result) -> None:
         """An unexpected exit is a failure. An unexpected exception is one only in a strict test."""
         try:
             await steps.monitor.settle()
         except _FAILURES as error:
             result.problems.append(f"cannot check the pods for crashes: {str(error) or 'timed out'}")
+        self._add_exceeded_limits(steps, result)
         incidents = steps.monitor.incidents
         for incident in incidents.unexpected():
             message = self.lines.translate(str(incident), incident.pod)
@@ -206,6 +217,27 @@ def summary(results: list[Result]) -> str:
     if warnings := sum(len(result.warnings) for result in results):
         totals += f", {warnings} warning{'s' * (warnings != 1)}"
     return totals
+
+
+def _limits_of(hardware: str, *, is_worker: bool) -> _board_limits.BoardLimits | None:
+    try:
+        return _board_limits.named(hardware, is_worker=is_worker)
+    except BoardError:  # the simulator reports it
+        return None
+
+
+def _check_python_memory(subject: Subject, hardware: str, folder: Path) -> None:
+    """Python that alone exceeds the board that test.yaml names fails even a test that is not strict."""
+    limits = _limits_of(hardware, is_worker=True)
+    if limits is None:
+        return
+    budget = limits.board.external_heap_bytes or limits.memory_bytes
+    if subject.python_bytes > budget and read(folder / FILE, "").hardware == hardware == limits.board.id:
+        raise CliError(
+            f"the Python code has {subject.python_bytes >> 10}Ki of memory, and a {hardware} has {budget >> 10}Ki "
+            f"for pods; lower the limits, or name a larger board as hardware in {FILE}",
+            1,
+        )
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:

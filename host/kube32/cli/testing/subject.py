@@ -1,7 +1,7 @@
 """What a test deploys: a project, with everything on one node."""
 
 from collections.abc import Awaitable, Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from pathlib import Path
 from zoneinfo import ZoneInfo
@@ -9,11 +9,10 @@ from zoneinfo import ZoneInfo
 from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _deploy, _folder
+from kube32.cli.projects import _board_fit, _deploy, _folder
 from kube32.cli.projects._program import Program
 from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import _board_memory
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
@@ -32,6 +31,8 @@ class Subject:
     has_code: bool
     zone: tzinfo = UTC
     python_bytes: int = 0
+    warnings: list[str] = field(default_factory=list)
+    """The limits of the board that `send` has found exceeded."""
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
@@ -61,17 +62,18 @@ def _step_problems(plan: Plan, devices: dict[str, Obj], *, has_code: bool, has_l
             yield f"{step.title}: {problem}"
 
 
-def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
+def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = False) -> Subject:
     """The project in a folder, with everything on `node`. Raises CliError."""
     wanted = _folder.read(folder, "", manifests.PodFlags(node=node))
     if program := wanted.program:
         _isolate(program, node)
+    warnings: list[str] = []
 
     async def send(cluster: Cluster) -> None:
         declared = any(obj["kind"] == "Namespace" for obj in wanted.objects)
         if not declared and await cluster.client.find("Namespace", cluster.namespace) is None:
             await cluster.client.create("Namespace", {"metadata": {"name": cluster.namespace}})
-        options = Options(plugs_parts=program is not None)
+        options = Options(plugs_parts=program is not None, strict=strict, warn_of_limit=warnings.append)
         await _deploy.run(cluster, wanted, options, quiet=True, translate=lines.translate)
 
     namespace, rules = wanted.namespace or "default", wanted.rule_objects()
@@ -85,7 +87,8 @@ def subject_of(folder: Path, node: str, lines: SourceLines) -> Subject:
         send,
         program is not None,
         ZoneInfo(zone) if zone else UTC,
-        _board_memory.python_bytes(wanted),
+        _board_fit.least_python_bytes(wanted),
+        warnings,
     )
 
 

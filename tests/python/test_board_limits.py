@@ -1,0 +1,162 @@
+"""How `deploy`, `test` and the check without a cluster report the limits of a real board."""
+
+import json
+import subprocess
+from contextlib import closing
+
+import pytest
+import wasmtime
+
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _board_fit, _deploy, _folder
+from kube32.cli.projects.plan import Options
+from tests.conftest import BIN, SimCluster
+from tests.e2e.support import cardputer
+from tests.patience import PATIENCE_S
+from tests.python.cluster import pod_of, write
+from tests.python.near_limits import Case, Site
+
+GROWS = '(func (export "k32_tick") (param i32) (result i32) (drop (memory.grow (i32.const 1))) (i32.const 0))'
+FILES = {"main.py": "import kube32\nopen('log.txt', 'a')"}
+ECHO = """
+    from kube32 import on, publish, route
+    on("news")(lambda topic, payload: print("got", len(payload)))
+    route("/")(lambda request: [publish("news", bytes(1100)) for _ in range(2)])
+"""
+
+
+def devices(count, prefix="d", **fields):
+    listed = {f"{prefix}{number}": {"driver": "chip-temp"} | fields for number in range(count)}
+    return {"devices.yaml": json.dumps({"devices": listed})}
+
+
+def read(folder, files, **flags):
+    write(folder, files)
+    return _folder.read(folder, "", PodFlags(**flags))
+
+
+@pytest.mark.parametrize(
+    ("board", "files", "expected"),
+    [
+        ("devkit", devices(20), []),
+        ("devkit", devices(21, memory="16Ki"), ["at most 20 pods, and would need 21", "as a worker"]),
+        ("cardputer-adv", devices(9), ["a real cardputer runs at most 8 pods"]),
+        ("native", devices(21), []),
+        ("cardputer", devices(1, driver="switch", pins={"pin": 4}), ["devices.yaml:1: d0: GPIO 4"]),
+        ("devkit", {"main.py": "from kube32 import screen\nscreen.clear()"}, ["display"]),
+        ("generic-s3-4mb", FILES, ["has no storage"]),
+        ("devkit", FILES, []),
+        ("cardputer", FILES, []),
+    ],
+)
+def test_a_project_is_checked_without_a_cluster(tmp_path, board, files, expected):
+    found = _board_fit.check(read(tmp_path / "app", files), board)
+    assert len(found) == len(expected) and all(map(str.__contains__, found, expected)), found
+
+
+def test_a_worker_has_more_memory_and_fewer_pods(tmp_path):
+    wanted = read(tmp_path / "app", devices(17, memory="32Ki"))
+    (problem,) = _board_fit.check(wanted, "devkit", is_worker=True)
+    assert "a real devkit runs at most 16 pods" in problem
+    with pytest.raises(CliError, match='unknown board "attic"'):
+        _board_fit.check(wanted, "attic")
+
+
+def test_a_module_is_checked_too(tmp_path):
+    file = tmp_path / "large.wasm"
+    parts = f'(memory 2) (table 1025 funcref) {GROWS} (data "{"x" * (256 << 10)}")'
+    file.write_bytes(wasmtime.wat2wasm(f"(module {parts})"))
+    wanted = _folder.read(file, "", PodFlags())
+    size, table, memory = _board_fit.check(wanted, "cardputer")
+    assert "at most 262144 bytes" in size and "1024 elements" in table and "--memory 128Ki" in memory
+    assert _board_fit.check(wanted, "devkit") == []
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory):
+    with closing(SimCluster(tmp_path_factory.mktemp("sim"), control_plane_kind="simulator")) as cluster:
+        cluster.control_plane("control", "--hardware", "cardputer")
+        yield Site(cluster, "control")
+
+
+def test_other_projects_count_and_strict_changes_nothing(site, tmp_path):
+    cli = site.cluster.cli
+    first, second = write(tmp_path / "first", devices(5, "a")), write(tmp_path / "second", devices(4, "b"))
+    assert "warning" not in cli("deploy", first, "--strict", code=None)
+    assert "would need 9" in cli("deploy", second, "--strict", code=1)
+    assert len(site.listed("pods")) == 5
+    assert "warning: a real cardputer runs at most 8 pods" in cli("deploy", second, code=None)
+    assert "would need 9" in cli("deploy", second, "--strict", "--plan", code=1)  # although it is unchanged
+    cli("remove", first, "--yes")
+    site.remove("second")
+
+
+def test_only_a_strict_deployment_gets_the_lower_memory_of_the_board(site, tmp_path):
+    wanted = read(tmp_path / "tight", {"main.py": ECHO} | devices(2, memory="32Ki"))
+
+    def deployed(**options):
+        problems = []
+        chosen = Options(warn_of_limit=problems.append, **options)
+        site.run(lambda cluster: _deploy.run(cluster, wanted, chosen, quiet=True))
+        pod = pod_of(site.cluster, "tight")
+        return pod["spec"]["containers"][0]["resources"]["limits"]["memory"], problems, pod["metadata"]["uid"]
+
+    memory, (warning,), _ = first = deployed()
+    assert memory == "60Ki" and "would get only 48Ki on a real cardputer" in warning
+    assert deployed() == first
+    lowered = deployed(strict=True)
+    assert lowered[:2] == ("48Ki", []) and deployed(strict=True) == lowered
+    site.remove("tight")
+
+
+def test_growth_without_a_memory_limit_is_logged(site, tmp_path):
+    wat = f"(module (memory 1) {GROWS})"
+    site.cluster.deploy_wat(tmp_path, "grows", wat, "--tick=50ms")
+    path = "/api/v1/namespaces/default/pods/grows"
+    log = site.cluster.until("it has logged", lambda: site.cluster.http("GET", f"{path}/log")[2].decode())
+    assert "without a memory limit at most 64Ki, and this one has grown to 128Ki" in log
+    site.cluster.http("DELETE", path)
+    site.cluster.until("it has ended", lambda: not site.listed("pods"))
+
+
+@pytest.mark.nightly
+def test_both_kinds_of_node_name_the_size_of_a_refused_message(own_cluster):
+    own_cluster.control_plane()
+    own_cluster.worker("small", "--profile", "board")
+    cardputer.provision(own_cluster, "tiny")
+    cardputer.boot(own_cluster, "tiny", "--hardware", "cardputer", keeps=True)
+    for node in ("small", "tiny"):
+        outcome = Site(own_cluster, node).trial(Case("cardputer", "message", 1100, seed=2))
+        assert outcome.failure.startswith("[false]")
+        assert outcome.warnings == [
+            "[LIMIT] a message of 1100 bytes was not published: this node's limit is 1024 bytes"
+        ]
+
+
+def run_test(folder, files, *options):
+    command = [BIN / "kube32-cli", "test", write(folder, files), f"--timeout={PATIENCE_S}", *options]
+    done = subprocess.run(command, capture_output=True, text=True)
+    print(done.stdout, done.stderr)
+    return done.returncode, done.stdout
+
+
+ECHO_TEST = {"main.py": ECHO, "test.yaml": "hardware: cardputer\nsteps: [request: /, wait: {log: got 1100}]"}
+
+
+def test_a_test_counts_each_exceeded_limit_once(tmp_path):
+    code, printed = run_test(tmp_path / "echo", ECHO_TEST | devices(8, memory="4Ki"))
+    assert "at most 8 pods" in printed
+    for verb in ("publishes", "receives"):
+        assert printed.count(f"{verb} messages of at most 1024 bytes, and one on 'news' has 1100") == 1
+    assert code == 0 and printed.endswith(f" 0 failed, 0 skipped, {printed.count('warning:')} warnings\n")
+
+
+@pytest.mark.nightly
+def test_a_strict_test_fails_at_the_limits_of_the_boards_role(tmp_path):
+    code, printed = run_test(tmp_path / "echo", ECHO_TEST, "--strict")
+    assert code == 1 and "FAILED test.yaml:2 request" in printed
+    large, steps = devices(3, memory="128Ki"), "strict: true\nsteps: [sleep: 1ms]"
+    code, printed = run_test(tmp_path / "large", large | {"test.yaml": steps})
+    assert code == 1 and "a real devkit control plane has 279Ki" in printed
+    assert run_test(tmp_path / "large", large | {"test.yaml": f"worker: true\n{steps}"})[0] == 0
