@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterator
 
 import orjson
 
+from kube32.cli import _peer_checks
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract.data import load
@@ -18,8 +19,10 @@ _CHOICES: Obj = load("entities.yaml")["choices"]
 _LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
 
 
-async def warnings(client: ApiClient, device: Obj, rule_set: RuleSet | None = None) -> list[str]:
-    """For a Device whose driver runs. `rule_set` has its project's rules."""
+async def warnings(
+    client: ApiClient, device: Obj, rule_set: RuleSet | None = None, devices: Collection[Obj] = ()
+) -> list[str]:
+    """For a Device whose driver runs. `rule_set` and `devices` are its project's."""
     if not spec_of(device).get("image"):
         return []
     try:
@@ -29,6 +32,7 @@ async def warnings(client: ApiClient, device: Obj, rule_set: RuleSet | None = No
     config = spec_of(device).get("config", {})
     found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
     found += unguarded(device, description, rule_set)
+    found += _peer_checks.in_references_to(device, description, devices)
     if "python" not in spec_of(device):
         found += [*unrestored(config, description), *unserved(description)]
     return found
@@ -67,13 +71,19 @@ def unrestored(config: Obj, description: Obj) -> Iterator[str]:
 
 
 def unserved(description: Obj) -> Iterator[str]:
-    """The entities of a compiled driver that a user can turn on, but that are not outputs."""
+    """The entities of a compiled driver that a user can turn on, but that are not outputs or parts of them."""
     if plain := _plain_entities(description):
         listed = ", ".join(f'"{name}"' for name in plain)
         yield (
             f"time limits, blocks and restore do not apply to {', '.join(plain)}; "
             f"with this release's C template, add #define OUTPUT_ENTITIES {listed}"
         )
+    members = description["actions"].get("set", {})
+    outputs = description.get("outputs", ())
+    features = [f"{name}_{key}" for name in outputs for key in _outputs.features_of(name, members)]
+    if omitted := [name for name in features if name not in description.get("features", ())]:
+        listed = ", ".join(f'"{name}"' for name in features)
+        yield f"restore leaves out {', '.join(omitted)}; add #define OUTPUT_FEATURES {listed}"
 
 
 def _plain_entities(description: Obj) -> list[str]:

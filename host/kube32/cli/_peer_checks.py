@@ -18,16 +18,32 @@ _UNITS = {
 }
 
 
-def problems(device: Obj, devices: Iterable[Obj], rule_set: RuleSet | None) -> Iterator[str]:
+def problems(
+    device: Obj,
+    devices: Iterable[Obj],
+    rule_set: RuleSet | None,
+    descriptions: Mapping[str, Obj] | None = None,
+) -> Iterator[str]:
     """`rule_set` has the project's rules. A Device that does not exist is named by `missing_peers`."""
     driver = _built_in_driver(device)
     if driver not in ("cover", "thermostat"):
         return
-    peers = {name_of(each): each for each in devices}
+    manifests = {name_of(each): each for each in devices}
+    peers = {name: known(each, (descriptions or {}).get(name)) for name, each in manifests.items()}
     if driver == "cover":
         yield from _in_cover(known(device), peers)
     else:
-        yield from _in_thermostat(known(device), peers, rule_set)
+        numbers = {name for name, each in manifests.items() if _built_in_driver(each) == "number"}
+        yield from _in_thermostat(known(device), peers, numbers, rule_set)
+
+
+def in_references_to(peer: Obj, description: Obj, devices: Iterable[Obj]) -> Iterator[str]:
+    """The problems of `devices` that only the description of a running driver shows."""
+    for device in devices:
+        reported = {*problems(device, [peer], None)}
+        for problem in problems(device, [peer], None, {name_of(peer): description}):
+            if problem not in reported:
+                yield f"in the config of {name_of(device)}, {problem}"
 
 
 def _built_in_driver(device: Obj) -> str:
@@ -38,12 +54,12 @@ def _number(device: Known, driver: str, key: str) -> float:
     return device.setting(key, DESCRIPTIONS[driver]["config"][key]["default"])
 
 
-def _in_cover(cover: Known, peers: Mapping[str, Obj]) -> Iterator[str]:
+def _in_cover(cover: Known, peers: Mapping[str, Known]) -> Iterator[str]:
     name = str(cover.config.get("opener"))
     owner = name.partition(".")[0]
     if owner not in peers:
         return
-    opener, pulse_ms = known(peers[owner]), _number(cover, "cover", "pulse-ms")
+    opener, pulse_ms = peers[owner], _number(cover, "cover", "pulse-ms")
     if name.endswith(f".{_outputs.ALL}"):
         yield f"opener: name one output of {owner}"
         return
@@ -62,21 +78,23 @@ def _in_cover(cover: Known, peers: Mapping[str, Obj]) -> Iterator[str]:
         )
 
 
-def _in_thermostat(thermostat: Known, peers: Mapping[str, Obj], rule_set: RuleSet | None) -> Iterator[str]:
+def _in_thermostat(
+    thermostat: Known, peers: Mapping[str, Known], numbers: set[str], rule_set: RuleSet | None
+) -> Iterator[str]:
     names = {}
     for key, units in _UNITS.items():
         name, _, reading = str(thermostat.config.get(key, "")).strip("{}").partition(".")
         names[key] = name
-        if name not in peers or (readings := known(peers[name]).readings) is None:
+        if name not in peers or (readings := peers[name].readings) is None:
             continue
         if reading not in readings:
             yield f"{key}: {unknown('reading', reading, readings, name)}"
         elif readings[reading] not in units:
             yield f"{key}: {name}.{reading} has the unit {readings[reading]!r}, and must have {units[0]!r}"
-        elif key in ("target", "enabled") and not known(peers[name]).takes("set", reading):
+        elif key in ("target", "enabled") and not peers[name].takes("set", reading):
             yield f"{key}: {name}.{reading} cannot be set"
-    if _built_in_driver(target := peers.get(names["target"], {})) == "number":
-        yield from _in_range(thermostat, known(target))
+    if names["target"] in numbers:
+        yield from _in_range(thermostat, peers[names["target"]])
     if rule_set and names["enabled"] and names["output"] in rule_set.outputs:
         read = {reading.device for rule in rule_set.rules for reading in rule.readings}
         if read.isdisjoint((names["enabled"], thermostat.name)):

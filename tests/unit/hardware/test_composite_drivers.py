@@ -168,6 +168,18 @@ def test_deploy_checks_an_opener_that_is_a_named_output(opener, problem):
     assert problem in next(_peer_checks.problems(device("garage", "cover", opener=opener), devices, None))
 
 
+def test_deploy_checks_a_reference_to_an_own_driver_once_that_runs():
+    users = [
+        device("door", "cover", opener="own.dor"),
+        device("room", "thermostat", temperature="{own.temp}"),
+    ]
+    description = {"readings": {"temperature_c": "C"}, "actions": {}, "outputs": ["door"]}
+    assert [*_peer_checks.in_references_to(device("own", "own"), description, users)] == [
+        "in the config of door, opener: own has no output 'dor'; did you mean 'door'?",
+        "in the config of room, temperature: own has no reading 'temp'; did you mean 'temperature_c'?",
+    ]
+
+
 def test_deploy_checks_what_they_refer_to():
     sources = {"target": "{goal.value}", "temperature": "{air.temperature}", "output": "{heater.on}"}
     room = device("room", "thermostat", enabled="{relay.on}", **sources)

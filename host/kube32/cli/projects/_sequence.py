@@ -151,7 +151,10 @@ async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: T
     device = await cluster.client.get("Device", step.name, cluster.namespace)
     await rollout.wait_for_driver(cluster, device)
     for warning in await _entity_checks.warnings(
-        cluster.client, device, plan.rules.rule_set if plan.rules else None
+        cluster.client,
+        device,
+        plan.rules.rule_set if plan.rules else None,
+        [each.after for each in plan.steps],
     ):
         warn(f"device/{step.name}: {warning}")
     if transfer and not (transfer.is_copied or transfer.obstacle):
