@@ -12,26 +12,27 @@ class Device:
     """A Device by its name. The calls raise OSError if it is unreachable or unhealthy, or refuses an action."""
 
     def __init__(self, name: str) -> None:
-        """DEVICE.OUTPUT is one of several outputs, unless a namespace with that name has such a Device."""
-        self.name, self._url = name, ""
+        """DEVICE.OUTPUT is one of several outputs. DEVICE.all reads them all, and takes set(on=False)."""
+        self.name = name
 
     def _send(self, action: dict | None) -> dict[str, object]:
         try:
-            if "." in self.name and not self._url:
-                from kube32._device_names import url_of
+            if "." not in self.name:
+                return self._call(f"http://{self.name}/", action)
+            from kube32._device_names import send
 
-                self._url = url_of(self.name)
-            response = requests.request(
-                "POST" if action else "GET", self._url or f"http://{self.name}/", json=action
-            )
-            report = response.json()
+            return send(self, action)
         except (OSError, ValueError) as error:
-            report = {"error": error}
-        if not report.get("ok"):
-            if action and "output" in report and response.status_code == 200:  # only its sensors fail
-                return report["output"]
-            raise OSError(f"device {self.name}: {report.get('error')}")
-        return report["readings"]
+            raise OSError(f"device {self.name}: {error}")
+
+    def _call(self, url: str, action: dict | None) -> dict[str, object]:
+        response = requests.request("POST" if action else "GET", url, json=action)
+        report = response.json()
+        if report.get("ok"):
+            return report["readings"]
+        if action and "output" in report and response.status_code == 200:  # only its sensors fail
+            return report["output"]
+        raise OSError(str(report.get("error")))
 
     def read(self) -> dict[str, object]:
         """The latest readings, by name."""
