@@ -23,6 +23,15 @@ static void put_rule_member(uint32_t rule) {
     put("\"");
 }
 
+// The speed goes to the driver's own action, which need not know the members of a rule's command. Returns
+// whether "on" may follow. A driver of 0.5.0 responds with 503 if only its sensors fail.
+NOINLINE static int send_speed(uint32_t device, uint32_t percent, int32_t *status) {
+    put_number(FLASH("{\"action\":\"set\",\"speed_pct\":"), percent);
+    put("}");
+    *status = send_command(device, 0);
+    return *status == 200 || *status == 503;
+}
+
 // Returns the HTTP status or an error. A driver without `has_control` only gets "set".
 NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, uint32_t limit_ms) {
     Observed *seen = &devices[device];
@@ -110,7 +119,12 @@ static void transmit(uint32_t device, int is_fresh) {
     uint32_t culprit = is_on && (is_fresh || !was_on) ? clear_interlocks(device, &status) : NONE;
     if (culprit == NONE) {
         culprit = device;
-        status = send(device, mode, last->command, limit_ms);
+        Command command = last->command;
+        const uint32_t speed = command.brightness & ON_SETS_SPEED ? command.brightness - ON_SETS_SPEED : 0;
+        if (speed)
+            command.brightness = 0;
+        if (!speed || !is_on || send_speed(device, speed, &status))
+            status = send(device, mode, command, limit_ms);
     }
     const int is_new_failure = status != 200 && (is_fresh || !last->has_failed);
     last->is_pending = last->has_failed = status != 200;

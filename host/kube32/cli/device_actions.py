@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from kube32.cli.cluster import Cluster
 from kube32.cli.devices import find
 from kube32.cli.errors import CliError
-from kube32.cli.output import pairs
 from kube32.client.devices import RemoteDevice
 from kube32.formats import _outputs
 from kube32.formats._entities import Description, state_of
@@ -15,9 +14,9 @@ from kube32.formats.devices import problem_of
 from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj, status_of
 from kube32.formats.rule_reasons import duration_text
-from kube32.rules.model import unknown
+from kube32.rules._commands import Command, parse
+from kube32.rules.model import RulesError, unknown
 
-_PERCENT = re.compile(r"([0-9]{1,9})%")
 NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"
 _DURATION = "for_s"
@@ -107,33 +106,41 @@ def usage_of(actions: Obj) -> list[str]:
 
 def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     """The body for POST /; None if `actions` has no such action or member. Raises CliError for bad syntax."""
-    if "=" in word and word not in actions:
-        return action_of("set", [word, *members], actions)
-    action: Obj = {"action": word}
-    if word in ("on", "off") and word not in actions:
-        action = {"action": "set", "on": word == "on"}
-    elif _VALUE in actions.get("set", {}) and NUMBER.fullmatch(number := word.removesuffix("%")):
-        action = {"action": "set", _VALUE: float(number)}
-    elif percent := _PERCENT.fullmatch(word):
-        if (level := int(percent[1])) > 100:
-            raise CliError(f"{word}: the brightness must be from 0% to 100%")
-        if not (member := _outputs.percent_member(actions)):
-            return None
-        action = {"action": "set", "on": True, member: level} if level else {"action": "set", "on": False}
-    for key, value in pairs(members, "the argument").items():
+    try:
+        command = parse([word, *members], actions)
+        action = _without_members(command, actions)
+    except RulesError as error:
+        raise CliError(str(error)) from None
+    if action is None:
+        return None
+    if command.duration:
+        action[_DURATION] = _seconds(command.duration)
+    for key, value in dict(command.members).items():
         if key in action:
-            raise CliError(f"{key}={value} conflicts with {word}")
+            raise CliError(f"{key}={value} conflicts with {'for' if key == _DURATION else word}")
         action[key] = _outputs.member_value(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
     return action if known is not None and action.keys() <= {"action", *known} else None
 
 
-def _duration_member(duration: str, members: Sequence[str]) -> str:
+def _without_members(command: Command, actions: Obj) -> Obj | None:
+    verb, number = command.verb, command.amount.removesuffix("%")
+    if verb in ("on", "off") and verb not in actions:
+        return {"action": "set", "on": verb == "on"}
+    if not command.amount:
+        return {"action": verb}
+    if _VALUE in actions.get(verb, {}) and NUMBER.fullmatch(number):
+        return {"action": verb, _VALUE: float(number)}
+    level, member = command.percent, _outputs.percent_member(actions)
+    if level is None or not member:
+        return None
+    return {"action": "set", "on": True, member: level} if level else {"action": "set", "on": False}
+
+
+def _seconds(duration: str) -> float:
     if not (milliseconds := duration_ms(duration)):
-        raise CliError(f'--for "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
-    if _DURATION in pairs(members, "the argument"):
-        raise CliError(f"--for conflicts with {_DURATION}")
-    return f"{_DURATION}={milliseconds / 1000}"
+        raise CliError(f'for "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
+    return milliseconds / 1000
 
 
 async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[str, RemoteDevice], Obj]:
@@ -158,7 +165,7 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
     if output == _outputs.MAIN:
         return {output: device}, actions
     is_dimmable = output in description.get("dimmable", ())
-    return {output: device._output(output)}, _outputs.DIMMER_ACTIONS if is_dimmable else _outputs.ACTIONS
+    return {output: device._output(output)}, _outputs.actions_of(output, actions, is_dimmable=is_dimmable)
 
 
 async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:
@@ -177,14 +184,39 @@ async def operate(
     cluster: Cluster, name: str, word: str, members: Sequence[str], duration: str | None = None
 ) -> Obj:
     """Sends the action and returns the new report. Raises CliError if it is refused or fails."""
-    limit = [] if duration is None else [_duration_member(duration, members)]
     device = await _running(cluster, name.partition(".")[0], _START_S)
-    targets, actions = await _addressed(device, name, word)
+    return await _operate(device, name, [word, *members, *([] if duration is None else ["for", duration])])
+
+
+async def _operate(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj:
+    """A faulty command still turns off the outputs that it asks to, as it would in a driver."""
+    targets, actions = await _addressed(device, name, words[0])
     if not actions:
         raise CliError(f"device {name} has no actions")
-    if (action := action_of(word, [*members, *limit], actions)) is None:
-        typed = " ".join([word, *members, *[f"--for {duration}"] * len(limit)])
-        raise CliError(
-            f'device {name} does not support "{typed}"; its actions are: {", ".join(usage_of(actions))}'
-        )
+    try:
+        action = _supported_action(name, words, actions)
+    except CliError as error:
+        offs = _off_words(words, await device.description())
+        if not offs or not (off := action_of(offs[0], offs[1:], actions)):
+            raise
+        await _act(targets, name, off)
+        raise CliError(f'{error}; only "{" ".join(offs)}" was sent') from None
     return await _act(targets, name, action)
+
+
+def _supported_action(name: str, words: Sequence[str], actions: Obj) -> Obj:
+    if (action := action_of(words[0], words[1:], actions)) is None:
+        raise CliError(
+            f'device {name} does not support "{" ".join(words)}"; its actions are: {", ".join(usage_of(actions))}'
+        )
+    return action
+
+
+def _off_words(words: Sequence[str], description: Obj) -> list[str]:
+    """The words of a command that turn an output off."""
+    if words[0] == "off":
+        return ["off"]
+    outputs = [_outputs.MAIN, *_outputs.further(description.get("entities", {}))]
+    offs = {f"{name}={level}" for name in outputs for level in ("off", "false")}
+    is_set = words[0] == "set" or "=" in words[0]
+    return [word for word in words if is_set and word in offs]

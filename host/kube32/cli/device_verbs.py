@@ -132,9 +132,6 @@ def set_device(
     for word in (name, action, *members):
         if word.startswith("-") and not NUMBER.fullmatch(word.removesuffix("%")):
             raise click.NoSuchOption(word.partition("=")[0], ctx=context)
-    if "for" in members:
-        typed = "".join(members[members.index("for") + 1 :][:1])
-        raise click.UsageError(f"give the duration as an option: --for {typed or 'DURATION'}")
 
     async def verb(cluster: Cluster) -> int:
         as_json, device = wants_json(output), plain_name("Device", name)

@@ -30,8 +30,8 @@ class RemoteDevice:
     async def description(self) -> Obj:
         """`readings` has the unit of each reading, and `actions` the members of each action by its name.
 
-        It also has `ranges`, `classes` and `entities`, by name, and the lists `outputs` and `dimmable`,
-        if the driver does.
+        It also has `ranges`, `classes` and `entities`, by name, and the lists `outputs`, `dimmable` and
+        `features`, if the driver does.
         """
         status, body = await self._send("GET", "describe")
         if status not in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
@@ -42,7 +42,7 @@ class RemoteDevice:
             found = None
         found = found if isinstance(found, dict) else {}
         readings, actions = found.get("readings"), found.get("actions")
-        return {
+        description: Obj = {
             "readings": readings if isinstance(readings, dict) else {},
             "actions": {
                 str(action["action"]): {key: kind for key, kind in action.items() if key != "action"}
@@ -51,7 +51,7 @@ class RemoteDevice:
             },
             **{
                 key: [*map(str, found[key])]
-                for key in ("outputs", "dimmable")
+                for key in ("outputs", "dimmable", "features")
                 if isinstance(found.get(key), list)
             },
             **{
@@ -60,6 +60,10 @@ class RemoteDevice:
                 if isinstance(found.get(key), dict)
             },
         }
+        for name in description.get("dimmable", ()):  # a driver omits these, because its buffer is small
+            description["readings"][f"{name}_brightness_pct"] = "%"
+            description["actions"].setdefault("set", {})[f"{name}_brightness_pct"] = "0-100"
+        return description
 
     async def act(self, action: Obj) -> Obj:
         """Sends an action once. The report has an error if the driver refuses it or the part does not answer.

@@ -14,9 +14,9 @@ from kube32.formats.objects import Obj
 MAIN, ALL = "on", "all"
 SETTINGS = ("max-on-s", "initial", "restore")
 ACTIONS: Obj = {"set": {"on": "bool", "for_s": "s"}, "toggle": {}}
-"""Those of a named output."""
-DIMMER_ACTIONS: Obj = ACTIONS | {"set": ACTIONS["set"] | {"brightness_pct": "0-100"}}
-"""Those of one that the description lists as `dimmable`."""
+"""Those of every named output."""
+FEATURES = ("speed_pct", "preset", "color", "effect")
+"""Of a fan or a light. On the whole Device, those of a named output have its name as a prefix."""
 # The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
 _DOORS = ("door", "garage", "gate", None)
 _JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
@@ -30,6 +30,19 @@ def further(entities: Obj) -> dict[str, str]:
         for name, each in declared.items()
         if each.get("type") in OUTPUT_TYPES and "category" not in each
     }
+
+
+def features_of(name: str, by_member: Obj) -> Obj:
+    """The entries for the FEATURES of a named output, without their prefix."""
+    return {key: by_member[f"{name}_{key}"] for key in FEATURES if f"{name}_{key}" in by_member}
+
+
+def actions_of(name: str, actions: Obj, *, is_dimmable: bool) -> Obj:
+    """Those of a named output, given those of its Device."""
+    members = ACTIONS["set"] | features_of(name, actions.get("set", {}))
+    if is_dimmable:
+        members["brightness_pct"] = "0-100"
+    return ACTIONS | {"set": members}
 
 
 def may_be_door(entities: Obj) -> bool:

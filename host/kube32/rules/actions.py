@@ -2,16 +2,15 @@
 
 import json
 import math
-import re
 
 from kube32.formats import _outputs
 from kube32.formats.objects import Obj
 from kube32.rules import format as fmt
+from kube32.rules._commands import Command, parse
 from kube32.rules.catalog import Known
 from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
-from kube32.rules.words import Words, is_number
+from kube32.rules.words import Words, duration, is_number
 
-_PERCENT = re.compile(r"([0-9]{1,9})%")
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
 # A raw "set" with these members would bypass the precedence and the interlocks.
 _LEVEL = {"on", "for_s", "brightness_pct"}
@@ -43,35 +42,49 @@ def _actions(words: Words) -> list[Action]:
     device = words.device(name.partition(".")[0], "wait", "block")
     lacks_verb = words.next in _SWITCHING and words.next not in _verbs(device)
     if "." not in name and not (device.outputs and lacks_verb):
-        return [_action(words, device)]
+        return _of_command(words, device)
     outputs = words._outputs(name)
     if name.endswith(f".{_outputs.ALL}"):
         if not words.accept("off"):
             raise RulesError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
-        return [_switch_action(words, output, "off") for output in outputs]
+        return [Action(fmt.DO_OFF, output.name, "off") for output in outputs]
     if "." in outputs[0].name and outputs[0].entities["on"].get("type") == "cover" and words.next != "off":
         raise RulesError(f"a cover cannot be turned on; write '{device.name} open' or '{device.name} close'")
-    return [_action(words, outputs[0])]
+    return _of_command(words, outputs[0])
 
 
-def _action(words: Words, device: Known) -> Action:
+def _command(words: Words, device: Known) -> Command:
+    """Reads the words up to the next action."""
+    phrase = [words.take(f"an action ({', '.join(_verbs(device))})")]
+    while words.next not in ("", ",", "and"):
+        sign = phrase.pop() if phrase[-1] in ("-", "+") else ""
+        phrase.append(sign + words.take(""))
+    return parse(phrase, device.actions or ())
+
+
+def _of_command(words: Words, device: Known) -> list[Action]:
     name = device.name
     verbs = _verbs(device)
     if not verbs:
         raise RulesError(f"{name} has no actions")
-    is_settable = device.takes("set", "value")
-    if is_settable and (is_number(words.next) or words.next == "-"):
-        return _number_action(words, device, "set")
-    verb = words.take(f"an action ({', '.join(verbs)})")
-    if (verb in _SWITCHING and verb in verbs and device.takes("set", "on")) or _PERCENT.fullmatch(verb):
-        return _switch_action(words, device, verb)
-    if verb in ("set", "add") and is_settable and "=" not in words.next:
-        return _number_action(words, device, verb)
+    command = _command(words, device)
+    verb, is_settable = command.verb, device.takes("set", "value")
+    is_level = command.amount.endswith("%") and (
+        not is_settable or device.takes("set", "on", "brightness_pct")
+    )
+    if is_level or (verb in _SWITCHING and device.takes("set", "on")):
+        return _switch_actions(command, device)
+    if verb in ("set", "add") and is_settable and (command.amount or not command.members):
+        return [_number_action(command, device)]
     if verb == "block" and verb not in verbs:
         raise RulesError(f"write 'block {name}'")
+    if command.amount:
+        raise RulesError(
+            f"{name} takes no {quoted(command.amount)}; write an action, or a member as KEY=VALUE"
+        )
     if verb not in verbs and device.actions is not None:
         raise unknown("action", verb, verbs, name)
-    return _other_action(words, device, verb)
+    return [_other_action(command, device)]
 
 
 def _block(words: Words) -> list[Action]:
@@ -92,20 +105,29 @@ def _verbs(device: Known) -> list[str]:
     return list(dict.fromkeys(verbs + others))
 
 
-def _switch_action(words: Words, device: Known, verb: str) -> Action:
-    kind, brightness = _SWITCHING.get(verb, fmt.DO_ON), 0
-    if percent := _PERCENT.fullmatch(verb):
-        if not device.takes("set", "on", "brightness_pct"):
-            advice = f"; write '{device.name} set speed_pct={percent[1]}, {device.name} on'"
-            raise RulesError(f"{device.name} has no brightness" + advice * device.takes("set", "speed_pct"))
-        if (brightness := int(percent[1])) > 100:
-            raise RulesError(f"{verb}: the brightness must be from 0% to 100%")
-        kind = fmt.DO_ON if brightness else fmt.DO_OFF
-    if not words.accept("for"):
-        if words.next not in ("", ",", "and"):
-            words.end("for")
+def _switch_actions(command: Command, device: Known) -> list[Action]:
+    """Other members, such as a color, are set before the level."""
+    members = [_other_action(Command("set", "", command.members, ""), device)] if command.members else []
+    return [*members, _switch_action(command, device)]
+
+
+def _level_argument(command: Command, device: Known) -> int:
+    """For a percentage. It is 0 for "off"."""
+    member = "brightness_pct" if device.actions is None else _outputs.percent_member(device.actions)
+    if not device.takes("set", "on", member):
+        raise RulesError(f"{device.name} has no brightness or speed")
+    if (percent := command.percent) is None:
+        raise RulesError(f"write a whole percentage, as in '{device.name} 40%'")
+    return percent | fmt.ON_SETS_SPEED if percent and member == "speed_pct" else percent
+
+
+def _switch_action(command: Command, device: Known) -> Action:
+    verb = command.amount or command.verb
+    brightness = _level_argument(command, device) if command.amount else 0
+    kind = _SWITCHING.get(verb, fmt.DO_ON if brightness else fmt.DO_OFF)
+    if not (typed := command.duration):
         return Action(kind, device.name, verb, brightness)
-    typed, limit_ms = words.next, words.duration()
+    limit_ms = duration(typed)
     if kind == fmt.DO_OFF:
         raise RulesError(
             f"'off' has no time limit; write '{device.name} off, wait {typed}, {device.name} on'"
@@ -117,7 +139,10 @@ def _switch_action(words: Words, device: Known, verb: str) -> Action:
     return Action(kind, device.name, f"{verb} for {typed}", brightness, limit_ms)
 
 
-def _number_action(words: Words, device: Known, verb: str) -> Action:
+def _number_action(command: Command, device: Known) -> Action:
+    verb, words = command.verb, Words(command.amount.removesuffix("%"), {})
+    if command.members or command.duration or not command.amount:
+        raise RulesError(f"'{verb}' takes one number, as in '{device.name} {verb} 21.5'")
     thousandths = words.number()
     value = thousandths / 1000 if thousandths % 1000 else thousandths // 1000
     if verb == "add" and "add" in (device.actions or ()):  # the driver then stops at its limits
@@ -130,12 +155,12 @@ def _number_action(words: Words, device: Known, verb: str) -> Action:
     return Action(fmt.DO_SEND, device.name, f"set {value}", _body({"action": "set", "value": value}))
 
 
-def _other_action(words: Words, device: Known, verb: str) -> Action:
+def _other_action(command: Command, device: Known) -> Action:
+    verb, members = command.verb, list(command.members)
+    if command.duration:
+        members.append(("for_s", str(duration(command.duration) / 1000)))
     body: Obj = {"action": verb}
-    while words.next not in ("", ","):
-        key, equals, value = words.take("").partition("=")
-        if not equals:
-            raise RulesError(f"{quoted(key)}: write the members of an action as KEY=VALUE")
+    for key, value in members:
         if device.actions is not None and key not in device.actions[verb]:
             raise unknown("member", key, device.actions[verb], f"the action {verb}")
         if key in body:
@@ -147,7 +172,7 @@ def _other_action(words: Words, device: Known, verb: str) -> Action:
         body[key] = _outputs.member_value(value.strip('"'), kind)
         if options and body[key] not in options:
             raise unknown("option", body[key], options, f"{device.name}.{key}")
-    if verb == "set" and device.is_built_in and device.takes("set", "on", "color"):
+    if verb == "set" and device.is_built_in and "." not in device.name and device.takes("set", "on", "color"):
         body["rule"] = "set color"  # without a name, it would be a manual command
     return Action(fmt.DO_SEND, device.name, verb, _body(body), fmt.SEND_IS_OFF * _is_off(body, device))
 

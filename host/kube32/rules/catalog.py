@@ -40,14 +40,16 @@ class Known:
         if name == _outputs.MAIN:
             return self
         may_dim = name in self.dimmable or self.actions is None
+        any_feature = {"set": {f"{name}_{key}": None for key in _outputs.FEATURES}}
+        actions = any_feature if self.actions is None else self.actions
         return replace(
             self,
             name=f"{self.name}.{name}",
             config=_outputs.settings_of(self.config, name, is_main=name == self._main_output),
             readings={"on": "bool"},
-            actions=_outputs.DIMMER_ACTIONS if may_dim else _outputs.ACTIONS,
+            actions=_outputs.actions_of(name, actions, is_dimmable=may_dim),
             has_control=True,
-            entities={"on": _mapping(self.entities.get(name))},
+            entities={"on": _mapping(self.entities.get(name))} | _outputs.features_of(name, self.entities),
             outputs=(),
         )
 

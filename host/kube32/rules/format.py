@@ -31,6 +31,8 @@ TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
 DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT, DO_BLOCK, DO_OVERRIDE = range(8)
 # The argument of an `off` that ends an `on` of its own sequence, and so suspends no hold.
 OFF_ENDS_OWN: Final = 1
+# In the argument of an `on`, this bit makes the percentage a fan's speed instead of a brightness.
+ON_SETS_SPEED: Final = 128
 # The value of a DO_SEND that turns something off, so that a dropped sequence still sends it.
 SEND_IS_OFF: Final = 1
 ACTION_KIND, ACTION_LAST = 7, 8

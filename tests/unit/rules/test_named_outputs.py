@@ -6,11 +6,12 @@ import struct
 from urllib.parse import urlsplit
 
 import pytest
-from tests.devices.drivers import DIMMERS, GARDEN, dimmer_levels
+from tests.devices.drivers import DIMMERS, FANS, GARDEN, dimmer_levels
 from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 
 from kube32.cli._entity_checks import unguarded
+from kube32.cli.device_actions import action_of
 from kube32.rules import RulesError, objects
 
 SET = {"action": "set"}
@@ -93,6 +94,38 @@ def test_a_rule_dims_a_named_output(monkeypatch):
     assert dimmer_levels(rig.driver) == (40, 0)
     rig.run(4)
     assert dimmer_levels(rig.driver) == (0, 0)
+
+
+def test_rules_hold_and_time_the_speeds_of_fans(monkeypatch):
+    monkeypatch.setitem(GARDEN, "python", FANS["python"])
+    for member in ("speed_pct", "lawn_speed_pct"):
+        monkeypatch.setitem(DESCRIPTION["actions"]["set"], member, "number")
+    rig = Garden("""
+        rules:
+        - {while: pir.detected, then: garden 40%}
+        - {when: button.pressed, then: "garden 100% for 3s, garden.lawn 70% for 3s"}
+    """)
+    rig.set("pir", detected=True)
+    assert dimmer_levels(rig.driver) == (40, 0)
+    rig.click()
+    assert dimmer_levels(rig.driver) == (100, 70)
+    rig.run(4)
+    assert dimmer_levels(rig.driver) == (40, 0)
+    rig.set("pir", detected=False)
+    assert dimmer_levels(rig.driver) == (0, 0)
+    assert not any("manual" in line or "failed" in line for line in rig.log)
+
+
+@pytest.mark.parametrize(
+    "command", ["mode=dry", "set mode=dry", "-2.5", "set 18", "40%", "add -1", "show text=hi for 10s"]
+)
+def test_a_rule_sends_what_the_command_line_sends(command):
+    actions = {"set": {"mode": "string", "value": "number"}, "add": {"value": "number"}}
+    actions["show"] = {"text": "string", "for_s": "s"}
+    described = {"garden": {"readings": {}, "actions": actions}}
+    rules = compiled(f"rules: [{{when: door.open, then: garden {command}}}]", [*DEVICES, OWN], described)
+    word, *members = command.split()
+    assert json.loads(rules.rule_set.rules[0].actions[0].argument) == action_of(word, members, actions)
 
 
 def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():

@@ -13,6 +13,8 @@ from kube32.cli.testing import fields
 from kube32.formats.duration import duration_ms
 from kube32.formats.objects import Obj
 from kube32.formats.yaml_io.nodes import error_at
+from kube32.rules import _commands
+from kube32.rules.model import RulesError
 
 _OPERATORS: dict[str, Callable[[Any, Any], bool]] = {
     "==": operator.eq,
@@ -23,7 +25,7 @@ _OPERATORS: dict[str, Callable[[Any, Any], bool]] = {
     "<": operator.lt,
     ">": operator.gt,
 }
-_CONDITION = re.compile(rf"([a-z0-9-]+)\.(\w+) *({'|'.join(_OPERATORS)}) *([^ =<>].*)", re.ASCII)
+_CONDITION = re.compile(rf"([a-z0-9-]+)\.([\w-]+) *({'|'.join(_OPERATORS)}) *([^ =<>].*)", re.ASCII)
 _NUMBER = re.compile(r"-?[0-9]{1,15}(?:\.([0-9]{1,9}))?")
 _WORDS = {"true": True, "on": True, "false": False, "off": False, "null": None}
 
@@ -72,13 +74,19 @@ def read_click(node: yaml.Node, _: Path) -> tuple[str, Click]:
     return target, Click("", int(target)) if re.fullmatch("[0-9]{1,2}", target) else Click(target)
 
 
+def _is_command(words: list[str]) -> bool:
+    try:
+        limit = _commands.parse(words).duration
+    except RulesError:
+        return False
+    return not limit or bool(duration_ms(limit))
+
+
 def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:
     """The step's summary and action. Raises YamlError."""
     written = fields.text(node, "device")
-    words = written.split()
-    if len(words) == 4 and words[2] in ("for", "--for") and (milliseconds := duration_ms(words[3])):
-        words[2:] = [f"for_s={milliseconds / 1000}"]
-    if len(words) < 2 or not all("=" in member for member in words[2:]):
+    words = ["for" if word == "--for" else word for word in written.split()]
+    if len(words) < 2 or not _is_command(words[1:]):
         raise error_at(node, 'device takes a name and an action, such as "valve on for 5s" or "setpoint 21"')
     return written, Operate(words[0], words[1], tuple(words[2:]))
 

@@ -15,7 +15,7 @@ import orjson
 
 from kube32.cli import board_actions, checkpoints, rollout
 from kube32.cli.cluster import Cluster
-from kube32.cli.device_actions import _act, _addressed, action_of, usage_of
+from kube32.cli.device_actions import _operate
 from kube32.cli.devices import readings_text
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _simulation
@@ -420,12 +420,9 @@ class Steps:
     async def _operate(self, step: Operate) -> None:
         device = self._device(step.device.partition(".")[0])
         try:
-            targets, actions = await _addressed(device, step.device, step.word)
+            await _operate(device, step.device, [step.word, *step.members])
         except CliError as error:
             raise CliError(str(error), 1) from None
-        if (action := action_of(step.word, step.members, actions)) is None:
-            raise CliError(f"the actions of {step.device} are: {', '.join(usage_of(actions)) or 'none'}", 1)
-        await _act(targets, step.device, action)
 
     async def _click(self, click: Click) -> None:
         """A Device's pin is held until its driver has noticed, however busy this computer is."""

@@ -1,0 +1,58 @@
+"""The syntax of a command to a Device, for rules, `devices set` and test.yaml (docs/reference/rules.md)."""
+
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from kube32.rules.model import RulesError, nearest, quoted, unknown
+
+_AMOUNT = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)%?")
+_PERCENT = re.compile(r"([0-9]{1,9})%")
+
+
+@dataclass(frozen=True, slots=True)
+class Command:
+    """[VERB] [AMOUNT] [KEY=VALUE]... [for DURATION], each as it was written. The default verb is `set`."""
+
+    verb: str
+    amount: str
+    members: tuple[tuple[str, str], ...]
+    duration: str
+
+    @property
+    def percent(self) -> int | None:
+        """The level in a command such as `40%`. Raises RulesError."""
+        found = _PERCENT.fullmatch(self.amount)
+        if not found or self.verb != "set":
+            return None
+        if int(found[1]) > 100:
+            raise RulesError(f"{self.amount}: the brightness must be from 0% to 100%")
+        return int(found[1])
+
+
+def parse(words: Sequence[str], actions: Collection[str] = ()) -> Command:
+    """`words` follow the Device's name. A driver's `actions` may look like an amount. Raises RulesError."""
+    rest = list(words)
+    lacks_verb = rest[0] not in actions and ("=" in rest[0] or _AMOUNT.fullmatch(rest[0]))
+    verb = "set" if lacks_verb else rest.pop(0)
+    has_amount = verb in ("set", "add") and rest and "=" not in rest[0] and rest[0] != "for"
+    amount = rest.pop(0) if has_amount else ""
+    members, duration = [], ""
+    while rest:
+        word = rest.pop(0)
+        key, equals, value = word.partition("=")
+        if key and equals:
+            members.append((key, value))
+        elif word != "for":
+            raise _surplus(word)
+        elif duration:
+            raise RulesError("'for' is given twice")
+        elif not rest or not (duration := rest.pop(0)):
+            raise RulesError("expected a duration such as 5m after 'for'")
+    return Command(verb, amount, tuple(members), duration)
+
+
+def _surplus(word: str) -> RulesError:
+    if nearest(word, ["for"]):
+        return unknown("word", word, ["for"])
+    return RulesError(f"unexpected {quoted(word)}; write a member as KEY=VALUE, or a time limit as 'for 5m'")
