@@ -231,6 +231,49 @@ DIMMERS = {
     }
     """,
 }
+# Two fans with speeds: the main output, and `lawn`. They send their levels as DIMMERS do.
+FANS = {
+    "python": """
+    from kube32 import driver
+    uart, speeds = driver.uart(), {"speed_pct": 100, "lawn_speed_pct": 100}
+    driver.entity("on", "fan")
+    driver.readings(speed_pct="%", lawn_speed_pct="%")(lambda: speeds)
+    driver.output(lambda on: uart.write(bytes((0, on * speeds["speed_pct"]))))
+    driver.outputs("lawn", type="fan")(lambda _, on: uart.write(bytes((1, on * speeds["lawn_speed_pct"]))))
+    driver.action("set", speed_pct=int, lawn_speed_pct=int)(speeds.update)
+    """,
+    "c": r"""
+    #define HAS_OUTPUT
+    #define HAS_ACTIONS
+    #define OUTPUT_NAMES "lawn"
+    #define OUTPUT_TYPE "fan"
+    #define OUTPUT_FEATURES "lawn_speed_pct"
+    #define SPEEDS "\"speed_pct\":\"number\",\"lawn_speed_pct\":\"number\""
+    #define DESCRIPTION "\"readings\":{" SPEEDS "},\"actions\":[{\"action\":\"set\"," SPEEDS "}]"
+    #include "runtime/sensor.h"
+    static char speeds[] = {100, 100};
+    static const char *measure(void) { return 0; }
+    static void put_readings(void) {
+        put_number("\"speed_pct\":", speeds[0]);
+        put_number(",\"lawn_speed_pct\":", speeds[1]);
+    }
+    static const char *drive(char fan, int on) {
+        return esp32_uart_write(1, (char[]){fan, on ? speeds[(int)fan] : 0}, 2) < 0 ? "failed" : 0;
+    }
+    static const char *set_level(uint32_t on) { return drive(0, on); }
+    static const char *set_output(uint32_t index, int on) { return drive(1 + index, on); }
+    static const char *act(Text body) {
+        for (int fan = 0; fan < 2; fan++) {
+            const Text value = member_named(body, fan ? "lawn_speed_pct" : "speed_pct");
+            if (value.at && !(real_of(value) <= 100))
+                return "refused";
+            if (value.at)
+                speeds[fan] = real_of(value);
+        }
+        return 0;
+    }
+    """,
+}
 
 
 def dimmer_levels(device):

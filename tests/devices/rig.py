@@ -38,6 +38,7 @@ class Driver(Stored, Running):
     """
 
     limits = ("esp32.io/uart-1",)
+    too_large = -7
 
     def __init__(self, kind, *, env=(), memory=96 << 10, code=None, **config):
         self._code = code
@@ -68,7 +69,7 @@ class Driver(Stored, Running):
         return {
             "k32_env_get": lambda *a: usual(*a) or -1,
             "k32_mem_stats": self._report_memory,
-            "k32_publish": lambda *a: usual(*a) if a[3] <= self.may_take else -7,
+            "k32_publish": lambda *a: usual(*a) if a[3] <= self.may_take else self.too_large,
             "k32_exit": self._exit,
             "esp32_get_time_us": lambda: int(1e6 * self.now),
         }.get(name, usual)
@@ -136,10 +137,15 @@ class Board(Driver):
         return "".join(str(int(self.board.pins[number].level)) for number in (1, 4, 5))
 
 
-async def turn_off(device, monkeypatch):
+def remote_for(device, monkeypatch):
     async def send(_, method, path, body=None):
         device.request(f"{method} /{path}", body and json.loads(body))
         return device.status, device.reply
 
     monkeypatch.setattr(RemoteDevice, "_send", send)
+    return RemoteDevice(None, {})
+
+
+async def turn_off(device, monkeypatch):
+    remote_for(device, monkeypatch)
     return await _outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})

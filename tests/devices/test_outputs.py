@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from kube32.cli._entity_checks import problems, unprotected, unserved
-from kube32.cli.device_actions import _act, _addressed, action_of
+from kube32.cli.device_actions import _act, _addressed, _operate, action_of
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
@@ -14,7 +14,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.formats._entities import Description
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
-from tests.devices.rig import Board, turn_off
+from tests.devices.rig import Board, remote_for, turn_off
 from tests.python.cluster import write
 from tests.python.rig import Exit, Pod, http_server
 
@@ -38,6 +38,13 @@ FAN = (
         pins[1](on and values["speed_pct"] > 50)
         led[0] = (9 * on, 0, 0)
         led.write()
+"""
+)
+NAMED_FAN = (
+    PINS
+    + """
+    driver.outputs("vent", type="fan")(lambda index, on: pins[0](on))
+    driver.action("set", vent_speed_pct=int)(lambda vent_speed_pct: None)
 """
 )
 FREEZER = """
@@ -97,6 +104,93 @@ def test_a_declared_output_gets_the_members_of_a_command_in_one_call():
     device = Board(GARDEN["declared"], env=NO_BUS)
     device.send(SET, lawn=True, beds=False)
     assert device.log == ["beds lawn"]
+
+
+@pytest.mark.parametrize("limited", ["lawn", "beds"])
+def test_the_node_ends_the_limit_of_outputs_that_one_command_has_turned_on(garden, limited):
+    other = {"lawn": "001", "beds": "010"}[limited]
+    device = Board(garden, all_max_on_s=4, **{f"{limited}_max_on_s": 1})
+    device.send(SET, lawn=True, beds=True)
+    device.run(3)
+    assert device.levels == other
+    device.now += 2  # the driver hangs
+    assert device.levels == "000"
+    device.run(1)
+    device.send(SET, lawn=True, beds=True)
+    device.now += 2
+    assert device.levels in (other, "000")
+    device.run(0.2)
+    readings = device.request("GET /")["readings"]
+    assert device.levels == f"0{readings['lawn']:d}{readings['beds']:d}"
+
+
+def test_a_pulse_does_not_end_an_output_of_the_same_command(garden):
+    device = Board(garden)
+    device.send(ON, lawn=True, for_s=0.05)
+    device.now += 2
+    assert device.levels == "010"
+
+
+def test_the_node_never_turns_on_what_a_shared_command_has_turned_off():
+    device = Board(GARDEN["declared"] + "pins[1](1)", env=NO_BUS)
+    device.run(2)
+    device.send(SET, lawn=False, beds=True, for_s=1)
+    device.now += 3
+    assert device.levels[1] == "0"
+
+
+def test_the_node_stops_a_common_pump_with_the_last_valve():
+    valves = "driver.outputs('a', 'b')(lambda at, on: (pins[1 + at](on), pins[0](pins[1]() or pins[2]())))"
+    device = Board(f"{PINS}    {valves}")
+    device.send(SET, a=True)
+    device.send(SET, b=True, for_s=2)
+    device.send(SET, a=False)
+    assert device.levels == "101"
+    device.now += 3
+    assert device.levels == "000"
+
+
+def test_a_report_that_a_board_refuses_for_its_size_is_announced(monkeypatch):
+    monkeypatch.setattr(Board, "too_large", -11)
+    device = Board(PINS + "    driver.readings(note='text')(lambda: {'note': 'ü' * 600})")
+    device.run(1)
+    assert device.events[-1] == {"ok": True, "more": True}
+
+
+@pytest.mark.parametrize("command", ["a.lawn off for ever", "a.all off other=1", "a lawn=off other=1"])
+async def test_a_faulty_command_still_sends_its_off(command, monkeypatch):
+    remote = remote_for(device := Board(GARDEN["python"]), monkeypatch)
+    await _operate(remote, "a.lawn", ["on", "for", "5m"])
+    assert device.levels == "010"
+    name, *words = command.split()
+    with pytest.raises(CliError, match="was sent"):
+        await _operate(remote, name, words)
+    assert device.levels == "000"
+
+
+@pytest.mark.parametrize("language", drivers.FANS)
+async def test_the_speed_of_a_named_output_is_applied_and_restored(language, monkeypatch):
+    source = drivers.FANS[language]
+    device = Board(drivers.compile_c(lambda _: source) if language == "c" else source, all_restore="true")
+    remote = remote_for(device, monkeypatch)
+    for command, levels in (
+        ("a.lawn 40%", (0, 40)),
+        ("a 20%", (20, 40)),
+        ("a.lawn speed_pct=50", (20, 50)),
+        ("a speed_pct=30 lawn_speed_pct=60", (30, 60)),
+    ):
+        name, *words = command.split()
+        await _operate(remote, name, words)
+        assert drivers.dimmer_levels(device) == levels
+    assert drivers.dimmer_levels(device.restarted(all_restore="true")) == (30, 60)
+    for speed in ("fast", "fast" * 99):
+        device.send(SET, lawn=True)
+        device.request("POST /outputs/lawn", OFF | {"speed_pct": speed})
+        assert (device.status, drivers.dimmer_levels(device)) == (400, (30, 0))
+    if language == "c":
+        description = await remote.description()
+        assert [*unserved(description)] == []
+        assert next(unserved(description | {"features": []})).partition("; add ")[2] + "\n" in source
 
 
 def test_saved_levels_follow_the_names(garden):
@@ -168,6 +262,7 @@ async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(
     ("source", "action"),
     [
         (FAN, ON | {"speed_pct": 20}),
+        (NAMED_FAN, SET | {"vent": True, "vent_speed_pct": 20}),
         (GARDEN["declared"], ON | {"lawn": True}),
         (
             PINS + "    driver.outputs(*('zone%d' % n for n in range(16)))(lambda n, on: n or pins[0](on))",
@@ -177,7 +272,7 @@ async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(
         (drivers.PYTHON["python-cover-declared-bus"], {"action": "open"}),
         (drivers.PYTHON["python-light"], ON | {"brightness_pct": 20}),
     ],
-    ids=["fan", "declared", "sixteen", "climate", "cover", "light"],
+    ids=["fan", "named fan", "declared", "sixteen", "climate", "cover", "light"],
 )
 def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, action, tmp_path):
     entry = "{driver: own.py, i2c: {address: 72}, pins: {pin: 1}, config: {all.restore: true}}"
@@ -233,9 +328,37 @@ def test_a_program_switches_an_output_by_a_condition_while_its_sensor_fails(kind
         assert (pod.log[0], device.is_on) == (str({"on": is_on}), is_on)
 
 
+def program_beside(device, host, source):
+    def respond(call):
+        method, url, _, body = call
+        if urlsplit(url).hostname != host:
+            return -2, b""
+        device.request(f"{method} {urlsplit(url).path}", json.loads(body or "null"))
+        return device.status, device.reply
+
+    return Pod(f"from kube32 import Device\n{source}", k32_http_call=http_server([], respond))
+
+
+@pytest.mark.parametrize("host", ["example.com", "shed.lan", "a.example.com"])
+def test_a_dot_still_names_an_outside_host(host):
+    program_beside(device := Board("switch"), host, f"Device('{host}').set(on=True)")
+    assert device.is_on
+
+
+def test_a_program_reads_all_outputs_and_turns_them_off(garden):
+    device = Board(garden)
+    device.send(ON, beds=True)
+    source = "all = Device('a.all')\nprint(sorted(all.read().items()))\nall.set(on=False, for_s=5)"
+    pod = program_beside(
+        device, "a", source + "\ntry: all.set(on=True)\nexcept OSError as error: print(error)"
+    )
+    assert (pod.log[0], device.levels) == ("[('beds', True), ('lawn', False), ('on', True)]", "000")
+    assert "takes only on=False" in pod.log[1]
+
+
 def test_a_dot_still_names_a_namespace_also_after_that_device_was_stopped():
     calls, report = [], (200, b'{"ok":true,"readings":{}}')
-    replies = [(-2, b""), (404, b""), report, report]
+    replies = [(-2, b""), (404, b""), (200, b"<html>"), report, report]
     source = """
         from kube32 import Device
         fan = Device("fan.shop")
@@ -246,7 +369,7 @@ def test_a_dot_still_names_a_namespace_also_after_that_device_was_stopped():
         fan.set(on=True)
     """
     pod = Pod(source, k32_http_call=http_server(calls, lambda _: replies.pop(0)))
-    assert pod.log[0] == "device fan.shop: fan has no output shop"
+    assert pod.log[0] == "device fan.shop: fan is not running or has no output shop"
     assert [url for method, url, *_ in calls if method == "POST"] == ["http://fan.shop.svc/"]
 
 
@@ -265,7 +388,12 @@ async def test_a_named_output_is_dimmed_and_restored(language, monkeypatch):
         targets, actions = await _addressed(remote, name, word)
         await _act(targets, name, action_of(word, [], actions))
         assert drivers.dimmer_levels(device) == levels
-    assert "dims only" in next(problems(Description.of_remote(await remote.description())))
+    described = Description.of_remote(await remote.description())
+    assert ([*problems(described)], described.controls()["beds_brightness_pct"]["max"]) == ([], 100)
+    assert device.send(SET, lawn=True, lawn_brightness_pct=7)["readings"]["lawn_brightness_pct"] == 7
+    for percent, status, level in ((30, 200, 30), (101, 400, 30), ("very bright", 400, 30), (0, 200, 0)):
+        device.send(SET, lawn_brightness_pct=percent)
+        assert (device.status, drivers.dimmer_levels(device)) == (status, (level, 0))
     assert not device.send(SET, beds=True, brightness_pct=5)["ok"]
     device.send(SET, beds=True)
     device = device.restarted(all_restore="true")

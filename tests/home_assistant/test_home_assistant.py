@@ -80,10 +80,13 @@ SHED = {
         from kube32 import driver
         from machine import Pin
         pins = [Pin(number, Pin.OUT, value=0) for number in (4, 5, 6, 7, 15, 16)]
-        values = {"mode": "off", "target_c": 20, "temperature_c": 18, "state": "open"}
-        driver.readings(mode="text", target_c="C", temperature_c="C", state="text", wind="")(lambda: values)
+        values = {"mode": "off", "target_c": 20, "temperature_c": 18, "state": "open", "lamp_color": "#ffffff"}
+        driver.readings(mode="text", target_c="C", temperature_c="C", state="text", wind="", lamp_color="text")(
+            lambda: values)
         driver.output(pins[0])
-        driver.outputs("pump", "lawn", "lamp")(lambda index, on: pins[1 + index](on))
+        driver.outputs("pump", "lawn")(lambda index, on: pins[1 + index](on))
+        driver.outputs("lamp", dimmable=True)(lambda index, level: pins[3](level))
+        driver.outputs("vent", type="fan", dimmable=True)(print)
         for name, kind in (("on", "fan"), ("lawn", "valve"), ("lamp", "light")):
             driver.entity(name, kind)
         driver.entity("mode", "climate", options=["off", "heat"])
@@ -91,7 +94,7 @@ SHED = {
         for name, state in (("open", "opening"), ("close", "closing"), ("stop", "stopped")):
             driver.action(name)(lambda state=state: (pins[5](state != "stopped"), values.update(state=state)))
 
-        @driver.action("set", mode=str, target_c=int)
+        @driver.action("set", mode=str, target_c=int, lamp_color=str)
         def change(**members):
             values.update(members)
             pins[4](values["mode"] == "heat")
@@ -299,6 +302,7 @@ async def operate_declared_types(hass):
         ("cover.box", "stop_cover", {}, "open", {"current_position": 40}),
         ("cover.box", "set_cover_position", {"position": 75}, "open", {"current_position": 75}),
         ("climate.box", "set_hvac_mode", {"hvac_mode": "cool"}, "cool", {"min_temp": 16}),
+        ("climate.box", "set_temperature", {"temperature": (71 - 32) / 1.8}, "cool", {"temperature": 21.5}),
         ("climate.box", "set_fan_mode", {"fan_mode": "high"}, "cool", {"fan_mode": "high"}),
     ):
         await hass.operate(entity, service, **data)
@@ -327,6 +331,10 @@ async def test_each_type_of_output_is_turned_off_while_its_sensor_is_unplugged(h
         await hass.shows("cover.shed", state)
     await hass.operate("climate.shed", "set_temperature", temperature=(75 - 32) / 1.8)
     await hass.shows("climate.shed", "off", temperature=24)
+    await hass.operate("light.shed_lamp", "turn_on", rgb_color=[255, 128, 0], brightness_pct=40)
+    await hass.shows("light.shed_lamp", "on", rgb_color=[255, 128, 0], brightness=102)
+    await hass.operate("fan.shed_vent", "set_percentage", percentage=70)
+    await hass.shows("fan.shed_vent", "on", percentage=70)
 
     cluster.cli("board", "card", "unplug", "shed")
     await hass.shows("sensor.shed_wind", "unavailable")

@@ -6,9 +6,8 @@
 #include "output_logic.h"
 #include "pin_levels.h"
 
-// WRITE_SHARED is a success that has also set other outputs, so it does not show which pins belong to this
-// one.
-enum { WRITE_DONE, WRITE_FAILED, WRITE_REFUSED, WRITE_SHARED };
+// WRITE_SHARED is a success that has also set other outputs. Each of those then reports WRITE_FOLLOWED.
+enum { WRITE_DONE, WRITE_FAILED, WRITE_REFUSED, WRITE_SHARED, WRITE_FOLLOWED };
 
 typedef struct OutputPart {
     OutputState state;
@@ -33,11 +32,15 @@ static int publish_output(OutputPart *part);
 static char *state_buffer(uint32_t bytes);
 
 enum { UNKNOWN_LEVEL = 255, SOON_MS = 50, REPORT_MS = 30000 };
+// The node resets a shared pin this long after a time limit, so only if the driver has failed to end that.
+enum { SHARED_GRACE_MS = 750 };
 
 // The outputs that have started.
 static OutputPart *first_part;
 // The levels of the pins when all outputs were last off.
 static PinLevels resting_levels;
+// The pins that may belong to several outputs, and the part of them from the last WRITE_SHARED.
+static uint64_t shared_pins, last_shared_low, last_shared_high;
 static uint8_t node_has_timers;
 
 // The output whose command is in progress, and what a failed "on" returns to.
@@ -127,11 +130,35 @@ static int start_part(OutputPart *part, Text name) {
     return output->restores && saved < NO_STATE;
 }
 
-// The node then ends a time limit even if this pod no longer runs. A time of 0 cancels that.
-NOINLINE static void set_timers(const OutputPart *part, uint32_t ms) {
-    for (uint32_t pin = 0; pin < 64 && node_has_timers; pin++)
-        if ((part->idle_low | part->idle_high) >> pin & 1)
-            k32_gpio_timeout(pin, part->idle_high >> pin & 1, ms);
+static uint64_t pins_of(const OutputPart *part) {
+    return part->idle_low | part->idle_high;
+}
+
+// The time until an output must be off, or 0.
+static uint32_t timer_ms_of(const OutputPart *part) {
+    if (!part->state.is_on)
+        return part->written != 0;
+    if (!part->state.off_at_ms)
+        return 0;
+    const int32_t left_ms = part->state.off_at_ms - k32_time_ms();
+    return left_ms > 0 ? left_ms : 1;
+}
+
+// Gives each pin the first time limit of its outputs, which the node ends even if this pod no longer runs.
+NOINLINE static void set_timers(uint64_t pins) {
+    for (; pins && node_has_timers; pins &= pins - 1) {
+        const uint32_t pin = __builtin_ctzll(pins);
+        uint32_t first_ms = 0, level = 0;
+        for (const OutputPart *part = first_part; part; part = part->next) {
+            const uint32_t ms = pins_of(part) >> pin & 1 ? timer_ms_of(part) : 0;
+            if (ms && (!first_ms || ms < first_ms))
+                first_ms = ms;
+            level |= part->idle_high >> pin & 1;
+        }
+        if (first_ms && shared_pins >> pin & 1)
+            first_ms += SHARED_GRACE_MS;
+        k32_gpio_timeout(pin, level, first_ms);
+    }
 }
 
 static void undo_command(OutputState *output) {
@@ -143,17 +170,56 @@ static void undo_command(OutputState *output) {
     output->control = before_command.control;
 }
 
+NOINLINE static void disown_pins(uint64_t pins) {
+    for (OutputPart *part = first_part; part; part = part->next) {
+        part->idle_low &= ~pins;
+        part->idle_high &= ~pins;
+    }
+}
+
 // Gives an output the pins that its write has taken from their resting level. A pin that has returned to that
 // level, such as the relay of the previous speed, must not be set again at the time limit.
 static void adopt_pins(OutputPart *part, const PinLevels *before) {
     const uint64_t raised = ~resting_levels.not_low & ~before->not_low & pin_levels.not_low;
     const uint64_t lowered = resting_levels.high & before->high & ~pin_levels.high;
-    for (OutputPart *other = first_part; other; other = other->next) {
-        other->idle_low &= ~(raised | lowered);
-        other->idle_high &= ~(raised | lowered);
-    }
+    disown_pins(raised | lowered);
     part->idle_low |= raised;
     part->idle_high |= lowered;
+    shared_pins &= ~(raised | lowered);
+    if (part->result == WRITE_SHARED) {
+        shared_pins |= raised | lowered;
+        last_shared_low = raised;
+        last_shared_high = lowered;
+    }
+}
+
+// For an output that another's write has switched.
+static void follow_shared_write(OutputPart *part, uint32_t level) {
+    if (level) {
+        part->idle_low = last_shared_low;
+        part->idle_high = last_shared_high;
+    } else if (!pins_of(part)) { // the driver had turned it on, so its "off" may look like another's "on"
+        disown_pins(last_shared_low | last_shared_high);
+        last_shared_low = last_shared_high = 0;
+    }
+}
+
+// After an "off", the pins that have returned are the output's own. Any other, such as that of a common pump,
+// belongs to the outputs that are still on.
+static void hand_over_pins(OutputPart *part) {
+    const uint64_t low = part->idle_low & pin_levels.not_low, high = part->idle_high & ~pin_levels.high;
+    part->idle_low &= ~low;
+    part->idle_high &= ~high;
+    uint64_t owned = 0;
+    for (const OutputPart *other = first_part; other; other = other->next)
+        owned |= other->state.is_on ? pins_of(other) : 0;
+    for (OutputPart *other = first_part; other; other = other->next) {
+        if (other == part || !other->state.is_on)
+            continue;
+        other->idle_low = (other->idle_low & ~part->idle_low) | (low & ~owned);
+        other->idle_high = (other->idle_high & ~part->idle_high) | (high & ~owned);
+    }
+    shared_pins |= low | high;
 }
 
 static void write_part(OutputPart *part, uint32_t level) {
@@ -166,18 +232,25 @@ static void write_part(OutputPart *part, uint32_t level) {
         resting_levels = pins;
     part->written = UNKNOWN_LEVEL;
     part->result = write_level(part, level);
-    if (part->result == WRITE_SHARED) {
-        part->result = WRITE_DONE;
+    if (part->result == WRITE_FOLLOWED) {
+        if (level != previous)
+            follow_shared_write(part, level);
     } else if (level) {
         if (!previous)
             part->idle_low = part->idle_high = 0;
         adopt_pins(part, &pins);
     } else { // another output may never be off, so "off" also shows a resting level
+        if (part->result == WRITE_SHARED)
+            last_shared_low = last_shared_high = 0;
         resting_levels.not_low &= ~(pins.not_low & ~pin_levels.not_low);
         resting_levels.high &= ~(pins.high & ~pin_levels.high);
         resting_levels.not_low |= ~pins.not_low & pin_levels.not_low;
         resting_levels.high |= ~pins.high & pin_levels.high;
     }
+    if (part->result >= WRITE_SHARED)
+        part->result = WRITE_DONE;
+    if (part->result == WRITE_DONE && previous && !level)
+        hand_over_pins(part);
     if (part->result == WRITE_DONE)
         part->written = level;
     else if (part->result == WRITE_REFUSED && level)
@@ -199,9 +272,7 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     const int is_undone = is_commanded && level && part->result != WRITE_DONE;
     if (is_undone)
         undo_command(output);
-    const int32_t left_ms = output->off_at_ms ? output->off_at_ms - k32_time_ms() : 0;
-    const int is_overdue = output->is_on ? output->off_at_ms && left_ms <= 0 : part->written != 0;
-    set_timers(part, is_overdue ? 1 : left_ms);
+    set_timers(pins_of(part) | shared_pins);
     if (output->is_unsaved) {
         const int32_t error = save_state(part);
         output->is_unsaved = error < 0;
@@ -234,9 +305,23 @@ static const char *command_part(OutputPart *part, const Text *members) {
     return 0;
 }
 
+// If the driver has missed a time limit, the node has also cut off the outputs that share those pins.
+static void end_shared_outputs(const OutputPart *part) {
+    const uint64_t off_at_ms = part->state.off_at_ms;
+    if (!node_has_timers || !off_at_ms || (uint64_t)k32_time_ms() < off_at_ms + SHARED_GRACE_MS)
+        return;
+    for (OutputPart *other = first_part; other; other = other->next)
+        if (other->state.is_on && pins_of(other) & pins_of(part)) {
+            other->state.off_at_ms = off_at_ms;
+            other->state.is_unsaved |= other->state.restores;
+        }
+}
+
 // As tick_output, for all outputs.
 static int tick_parts(void) {
     int is_soon = 0;
+    for (const OutputPart *part = first_part; part; part = part->next)
+        end_shared_outputs(part);
     for (OutputPart *part = first_part; part; part = part->next)
         is_soon |= tick_output(&part->state);
     return is_soon;

@@ -10,10 +10,24 @@
 #define FEATURES_MARK "\0out:features"
 #define SET_ACTION "{\"action\":\"set\","
 
-// Those before FEATURE_MODE belong to the main output, and the others to a climate.
-static const char *const feature_names[] = {"speed_pct", "preset",   "color",   "effect",
-                                            "mode",      "target_c", "fan_mode"};
-enum { FEATURE_MODE = 4, FEATURE_COUNT = 7, FEATURE_BYTES = 40, SET_ACTION_BYTES = 96 };
+// Those before FEATURE_MODE belong to the main output, and the next three to a climate. The others have the
+// name of their output as a prefix.
+static const char *const feature_names[] = {
+    "speed_pct",     "preset", "color", "effect", "mode", "target_c", "fan_mode",
+#ifdef OUTPUT_FEATURES
+    OUTPUT_FEATURES,
+#endif
+};
+enum {
+    FEATURE_MODE = 4,
+    FIRST_NAMED_FEATURE = 7,
+    FEATURE_COUNT = sizeof feature_names / sizeof *feature_names
+};
+enum { HAS_NAMED_FEATURES = FEATURE_COUNT > FIRST_NAMED_FEATURE, FEATURE_BYTES = 40, SET_ACTION_BYTES = 96 };
+_Static_assert(FEATURE_COUNT - FIRST_NAMED_FEATURE <= 16, "OUTPUT_FEATURES has at most 16 names");
+
+// own_output.h defines this. The result is null for a name that is not valid.
+static OutputPart *owner_of_named_feature(uint32_t feature);
 
 static struct {
     uint64_t save_at_ms;
@@ -21,6 +35,8 @@ static struct {
     const OutputPart *main, *climate;
     // The latest JSON value that the driver has accepted, or "". The mode is never "off".
     char values[FEATURE_COUNT][FEATURE_BYTES];
+    // A bit for each feature that `act` has accepted since the level of its output was written.
+    uint32_t unapplied;
     uint8_t is_unsaved;
 } output_features;
 
@@ -56,6 +72,8 @@ NOINLINE static int format_set_action(char *into, const char *name, Text value) 
 }
 
 static const OutputPart *owner_of_feature(uint32_t feature) {
+    if (HAS_NAMED_FEATURES && feature >= FIRST_NAMED_FEATURE)
+        return owner_of_named_feature(feature);
     return feature < FEATURE_MODE ? output_features.main : output_features.climate;
 }
 
@@ -90,6 +108,8 @@ NOINLINE static const char *act_and_remember(Text body) {
     for (uint32_t i = 0; !refusal && i < FEATURE_COUNT; i++)
         if (given >> i & 1)
             remember_feature(i, text_from(values[i]));
+    if (!refusal)
+        output_features.unapplied |= given;
     return refusal;
 }
 
@@ -180,8 +200,9 @@ static void apply_saved_feature(uint32_t feature) {
 
 // Call it after start_part, and before the outputs get their first levels. The mode comes with such a level.
 NOINLINE static void restore_features(void) {
-    const int has_saved_state =
-        node_has_timers || is_feature_restored(0) || is_feature_restored(FEATURE_MODE);
+    int has_saved_state = node_has_timers;
+    for (uint32_t i = 0; i < FEATURE_COUNT; i++)
+        has_saved_state |= is_feature_restored(i);
     Text saved = has_saved_state ? load_features() : (Text){0};
     if (!saved.length)
         return;

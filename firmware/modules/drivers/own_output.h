@@ -25,7 +25,9 @@ enum { IS_MAIN_DIMMABLE = IS_DIMMABLE };
 #undef IS_DIMMABLE
 #define IS_DIMMABLE 1
 #endif
-#ifndef OUTPUT_TYPE
+#if !defined(OUTPUT_TYPE) && OUTPUTS_ARE_DIMMABLE
+#define OUTPUT_TYPE "light"
+#elif !defined(OUTPUT_TYPE)
 #define OUTPUT_TYPE "switch"
 #endif
 #define USAGE "send the action toggle, or set with on true or false"
@@ -37,8 +39,8 @@ enum { IS_MAIN_DIMMABLE = IS_DIMMABLE };
 // Only the driver's own `act` can take features, so other drivers get no code for them.
 #ifdef HAS_ACTIONS
 #define HAS_FEATURES 1
-#elif defined(OUTPUT_ENTITIES)
-#error "OUTPUT_ENTITIES needs HAS_ACTIONS and the function act"
+#elif defined(OUTPUT_ENTITIES) || defined(OUTPUT_FEATURES)
+#error "OUTPUT_ENTITIES and OUTPUT_FEATURES need HAS_ACTIONS and the function act"
 #else
 #define HAS_FEATURES 0
 #endif
@@ -84,6 +86,25 @@ static int is_main_output(int32_t index) {
                        : is_entity_output(index) && &output_parts[index] == output_features.climate;
 }
 
+// Writes the name that a member of a named output has on the whole Device into OUTPUT_VARIABLE_BYTES.
+NOINLINE static const char *prefixed_name(char *into, int32_t index, Text member) {
+    *into = 0;
+    append_whole(into, OUTPUT_VARIABLE_BYTES, text_from(output_names[index]));
+    append_whole(into, OUTPUT_VARIABLE_BYTES, text_from("_"));
+    append_whole(into, OUTPUT_VARIABLE_BYTES, member);
+    return into;
+}
+
+static OutputPart *owner_of_named_feature(uint32_t feature) {
+    char name[OUTPUT_VARIABLE_BYTES];
+    for (int32_t i = FIRST_NAMED; i < OUTPUT_PARTS; i++)
+        for (uint32_t plain = 0; plain < FEATURE_MODE; plain++)
+            if (text_is(text_from(feature_names[feature]),
+                        prefixed_name(name, i, text_from(feature_names[plain]))))
+                return &output_parts[i];
+    return 0;
+}
+
 static const char *call_own_action(Text body) {
     return HAS_FEATURES ? act_and_remember(body) : act(body);
 }
@@ -108,6 +129,9 @@ static uint32_t write_level(OutputPart *part, uint32_t percent) {
     mixed_command.length = 0;
     if (body.length && (write_failures[index] = call_own_action(body)))
         return WRITE_REFUSED;
+    for (uint32_t i = 0; i < FEATURE_COUNT * HAS_FEATURES; i++)
+        if (output_features.unapplied >> i & 1 && owner_of_feature(i) == part)
+            output_features.unapplied &= ~(1u << i);
     write_failures[index] = set_part(index, percent);
     if (!write_failures[index])
         return WRITE_DONE;
@@ -184,6 +208,17 @@ NOINLINE static void configure_output(int32_t index) {
                          variable_of_output(index, "CONFIG_MAX_ON_S", names[2]));
 }
 
+static void check_named_features(void) {
+    for (uint32_t i = FIRST_NAMED_FEATURE; i < FEATURE_COUNT; i++) {
+        if (owner_of_feature(i))
+            continue;
+        out_length = 0;
+        put(feature_names[i]);
+        put(" in OUTPUT_FEATURES must be an output's name with _speed_pct, _preset, _color or _effect");
+        refuse_setting();
+    }
+}
+
 // As tick_parts.
 static int tick_outputs(void) {
     if (HAS_FEATURES)
@@ -197,6 +232,7 @@ static void start_output(void) {
         return;
     for (int32_t i = 0; i < OUTPUT_PARTS; i++)
         configure_output(i);
+    check_named_features();
     for (int32_t i = 0; i < OUTPUT_PARTS; i++)
         if (is_misconfigured)
             set_part(i, 0);
@@ -246,6 +282,11 @@ static void put_levels(int32_t end) {
             put(output_names[i]);
             put("\":");
             put(is_entity_output(i) ? value_of_level(part, part->state.is_on) : switched);
+            if (can_dim(&part->state)) {
+                put(",\"");
+                put(output_names[i]);
+                put_number("_brightness_pct\":", part->state.brightness);
+            }
         }
         put(",");
     }
@@ -327,6 +368,11 @@ static void put_whole_description(void) {
         put(",\"outputs\":[]");
     if (OUTPUTS_ARE_DIMMABLE)
         put(",\"dimmable\":[]");
+    for (uint32_t i = FIRST_NAMED_FEATURE; i < FEATURE_COUNT; i++) {
+        put(i == FIRST_NAMED_FEATURE ? ",\"features\":[\"" : ",\"");
+        put(feature_names[i]);
+        put(i + 1 == FEATURE_COUNT ? "\"]" : "\"");
+    }
     for (int32_t i = OUTPUT_PARTS; i--;) {
         if (!is_entity_output(i)) {
             insert_output(SET_ACTION, i, ":\"bool\"");
@@ -379,6 +425,26 @@ static int take_level(int32_t index, Text body) {
     return text_is(value, "true") ? 1 : text_is(value, "false") ? 0 : LEVEL_ABSENT;
 }
 
+enum { PERCENT_BYTES = 8 };
+
+// Moves the brightness of each named output out of a `set`. Returns a bit for each output that it has one
+// for.
+NOINLINE static uint32_t take_brightnesses(Text body, char percents[][PERCENT_BYTES]) {
+    char name[OUTPUT_VARIABLE_BYTES];
+    uint32_t found = 0;
+    for (int32_t i = FIRST_NAMED; i < FIRST_ENTITY; i++) {
+        Text value = member_named(body, prefixed_name(name, i, text_from("brightness_pct")));
+        if (value.length >= PERCENT_BYTES &&
+            decimal_of(value) >= 0) // it only loses decimals, or stays too large
+            value.length = PERCENT_BYTES - 1;
+        percents[i][0] = 0;
+        append_whole(percents[i], PERCENT_BYTES, value);
+        found |= (uint32_t)(value.at != 0) << i;
+        erase_member(body, name);
+    }
+    return found;
+}
+
 // For a `set` that names outputs: turns them off, and then on. It sets no status if the command names none.
 static const char *set_named_outputs(Text body, Text *members, uint32_t others, int32_t *status) {
     uint32_t by_level[2] = {0}; // a bit for each output
@@ -393,8 +459,12 @@ static const char *set_named_outputs(Text body, Text *members, uint32_t others, 
         }
     }
     const uint32_t named = by_level[0] | by_level[1];
-    if (!(named >> FIRST_NAMED))
+    char percents[OUTPUT_PARTS][PERCENT_BYTES];
+    const uint32_t dimmed = OUTPUTS_ARE_DIMMABLE ? take_brightnesses(body, percents) : 0;
+    if (!((named | dimmed) >> FIRST_NAMED))
         return 0;
+    others -= __builtin_popcount(dimmed);
+    by_level[1] |= dimmed & ~named;
     const int has_main = FIRST_NAMED & named;
     if (!has_main && (members[MEMBER_ON].at || members[MEMBER_BRIGHTNESS].at))
         refusal = USAGE;
@@ -417,9 +487,12 @@ static const char *set_named_outputs(Text body, Text *members, uint32_t others, 
     const Text seconds = members[MEMBER_FOR_S], brightness = members[MEMBER_BRIGHTNESS];
     for (uint32_t level = 0; level <= 1; level++)
         for (int32_t i = 0; i < OUTPUT_PARTS; i++) {
-            members[MEMBER_ON] = text_from(level ? "true" : "false");
-            members[MEMBER_FOR_S] = has_main && i ? (Text){0} : seconds;
+            const int has_level = named >> i & 1, is_time_for_others = has_main ? i : named && !has_level;
+            members[MEMBER_ON] = has_level ? text_from(level ? "true" : "false") : (Text){0};
+            members[MEMBER_FOR_S] = is_time_for_others ? (Text){0} : seconds;
             members[MEMBER_BRIGHTNESS] = i ? (Text){0} : brightness;
+            if (dimmed >> i & 1)
+                members[MEMBER_BRIGHTNESS] = text_from(percents[i]);
             if (by_level[level] >> i & 1 && !(level && *status == 503))
                 refusal = send_to_output(i, members, refusal, status);
         }
@@ -439,7 +512,7 @@ static const char *move_cover_output(Text body, Text action, int32_t *status) {
                           status);
 }
 
-// Whether a `set` changes how the main output runs, so that its level must be written again.
+// Whether a `set` changes how its output runs, so that its level must be written again.
 static int sets_feature(Text body) {
     for (uint32_t i = 0; i < FEATURE_MODE; i++)
         if (member_named(body, feature_names[i]).at)
@@ -476,8 +549,21 @@ static const char *route_action(Text body, int32_t *status) {
     return send_to_output(0, members, refusal, status);
 }
 
+// Writes the level of each running output again whose features have changed.
+static void apply_features(int32_t *status) {
+    static const Text repetition[MEMBER_COUNT] = {{"\"set\"", 5}};
+    for (uint32_t i = 0; i < FEATURE_COUNT; i++) {
+        const OutputPart *part = output_features.unapplied >> i & 1 ? owner_of_feature(i) : 0;
+        if (part && part->state.is_on && !is_entity_output(part - output_parts))
+            send_to_output(part - output_parts, repetition, 0, status);
+    }
+    output_features.unapplied = 0;
+}
+
 static const char *act_on_output(Text body, int32_t *status) {
     const char *refusal = route_action(body, status);
+    if (HAS_FEATURES && !refusal)
+        apply_features(status);
     if (ENTITY_PARTS > 0)
         *entity_actions.for_cover = *entity_actions.for_climate = 0;
     if (HAS_FEATURES)
@@ -485,23 +571,53 @@ static const char *act_on_output(Text body, int32_t *status) {
     return refusal;
 }
 
+// Carries out a `set` for one output, with the names that its members have on the whole Device.
+NOINLINE static const char *set_with_features(int32_t index, Text body, const Text *members) {
+    int32_t status = 0;
+    char action[3 * SET_ACTION_BYTES], name[OUTPUT_VARIABLE_BYTES];
+    Text key, value;
+    int fits = 1;
+    *action = 0;
+    for (unwrap(&body, '{', '}'); body.length;) {
+        take_item(&body, ':', &key);
+        take_item(&body, ',', &value);
+        unwrap(&key, '"', '"');
+        const int is_common = text_is(key, "action") || text_is(key, "for_s") || text_is(key, "rule");
+        if (!is_common)
+            key = text_from(text_is(key, "on") ? output_names[index] : prefixed_name(name, index, key));
+        const Text pieces[] = {{*action ? ",\"" : "{\"", 2}, key, {"\":", 2}, value, {"}", !body.length}};
+        for (uint32_t i = 0; i < sizeof pieces / sizeof *pieces; i++)
+            fits &= append_whole(action, sizeof action, pieces[i]);
+    }
+    return fits ? act_on_output(text_from(action), &status)
+                : send_to_output(index, members, "the action is too long", &status);
+}
+
+static const char *post_to_output(int32_t index, Text body) {
+    Text members[MEMBER_COUNT] = {0};
+    int32_t status = 0;
+    const uint32_t others = read_output_members(body, index, members);
+    if (HAS_FEATURES && text_is(members[MEMBER_ACTION], "\"set\"") && sets_feature(body))
+        return set_with_features(index, body, members);
+    return send_to_output(index, members, others ? USAGE : 0, &status);
+}
+
 // Under /outputs/NAME, a named output responds like a Device that has nothing else.
 static int serve_output(const Request *request) {
-    Text path = request->path, members[MEMBER_COUNT] = {0};
+    Text path = request->path;
     cut(&path, '/');
     const int is_below = text_is(cut(&path, '/'), "outputs");
-    int32_t index = FIRST_NAMED, status = 0;
+    int32_t index = FIRST_NAMED;
     while (index < OUTPUT_PARTS && !text_is(path, output_names[index]))
         index++;
     if (!is_below || index == OUTPUT_PARTS)
         return 0;
     const char *error = 0;
     if (text_is(request->method, "POST"))
-        error = send_to_output(index, members, read_output_members(request->body, index, members) ? USAGE : 0,
-                               &status);
+        error = post_to_output(index, request->body);
     else if (!text_is(request->method, "GET"))
         error = "use GET or POST";
-    status = error ? 400 : output_parts[index].written == UNKNOWN_LEVEL ? 503 : 200;
+    const int32_t status = error ? 400 : output_parts[index].written == UNKNOWN_LEVEL ? 503 : 200;
     out_length = 0;
     if (status == 200) {
         put("{\"ok\":true,\"readings\":{");

@@ -38,6 +38,7 @@ _RARE = {
 }
 _OUTPUT = "kube32/_driver_switch.py"
 _OUTPUT_BYTES, _MOST_OUTPUTS = 600, 16  # the heap for each, and how many a Device can have
+_FEATURE_SUFFIXES = ("_speed_pct", "_preset", "_color", "_effect")  # as in _driver_group.py
 # What each type of entity loads, beside _OUTPUT and _driver_group.py. The key "on" is for a main fan or light.
 _PARTS_BY_TYPE = {
     **dict.fromkeys(("switch", "valve", "light", "fan"), ("outputs",)),
@@ -94,10 +95,21 @@ def _output_types(trees: Collection[ast.Module]) -> list[str]:
     return [kind for kind in found if kind in _PARTS_BY_TYPE]
 
 
+def _has_named_features(trees: Collection[ast.Module]) -> bool:
+    """Whether a member of `set` may be the speed or the color of a named output."""
+    for node in (node for tree in trees for node in ast.walk(tree)):
+        match node:
+            case ast.keyword(str(name)) | ast.Constant(str(name)) if name.endswith(_FEATURE_SUFFIXES):
+                return True
+    return False
+
+
 def _unused_parts(trees: Collection[ast.Module]) -> set[str]:
     """The modules for outputs that a driver does not load."""
     parts = {"group"}.union(*_PARTS_BY_TYPE.values())
     used = {part for kind in _output_types(trees) for part in ("group", *_PARTS_BY_TYPE[kind])}
+    if "outputs" in used and _has_named_features(trees):
+        used.add("features")
     return {f"kube32/_driver_{part}.py" for part in parts - used} | (set() if is_output(trees) else {_OUTPUT})
 
 

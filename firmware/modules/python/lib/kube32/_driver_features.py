@@ -10,15 +10,22 @@ import _k32
 import _k32driver
 from micropython import const
 
-from kube32._driver_actions import call, check, free_bus
-from kube32._driver_group import Group
+from kube32._driver_actions import call, check, free_bus, members_of
+from kube32._driver_group import FEATURES, Group
 
 if False:  # for editors
     from types import ModuleType
 
 _RETRY_MS = const(2000)
 _MARK = b"\0out:features"
-_BY_OUTPUT = {"on": ("speed_pct", "preset", "color", "effect"), "mode": ("mode", "target_c", "fan_mode")}
+_OF_CLIMATE = ("mode", "target_c", "fan_mode")
+
+
+def _keys_of(name: str) -> tuple[str, ...]:
+    """The features of the output with this name."""
+    if name == "mode":
+        return _OF_CLIMATE
+    return FEATURES if name == "on" else tuple(f"{name}_{key}" for key in FEATURES)
 
 
 def enable(driver: ModuleType) -> None:
@@ -36,22 +43,27 @@ class Features:
     def command(self, members: dict, result: tuple[int, str] | None) -> tuple[int, str] | None:
         """Completes a `set`. `result` is None if no output has taken it."""
         driver = self.driver
-        main = driver._outputs.get("on")
-        is_running = main and main.function and _k32driver.state(main)[0]
-        if not result and is_running and any(key in members for key in _BY_OUTPUT["on"]):
-            result = main.send("set", members)  # so that its function runs again
+        for name, output in driver._outputs.items():
+            is_running = output.function and _k32driver.state(output)[0]
+            if not is_running or not any(key in members for key in _keys_of(name)):
+                continue
+            if not result:
+                result = output.send("set", members)  # so that its function runs again
+            elif not result[1] and name not in members:
+                result = output.send("set", {})
         if not result and "set" in driver._actions:
             check(driver, "set", members)
             free_bus(driver)
             call(driver._actions["set"][0], **members)
             driver._due_ms, result = 0, (200, "")
         if result and not result[1]:
-            self._remember(members)
+            for name in driver._outputs:
+                self._remember(_keys_of(name), members)
         return result
 
-    def _remember(self, members: dict) -> None:
+    def _remember(self, keys: tuple[str, ...], members: dict) -> None:
         driver = self.driver
-        for key in _BY_OUTPUT["on"] + _BY_OUTPUT["mode"]:
+        for key in keys:
             if key in members and (key, members[key]) != ("mode", "off"):
                 if key in self._saved_keys and self._chosen.get(key) != members[key]:
                     self._is_unsaved = True
@@ -61,15 +73,15 @@ class Features:
 
     def add_to(self, level: dict) -> None:
         """Completes the `output` of a report whose readings fail."""
-        for name, keys in _BY_OUTPUT.items():
-            for key in keys:
+        for name in self.driver._outputs:
+            for key in _keys_of(name):
                 if name in level and key in self.driver._readings:
                     level.setdefault(key, self.driver._readings[key])
 
     def restore(self, output: object) -> None:
         """Gives the driver the saved members, before the output gets its first level."""
         driver = self.driver
-        keys = _BY_OUTPUT.get(output.name, ())
+        keys = tuple(key for key in _keys_of(output.name) if key in members_of(driver, "set"))
         if not keys or driver._variable("CONFIG_", output.key("restore")) not in ("true", "on", "1"):
             return
         self._saved_keys += keys

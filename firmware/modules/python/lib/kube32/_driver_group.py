@@ -7,6 +7,7 @@ if False:  # for editors
 
 
 _USES_DIMMABLE = const(1)  # as in _driver_switch.py
+FEATURES = ("speed_pct", "preset", "color", "effect")  # of a fan or a light
 
 
 class Group:
@@ -26,6 +27,8 @@ class Group:
 
     def start(self) -> None:
         for output in self.driver._outputs.values():
+            if output.name != "on" and not output._has_started:
+                output.find_features()
             if self.features and not output._has_started:
                 self.features.restore(output)
             output.start()

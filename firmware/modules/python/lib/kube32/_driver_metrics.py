@@ -1,7 +1,6 @@
 """GET /metrics of a driver."""
 
-import _k32
-from _k32 import resp_write
+from _k32 import resp_begin, resp_write
 
 if False:  # for editors
     from types import ModuleType
@@ -9,7 +8,7 @@ if False:  # for editors
 
 def serve(driver: ModuleType) -> None:
     report = driver._report()
-    _k32.resp_begin(200, "text/plain; version=0.0.4")
+    resp_begin(200, "text/plain; version=0.0.4")
     resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))
     for name, value in report.get("readings", {}).items():
         if value is not None and type(value) is not str:

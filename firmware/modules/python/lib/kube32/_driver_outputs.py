@@ -6,8 +6,8 @@ import _k32
 import _k32driver
 from micropython import const
 
-from kube32._driver_actions import check
-from kube32._driver_group import Group
+from kube32._driver_actions import act, check, members_of
+from kube32._driver_group import FEATURES, Group
 from kube32._driver_switch import Output
 
 if False:  # for editors
@@ -15,7 +15,9 @@ if False:  # for editors
     from types import ModuleType
 
 _MOST = const(16)
-_SHARED = const(3)  # WRITE_SHARED in output_part.h
+# The results of a write, as in output_part.h.
+_SHARED = const(3)
+_FOLLOWED = const(4)
 _USES_DIMMABLE = const(1)  # as in _driver_switch.py
 _RESERVED = ("action", "all", "for_s", "on", "rule")
 
@@ -42,6 +44,14 @@ class Named(Output):
         """A Device whose main output is restored expects the rest of its part to stay as it is."""
         if not self._has_started:
             super().start(keeps_level or self.driver._variable("CONFIG_", "restore") in ("true", "on", "1"))
+
+    def find_features(self) -> None:
+        """Call it when the driver has declared everything."""
+        settable = members_of(self.driver, "set")
+        if any(f"{self.name}_{key}" in settable for key in FEATURES):  # not in a basic library
+            from kube32._driver_features import enable
+
+            enable(self.driver)
 
     def value(self, is_on: bool) -> object:
         """A level as its reading, and as its member of `set`."""
@@ -70,6 +80,8 @@ class Named(Output):
         if not self._has_failed:
             level = report["readings"] if report["ok"] else report.setdefault("output", {})
             level[self.name] = self.value(self.is_on())
+            if _USES_DIMMABLE and self.dimmable:
+                level[self.name + "_brightness_pct"] = _k32driver.state(self)[1]
 
     def describe(self, units: dict, actions: dict) -> None:
         if units.setdefault(self.name, "bool") == "bool":
@@ -100,6 +112,8 @@ class Named(Output):
         except (ValueError, TypeError):
             return 400, "send a JSON object"
         name = str(members.pop("action", ""))
+        if name == "set" and any(key in members for key in FEATURES):
+            return act(self.driver, json.dumps(self._for_device(members)))
         known = ("on", "for_s", "rule")
         if _USES_DIMMABLE and self.dimmable:
             known += ("brightness_pct",)
@@ -109,6 +123,12 @@ class Named(Output):
             return 400, f"{name} has no member {surplus[0]}"
         _k32driver.set_timer(self.driver._tick, 0)
         return self.send(name, members)
+
+    def _for_device(self, members: dict) -> dict:
+        """The same `set`, with the names that its members have on the whole Device."""
+        names = {"on": self.name, "for_s": "for_s", "rule": "rule"}
+        renamed = {names.get(key, f"{self.name}_{key}"): value for key, value in members.items()}
+        return renamed | {"action": "set"}
 
 
 def _control_of(output: Output) -> dict:
@@ -131,6 +151,7 @@ def _handle(driver: ModuleType, head: bytes, body: bytes) -> None:
 def declare(
     driver: ModuleType, names: tuple[str, ...], type: str, function: Callable, dimmable: bool
 ) -> Callable:
+    type = type or ("light" if dimmable else "switch")
     if type not in ("switch", "valve", "light", "fan"):
         raise ValueError("the type of an output is switch, valve, light or fan")
     for index, name in enumerate(names):
@@ -147,12 +168,18 @@ def _is_free(driver: ModuleType, name: str) -> bool:
     return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(driver._outputs) < _MOST
 
 
+def _brightness_key(output: Output) -> str:
+    return "brightness_pct" if output.name == "on" else output.name + "_brightness_pct"
+
+
 def _set(driver: ModuleType, members: dict) -> tuple[int, str] | None:
     """Takes a `set` that names outputs. Those that it turns off are off even if the rest is refused."""
     levels = {}
     for name, output in driver._outputs.items():
         if (level := members.get(name) if name == "on" else output.level_in(members)) is not None:
             levels[output] = level
+        elif _USES_DIMMABLE and output.dimmable and _brightness_key(output) in members:
+            levels[output] = None
     if all(output.name == "on" for output in levels):
         if "on" not in driver._outputs and "set" not in driver._actions:
             raise ValueError("the outputs are: " + ", ".join(sorted(driver._outputs)))
@@ -168,26 +195,34 @@ def _set(driver: ModuleType, members: dict) -> tuple[int, str] | None:
 
 
 def _set_levels(driver: ModuleType, levels: dict[Output, object], members: dict) -> tuple[int, str]:
-    """`for_s` is the main output's if the command has `on`, and otherwise that of each output."""
+    """`for_s` is the main output's if the command has `on`, and otherwise that of each output.
+
+    An output whose level is None only gets a brightness.
+    """
     common = {key: members.pop(key) for key in ("for_s", "rule") if key in members}
     commands, main = {}, driver._outputs.get("on")
     for output, level in levels.items():
+        commands[output] = {}
+        if _USES_DIMMABLE and output.dimmable and _brightness_key(output) in members:
+            commands[output]["brightness_pct"] = members.pop(_brightness_key(output))
+        if level is None:
+            continue
         if type(level) is not bool:
             raise ValueError(f"{output.name} must be of type bool")
         if level and (rule := _control_of(output).get("blocked_by")):
             raise ValueError(f"blocked by {rule}")
-        commands[output] = common | {"on": level}
-        if main in levels and output is not main:
+        commands[output].update(common, on=level)
+        if levels.get(main) is not None and output is not main:
             commands[output].pop("for_s", None)
         if output.function:
             del members[output.name]
-    if main and main.dimmable and "brightness_pct" in members:
-        commands.setdefault(main, {})["brightness_pct"] = members.pop("brightness_pct")
+    if "for_s" in common and all(level is None for level in levels.values()):
+        raise ValueError("for_s needs an output that is turned on")
     check(driver, "set", members)
 
     # The driver's own action gets all its members in one call. An output that is turned on makes that call,
     # because only such a command can be refused.
-    order = sorted(commands, key=lambda output: (levels.get(output, True), output is main))
+    order = sorted(commands, key=lambda output: (levels[output] is not False, output is main))
     shared = [output for output in order if not output.function]
     leader = shared[-1] if shared else order[0]
     for output in order:
@@ -213,7 +248,7 @@ def _set_together(shared: list[Output], commands: dict[Output, dict], members: d
 
     result = leader.send("set", commands[leader], write)
     for output in () if result[1] else shared:
-        if (own := output.send("set", commands[output], lambda: _SHARED))[1]:  # its max-on-s is shorter
+        if (own := output.send("set", commands[output], lambda: _FOLLOWED))[1]:  # its max-on-s is shorter
             output.send("set", {"on": False})
             result = own
     return result

@@ -18,6 +18,7 @@ if False:  # for editors
 _ATTEMPTS = const(3)  # before a failure is reported, as in the built-in drivers
 _RETRY_MS = const(1000)
 _EVENT_RETRY_MS = const(50)
+_EVENT_BYTES = const(1024)  # a board refuses more as if it were busy
 _name = _getenv("DEVICE_NAME")
 if not _name:
     raise RuntimeError("kube32.driver works only in a Device: name this file as a driver in devices.yaml")
@@ -138,10 +139,11 @@ def output(function: Callable | None = None, *, dimmable: bool = False) -> Calla
     return register(function) if function else register
 
 
-def outputs(*names: str, type: str = "switch", dimmable: bool = False) -> Callable:
+def outputs(*names: str, type: str = "", dimmable: bool = False) -> Callable:
     """Decorates the function that sets several outputs. It gets the index of a name, and a level as for `output`.
 
-    Each is a `type` of entity: switch, valve, light or fan. Rules and commands call it DEVICE.NAME.
+    Each is a `type` of entity: switch, valve, light or fan. The default is a switch, or a light if it is `dimmable`.
+    Rules and commands call it DEVICE.NAME.
     """
     from kube32._driver_outputs import declare
 
@@ -246,7 +248,9 @@ def _tick(wait_ms: int = 0) -> None:
     if _has_news:
         topic, report = _getenv("DEVICE_TOPIC"), _report()
         try:
-            _has_news = _k32.publish(topic, _json(report)) is None
+            _has_news = _k32.publish(topic, text := _json(report)) is None
+            if _has_news and len(text.encode()) > _EVENT_BYTES:
+                raise OSError
         except OSError:  # too large, so subscribers are told to read the report
             _has_news = _k32.publish(topic, _json({"ok": report["ok"], "more": True})) is None
     _k32driver.set_timer(_tick, _EVENT_RETRY_MS if _has_news else max(0, next_ms - _k32.uptime_ms()))
