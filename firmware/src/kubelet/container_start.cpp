@@ -8,6 +8,7 @@
 #include "storage/pod_storage.hpp"
 #include "words.hpp"
 
+#include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/formats/k32s_reader.hpp"
@@ -493,6 +494,12 @@ async::Task<void> Container::admit(Run &run) {
 }
 
 void Container::tell_started() {
+    // These Events would wait in a small heap until the node connects, which is when it has the least to
+    // spare.
+    const bool is_offline = pod_.is_resumed_offline && !node_.surroundings.lease_is_fresh();
+    if (is_offline && !memory::has_free(memory::Work::prefers, limits::tls_handshake_bytes)) {
+        return;
+    }
     const wasm::Module &module = run_->module();
     pod_.tell(part(), events::Pulled, hex(module.digest), record_.image,
               static_cast<unsigned long long>(module.wasm_bytes));
