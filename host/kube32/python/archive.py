@@ -2,7 +2,7 @@
 
 An archive has a header of 12 bytes: 9 bytes of a hash, a byte of flags, and 2 zeros. Each entry has the length of
 its name in one byte, the name, its packed and unpacked sizes in 16 bits, low byte first, and a raw DEFLATE stream.
-A zero ends the list.
+A zero ends the list. The first entry may have a project's data files, which are not compressed.
 """
 
 import base64
@@ -16,6 +16,9 @@ EXITS_AT_END = 1
 """The pod exits when the main program ends. Otherwise it keeps calling the handlers."""
 SURVIVES_ERRORS = 2
 """The pod waits for another program instead of exiting."""
+_MAPS_FILES, _HAS_SCREEN, _OWNS_SCREEN = 4, 8, 16  # as in port.h
+_DATA = ".data"
+_DATA_AT = 12 + 1 + len(_DATA) + 4
 MODULE_BYTES = 0xFFFF
 PATH_BYTES = 90
 START_LINE = "[python] starting program "
@@ -33,8 +36,9 @@ def _deflated(code: bytes) -> bytes:
 
 def _packed(modules: Mapping[str, bytes], flags: int) -> bytes:
     entries = b""
-    for path, code in modules.items():
-        name, data = path.removesuffix(".py").encode() + b".mpy", _deflated(code)
+    for path, code in sorted(modules.items(), key=lambda item: item[0] != _DATA):
+        name = (path if path == _DATA else path.removesuffix(".py") + ".mpy").encode()
+        data = code if path == _DATA else _deflated(code)
         entries += bytes([len(name)]) + name + struct.pack("<HH", len(data), len(code)) + data
     return hashlib.sha256(entries).digest()[:_HASH_BYTES] + bytes([flags, 0, 0]) + entries + b"\0"
 
@@ -50,23 +54,40 @@ def program(modules: Mapping[str, bytes], flags: int = 0) -> str:
     return base64.b64encode(packed + bytes(-len(packed) % 3)).decode()
 
 
-def _names_in(annotation: str) -> list[str]:
-    """The names of a plain program's entries. Empty for any other text."""
-    names = []
+def _entries_in(annotation: str) -> dict[str, bytes]:
+    """A plain program's entries, by their names. Empty for any other text."""
+    entries = {}
     try:
         data, at = base64.b64decode(annotation[_HEADER_CHARS:], validate=True), 0
         while length := data[at]:
-            names.append(data[at + 1 : at + 1 + length].decode())
-            at += 1 + length
-            at += 4 + struct.unpack_from("<H", data, at)[0]
+            sizes_at = at + 1 + length
+            end = sizes_at + 4 + struct.unpack_from("<H", data, sizes_at)[0]
+            entries[data[at + 1 : sizes_at].decode()] = data[at:end]
+            at = end
     except (ValueError, IndexError, struct.error):
-        return []
-    return names if "main.mpy" in names else []
+        return {}
+    return entries if "main.mpy" in entries else {}
+
+
+def _names_in(annotation: str) -> list[str]:
+    return list(_entries_in(annotation))
+
+
+def _without_font(annotation: str) -> str:
+    """The same program for a node that has no space for more than ASCII."""
+    entries = _entries_in(annotation)
+    if not entries.pop("kube32/_glyphs.mpy", None):
+        return annotation
+    rest = b"".join(entries.values()) + b"\0"
+    return annotation[:_HEADER_CHARS] + base64.b64encode(rest + bytes(-len(rest) % 3)).decode()
 
 
 def for_reload(annotation: str, salt: bytes) -> str:
-    """The same program with another identity, and with SURVIVES_ERRORS as its only flag."""
-    header = hashlib.sha256(salt).digest()[:_HASH_BYTES] + bytes([SURVIVES_ERRORS, 0, 0])
+    """The same program with another identity, which outlives its errors and its end, and erases the last error."""
+    flags = flags_of(annotation) & ~EXITS_AT_END | SURVIVES_ERRORS
+    if flags & _HAS_SCREEN:
+        flags |= _OWNS_SCREEN
+    header = hashlib.sha256(salt).digest()[:_HASH_BYTES] + bytes([flags, 0, 0])
     return base64.b64encode(header).decode() + annotation[_HEADER_CHARS:]
 
 

@@ -17,25 +17,56 @@ MP_REGISTER_ROOT_POINTER(mp_obj_t last_failure);
 
 static struct {
     uint32_t keys[KINDS], counts[KINDS];
-    uint32_t kinds_seen, count, file, line;
+    uint32_t kinds_seen, count;
     uint32_t failed_s, reported_s, pause_s;
     bool has_news;
 } failures;
+
+typedef struct {
+    uint32_t file, line;
+} Place;
+
+typedef struct {
+    const mp_print_t *print;
+    size_t count;
+} Brief;
 
 static uint32_t now_s(void) {
     return k32_time_ms() / 1000;
 }
 
 // Writes one line of limited length, and ends it between two UTF-8 characters.
-static void write_brief(void *written, const char *text, size_t length) {
-    size_t *count = written;
+static void write_brief(void *data, const char *text, size_t length) {
+    Brief *brief = data;
+    size_t *count = &brief->count;
     for (size_t i = 0; i < length && *count != SIZE_MAX; i++) {
         if (++*count > MESSAGE_BYTES && (text[i] & 0xc0) != 0x80) {
             *count = SIZE_MAX;
         } else {
-            mp_plat_print.print_strn(NULL, (uint8_t)text[i] < ' ' ? " " : text + i, 1);
+            brief->print->print_strn(brief->print->data, (uint8_t)text[i] < ' ' ? " " : text + i, 1);
         }
     }
+}
+
+// Finds the innermost frame of the program's own code. The library has no line numbers, so its frames have 1.
+static __attribute__((noinline)) Place locate(mp_obj_t exception) {
+    size_t length, *entries;
+    mp_obj_exception_get_traceback(exception, &length, &entries);
+    Place place = {MP_QSTR___main__, 0};
+    for (size_t at = 0; at < length && place.line <= 1; at += TRACEBACK_WORDS) {
+        if (entries[at + 1] > place.line) {
+            place.file = entries[at];
+            place.line = entries[at + 1];
+        }
+    }
+    return place;
+}
+
+void print_briefly(const mp_print_t *print, mp_obj_t exception) {
+    const Place place = locate(exception);
+    mp_printf(print, "%q:%u: ", place.file, place.line);
+    Brief brief = {print, 0};
+    mp_obj_print_helper(&(mp_print_t){&brief, write_brief}, exception, PRINT_EXC);
 }
 
 void summarize_failures(void) {
@@ -51,25 +82,9 @@ void summarize_failures(void) {
     failures.pause_s = MIN(LONGEST_PAUSE_S, MAX(SHORTEST_PAUSE_S, 2 * failures.pause_s));
     failures.has_news = false;
     flush_log();
-    size_t written = 0;
-    const mp_print_t brief = {&written, write_brief};
-    mp_printf(&mp_plat_print, HANDLER_FAILED_PREFIX "%q:%u: ", failures.file, failures.line);
-    mp_obj_print_helper(&brief, MP_STATE_VM(last_failure), PRINT_EXC);
+    mp_print_str(&mp_plat_print, HANDLER_FAILED_PREFIX);
+    print_briefly(&mp_plat_print, MP_STATE_VM(last_failure));
     mp_printf(&mp_plat_print, " (count %u, last %u s ago)\n", failures.count, age);
-}
-
-// Finds the innermost frame of the program's own code. The library has no line numbers, so its frames have 1.
-static void locate(mp_obj_t exception) {
-    size_t length, *entries;
-    mp_obj_exception_get_traceback(exception, &length, &entries);
-    failures.file = MP_QSTR___main__;
-    failures.line = 0;
-    for (size_t at = 0; at < length && failures.line <= 1; at += TRACEBACK_WORDS) {
-        if (entries[at + 1] > failures.line) {
-            failures.file = entries[at];
-            failures.line = entries[at + 1];
-        }
-    }
 }
 
 void note_failure(mp_obj_t exception) {
@@ -77,8 +92,8 @@ void note_failure(mp_obj_t exception) {
         __builtin_memset(&failures, 0, sizeof failures);
     }
     MP_STATE_VM(last_failure) = exception;
-    locate(exception);
-    const uint32_t key = failures.line << 22 ^ failures.file << 11 ^ mp_obj_get_type(exception)->name;
+    const Place place = locate(exception);
+    const uint32_t key = place.line << 22 ^ place.file << 11 ^ mp_obj_get_type(exception)->name;
     size_t kind = 0;
     while (kind < KINDS && failures.keys[kind] != key) {
         kind++;
@@ -95,5 +110,8 @@ void note_failure(mp_obj_t exception) {
     summarize_failures();
     if (failures.count == 1) {
         log_exception(exception);
+    }
+    if (has_interacted) { // a failure in the background leaves the picture as it is
+        show_crash(exception);
     }
 }

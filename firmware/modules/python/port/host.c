@@ -69,6 +69,8 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
     if (function->grant != MP_QSTR_) { // such a call may take long
         request_check();
     }
+    has_interacted |=
+        result >= 0 && (function->grant == MP_QSTR_display || function->grant == MP_QSTR_keyboard);
     if (function->number == NUMBER_uart_write) { // an RS-485 driver must release its bus next
         extend_slice();
     }

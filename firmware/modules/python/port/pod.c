@@ -25,7 +25,8 @@ enum {
 
 MP_REGISTER_ROOT_POINTER(char *inbox);
 
-static uint32_t memory_end, flags;
+uint32_t running_flags;
+static uint32_t memory_end;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
 static int64_t files_due_ms;
 static bool is_booting;
@@ -81,7 +82,7 @@ static void start_vm(char *stack_top, size_t stack_bytes, char *heap, char *heap
 
 static void exit_pod(int32_t code) {
     flush_log();
-    if (flags & PROGRAM_SURVIVES_ERRORS) {
+    if (running_flags & PROGRAM_SURVIVES_ERRORS) {
         mp_printf(&mp_plat_print, "[python] the program has exited with code %d\n", (int)code);
         memset(MP_STATE_VM(hooks), 0, sizeof MP_STATE_VM(hooks));
         reset_schedule();
@@ -127,6 +128,9 @@ static void report(mp_obj_t exception, Severity severity) {
             note_failure(exception);
         } else {
             log_exception(exception);
+            if (severity == IS_FATAL) {
+                show_crash(exception);
+            }
         }
         nlr_pop();
     }
@@ -174,7 +178,7 @@ static void resume_main(const void *unused) {
     }
     if (!is_alive(THREAD_MAIN)) {
         flush_log();
-        if (flags & PROGRAM_EXITS_AT_END) {
+        if (running_flags & PROGRAM_EXITS_AT_END) {
             exit_pod(0);
         }
     }
@@ -192,7 +196,8 @@ static void resume_job(const void *unused) {
 }
 
 static void start_main(const void *unused) {
-    flags = program_flags();
+    running_flags = program_flags();
+    erase_crash();
     repl_archive_at = 0;
     is_booting = mp_import_stat(BOOT_PATH) == MP_IMPORT_STAT_FILE;
     load_main(is_booting ? BOOT_PATH : MAIN_PATH);

@@ -21,7 +21,13 @@ enum {
 
 // A program starts with its identity, in base64. The byte at PROGRAM_FLAGS_AT, decoded, has the flags.
 enum { PROGRAM_ID_CHARS = 16, PROGRAM_HEADER_BYTES = 12, PROGRAM_FLAGS_AT = 9 };
-enum { PROGRAM_EXITS_AT_END = 1, PROGRAM_SURVIVES_ERRORS = 2 };
+enum {
+    PROGRAM_EXITS_AT_END = 1,
+    PROGRAM_SURVIVES_ERRORS = 2,
+    PROGRAM_MAPS_FILES = 4,
+    PROGRAM_HAS_SCREEN = 8,
+    PROGRAM_OWNS_SCREEN = 16,
+};
 
 // --- modules.c
 
@@ -59,10 +65,21 @@ void forget_interned(void);
 
 // --- pod.c
 
+extern uint32_t running_flags;
 void log_exception(mp_obj_t exception);
+
+// --- crash_screen.c
+
+// Whether the running code has drawn something, or has got a key.
+extern bool has_interacted;
+void show_crash(mp_obj_t exception);
+// A node keeps the picture when a container restarts.
+void erase_crash(void);
 
 // --- failures.c
 
+// Prints the file, the line and the start of the message, as one line.
+void print_briefly(const mp_print_t *print, mp_obj_t exception);
 void note_failure(mp_obj_t exception);
 // Logs the last failure again, if that is due.
 void summarize_failures(void);

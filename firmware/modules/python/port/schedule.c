@@ -76,6 +76,7 @@ void begin_call(uint32_t slice_ms) {
     checked_ms = k32_time_ms();
     slice_end_ms = checked_ms + slice_ms;
     slice_number++;
+    has_interacted = false;
     computed_ms = extensions = 0;
     fuel = full_fuel = LEAST_FUEL;
     is_slice_over = is_in_callback = is_interrupted = false;

@@ -46,6 +46,8 @@ typedef struct _mp_dummy_t { // the name that py/modsys.c declares
 } File;
 
 enum { CLOSED = -1, LOG = -2, MOST_FILES = 4 };
+// With this as its argument `buffering`, open() takes the node's own paths: see lib/_filesystem.py.
+enum { UNMAPPED = -2 };
 
 // By descriptor. The collector does not scan this table, so it keeps no file alive.
 static File *open_files[MOST_FILES];
@@ -75,6 +77,10 @@ static mp_uint_t file_control(mp_obj_t self, mp_uint_t request, uintptr_t argume
         struct mp_stream_seek_t *seek = (struct mp_stream_seek_t *)argument;
         seek->offset = k32_fs_seek(file->descriptor, seek->offset, seek->whence);
         return result_of(seek->offset, error);
+    }
+    if (request == MP_STREAM_FLUSH && file->descriptor >= 0) { // an empty write syncs a file in flash
+        const int32_t result = k32_fs_write(file->descriptor, line, 0);
+        return result_of(result == K32_ERR_BADF ? 0 : result, error);
     }
     if (request == MP_STREAM_CLOSE && file->descriptor >= 0) {
         const int32_t result = k32_fs_close(file->descriptor);
@@ -144,6 +150,10 @@ mp_obj_t mp_builtin_open(size_t count, const mp_obj_t *positional, mp_map_t *key
     mp_arg_val_t given[MP_ARRAY_SIZE(allowed)];
     mp_arg_parse_all(count, positional, keywords, MP_ARRAY_SIZE(allowed), allowed, given);
     const char *path = mp_obj_str_get_str(given[0].u_obj), *mode = mp_obj_str_get_str(given[1].u_obj);
+    if (running_flags & PROGRAM_MAPS_FILES && given[2].u_int != UNMAPPED) {
+        const mp_obj_t files = mp_import_name(MP_QSTR__filesystem, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+        return mp_call_function_2(mp_load_attr(files, MP_QSTR_open_file), given[0].u_obj, given[1].u_obj);
+    }
     File *file = mp_obj_malloc(File, strchr(mode, 'b') ? &binary_file_type : &text_file_type);
     file->descriptor = k32_fs_open(path, strlen(path), flags_of(mode));
     if (file->descriptor == K32_ERR_MFILE) { // closes the files that the program has dropped
