@@ -16,7 +16,7 @@ from kube32_build.driver_header import driver_header
 
 from kube32._page import format as page_format
 from kube32.contract import devices
-from kube32.contract.hardware import LATIN1_FONT
+from kube32.contract.hardware import _latin1_columns
 from kube32.formats.rule_reasons import Note
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
@@ -56,11 +56,7 @@ def names() -> list[str]:
 
 def font_header() -> str:
     """The contract's font for drivers: the five columns of each glyph, with the top pixel in bit 0."""
-    columns = (
-        sum((row >> 4 - x & 1) << y for y, row in enumerate(rows))
-        for rows in LATIN1_FONT.values()
-        for x in range(5)
-    )
+    columns = _latin1_columns()
     return f"static const unsigned char font[] = {{{', '.join(map(str, columns))}}};\n"
 
 

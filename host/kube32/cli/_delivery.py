@@ -12,6 +12,7 @@ from kube32.contract import NAMES, limits_for
 from kube32.formats._programs import as_upload, is_plain, resolves_references
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, labels_of, metadata_of, name_of, node_of, spec_of, status_of
+from kube32.python import archive
 
 PLAIN_CHARS = 24 << 10
 SMALL_BOARD_PLAIN_CHARS = 4 << 10
@@ -46,6 +47,13 @@ def form_for(program: str, obj: Obj, nodes: Collection[Obj]) -> str:
     limit = SMALL_BOARD_PLAIN_CHARS if has_small_board else PLAIN_CHARS
     if len(program) <= limit:
         return program
+    if len(smaller := archive._without_font(program)) <= limit:
+        print(
+            f"kube32-cli: warning: {name_of(obj)} can draw only ASCII in size 1 until you update Kube32 on "
+            + ", ".join(sorted(map(name_of, outdated))),
+            file=sys.stderr,
+        )
+        return smaller
     blockers = {name_of(node) for node in outdated if NAMES.label_control_plane in labels_of(node)}
     if not any(map(resolves_references, candidates)):
         blockers.update(map(name_of, candidates))

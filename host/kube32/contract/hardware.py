@@ -28,3 +28,12 @@ ARROW_CODES: dict[str, int] = {
 ARROW_LETTERS: dict[int, int] = {code: ord(letter) for letter, code in ARROW_CODES.items()}
 MODIFIER_BITS: dict[str, int] = {name: 1 << bit for bit, name in enumerate(KEYBOARD.modifiers)}
 """In a prefix byte. k32_key_event has them in its second byte."""
+
+
+def _latin1_columns() -> bytes:
+    """The five columns of each glyph of LATIN1_FONT, with the top pixel in bit 0."""
+    return bytes(
+        sum((row >> 4 - x & 1) << y for y, row in enumerate(rows))
+        for rows in LATIN1_FONT.values()
+        for x in range(5)
+    )

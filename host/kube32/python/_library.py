@@ -8,6 +8,7 @@ from functools import cache
 import orjson
 
 from kube32.contract import ABI
+from kube32.contract.hardware import _latin1_columns
 from kube32.python import runtime
 from kube32.python._references import References, references_of
 
@@ -21,6 +22,7 @@ _DENIED = "_denied"  # the port imports it when a host function lacks its grant
 _MICROPYTHON_EXTRAS = {
     f"micropython.{name}" for name in ("alloc_emergency_exception_buf", "mem_info", "schedule", "?")
 }
+_GLYPHS = "kube32/_glyphs.py"
 _DRIVER = "kube32.driver"  # works only in a Device, whose program must name it
 
 
@@ -36,7 +38,17 @@ def sources() -> dict[str, str]:
     found: dict[str, str] = orjson.loads(runtime.runtime().file.with_name(runtime.SOURCES).read_bytes())
     for file in folder.rglob("*.py"):
         found[file.relative_to(folder).as_posix()] = file.read_text(encoding="utf-8")
+    found[_GLYPHS] = with_values(found[_GLYPHS], {"_FONT": _latin1_columns()})
     return found
+
+
+def with_values(source: str, values: Mapping[str, object]) -> str:
+    """Replaces the top-level assignments of these variables."""
+    lines = source.split("\n")
+    for at, line in enumerate(lines):
+        if (name := line.partition(" = ")[0]) in values:
+            lines[at] = f"{name} = {values[name]!r}"
+    return "\n".join(lines)
 
 
 @cache

@@ -28,9 +28,19 @@ def clear(color: int = BLACK) -> None:
     rect(0, 0, width, height, color)
 
 
-def text(x: int, y: int, value: object, color: int = WHITE, background: int = BLACK) -> None:
-    """Draws one line of ASCII."""
-    data = str(value).encode()
+def text(x: int, y: int, value: object, color: int = WHITE, background: int = BLACK, size: int = 1) -> None:
+    """Draws one line of Latin-1. With a `size` from 2 to 8, it is that many times as large."""
+    value = str(value)
+    data = value.encode()
+    if size != 1 or len(data) != len(value):
+        try:
+            from ._glyphs import draw
+
+            draw(x, y, value, (color, background), size)
+            return
+        except (ImportError, MemoryError):  # a program that has no space for the font still shows its ASCII
+            if size != 1:
+                raise
     for start in range(0, len(data), 64):
         _k32.display_text(x + 6 * start, y, data[start : start + 64], color, background)
 
