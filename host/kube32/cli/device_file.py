@@ -24,7 +24,7 @@ from kube32.formats.yaml_io.nodes import compose_all, error_at
 from kube32.rules.model import unknown
 from kube32.sdk import manifests
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, PYTHON_MAIN, Project
+from kube32.sdk.projects import _SETTINGS, DEVICES, PYTHON_MAIN, Project
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import
@@ -131,7 +131,7 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
     given = fields.mapping(root, file.name, load("project.yaml")["fields"])
     with _findings.tolerated():
         _check_program(given, Project(file.parent))
-    if given.keys() == {"defaults"}:
+    if given and given.keys() <= _SETTINGS:
         return []
     if "devices" not in given:
         raise error_at(root, 'the field "devices" is missing')

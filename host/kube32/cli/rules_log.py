@@ -10,8 +10,8 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client import rules as remote
 from kube32.client.polling import followed_log
-from kube32.contract import resource_of
-from kube32.formats.objects import Obj, labels_of, name_of
+from kube32.contract import NAMES, resource_of
+from kube32.formats.objects import Obj, annotation, labels_of, name_of
 from kube32.rules import LABEL, RulesError
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
@@ -60,10 +60,12 @@ def local_line(line: str, zone: tzinfo | None, prefix: str = "") -> tuple[dateti
     return moment, f"{shown:19}  {prefix}{''.join(c if c.isprintable() else '?' for c in text)}"
 
 
-def _zone(summary: Obj) -> tzinfo | None:
-    """That of the file if its rules have times, or else None for this computer's."""
+def _zone(obj: Obj) -> tzinfo | None:
+    """That of a summary of rules, or of another object of a project. None stands for this computer's."""
+    data = (obj.get("data") or {}) if LABEL in labels_of(obj) else {}
+    name = data.get("timezone") or data.get("log-timezone") or annotation(obj, NAMES.ann_timezone)
     try:
-        return ZoneInfo((summary.get("data") or {})["timezone"])
+        return ZoneInfo(name) if name else None
     except (KeyError, ValueError, OSError):
         return None
 

@@ -4,12 +4,12 @@ Topics, pins and ports count if they are constants, which `_flow` follows throug
 """
 
 import ast
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.contract import NAMES
-from kube32.python import _hardware, _silence
+from kube32.python import _hardware, _opens, _silence
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
@@ -62,9 +62,15 @@ class Needs:
     """Where a driver with a measurement reports that it has nothing new."""
     transmitter: dict[str, int] = field(default_factory=dict)
     """The carrier and the duty of an RMT whose pin is one of the Device's."""
+    opens: list[_opens.Open] = field(default_factory=list)
+    """All that live code may open. Only those in `paths` get a PVC without a setting."""
+    local_time: str = ""
+    """Where it first needs the local time."""
 
 
-def needs_of(trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = False) -> Needs:
+def needs_of(
+    trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = False, data_files: Collection[str] = ()
+) -> Needs:
     """Raises SdkError for code that cannot work in a pod."""
     for file, tree in trees.items():
         for node in nodes_of(tree, file == main):
@@ -83,10 +89,20 @@ def needs_of(trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = 
         if name == "kube32.driver.readings":
             needs.silence = _silence.place_of(call, trees[call.file])
         if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
-            _open(needs, call, main.parent)
+            _open(needs, call, main.parent, data_files)
+        if name in _opens.FUNCTIONS and call.is_live:
+            needs.opens += _opens.opens_of(name, call)
+        if _reads_local_time(name, call):
+            needs.local_time = needs.local_time or call.place
     hardware.finish()
     needs.variables = variables_of(trees.values())
     return needs
+
+
+def _reads_local_time(name: str, call: Call) -> bool:
+    function = name.removeprefix("u")
+    formats_now = function == "time.strftime" and not call.get(1, "fields")
+    return call.is_live and (function == "time.localtime" or formats_now)
 
 
 def _result_of(name: str, call: Call) -> Values:
@@ -140,15 +156,16 @@ def _names_its_path(call: Call, tree: ast.Module) -> bool:
     return any(isinstance(node, ast.Constant) for node in given)
 
 
-def _open(needs: Needs, call: Call, folder: Path) -> None:
+def _open(needs: Needs, call: Call, folder: Path, data_files: Collection[str]) -> None:
     reads = all("r" in mode for mode in _texts(call.get(1, "mode")))
     for path in _texts(call.get(0, "file")):
-        if "\0" in path:
+        is_listed = _opens.name_of(path) in data_files
+        if "\0" in path or (is_listed and _opens.only_reads(call)):
             continue
-        if not path.startswith("/") and reads and (folder / path).is_file():
+        if not path.startswith("/") and reads and not is_listed and (folder / path).is_file():
             raise SdkError(
                 f"{call.place}: only the project's Python files are deployed, not {path}: "
-                "put its content in a module, or mount a ConfigMap",
+                f'add "files: [{_opens.name_of(path)}]" to devices.yaml',
                 1,
             )
         needs.paths.add(path)

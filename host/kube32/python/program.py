@@ -15,6 +15,7 @@ from kube32.python import (
     _memory,
     _mistakes,
     _mpy,
+    _optional,
     _undefined,
     _variables,
     archive,
@@ -22,6 +23,7 @@ from kube32.python import (
 )
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
+from kube32.python._settings import Settings
 from kube32.python.needs import Needs, needs_of
 from kube32.sdk import _loader
 from kube32.sdk.errors import SdkError
@@ -65,6 +67,7 @@ class Program:
     whole_temperatures: tuple[str, ...] = ()
     """The members of `set` that the library rounds, except in its basic form."""
     variable_reads: tuple[_variables.Read, ...] = ()
+    settings: Settings = field(default_factory=Settings)
 
     @property
     def code_bytes(self) -> int:
@@ -75,8 +78,14 @@ class Program:
         """As archive.program."""
         modules = self.modules | self.library
         if self.is_compact:
-            for path in modules.keys() - _memory._RARE:  # those load into a full heap, and must stay short
+            # The rare ones load into a full heap, and must stay short.
+            for path in modules.keys() - _memory._RARE - {archive._DATA}:
                 modules[path] = _mpy.Module(modules[path]).interned()
+        if _optional.FILESYSTEM in self.library:
+            flags |= archive._MAPS_FILES
+        if "display" in self.needs.grants:
+            is_exclusive = "keyboard" in self.needs.grants or "kube32.screen.clear" in self.needs.names
+            flags |= archive._HAS_SCREEN | archive._OWNS_SCREEN * is_exclusive
         return archive.program(modules, flags)
 
 
@@ -89,25 +98,26 @@ def available() -> frozenset[str]:
     )
 
 
-def read(file: Path, *, is_of_0_4: bool = False) -> Program:
+def read(file: Path, *, is_of_0_4: bool = False, settings: Settings | None = None) -> Program:
     """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line.
 
     With `is_of_0_4`, the program keeps that release's defaults: boot.py does not run, and I2C has 100 kHz.
     """
-    found, boot = _read(file, None, is_of_0_4=is_of_0_4), file.with_name(_BOOT)
+    settings = settings or Settings()
+    found, boot = _read(file, None, settings, is_of_0_4=is_of_0_4), file.with_name(_BOOT)
     if file.name != MAIN or _BOOT in found.modules or not boot.is_file():
         return found
     cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
     if not is_of_0_4:
         try:
             with _findings.on_trial():
-                return _read(file, boot)
+                return _read(file, boot, settings)
         except SdkError as error:  # a board's boot.py often only sets up what the node manages
             cause = str(error)
     return replace(found, warnings=(*found.warnings, f"{_BOOT} is left out: {cause}"))
 
 
-def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
+def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool = False) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
@@ -134,7 +144,7 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
     library = _library.modules_for(references)
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values())
-    needs = needs_of(trees, file, is_of_0_4=is_of_0_4)
+    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=settings.files)
     whole = Program(
         file,
         dict(sorted(modules.items())),
@@ -143,16 +153,42 @@ def _read(file: Path, boot: Path | None, *, is_of_0_4: bool = False) -> Program:
         heap_bytes,
         (*warnings, *notes),
         files=tuple(trees),
+        settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
     )
+    added = _optional_modules(whole, references)
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
-        return whole
+        return _extended(whole, added)
     parsed, basic = list(trees.values()), None
     if any(_declared.calls_of("entity", parsed)) and not any(_declared.calls_of("outputs", parsed)):
         basic = _compacted(whole, references, _declared.without_types(parsed), is_basic=True)
-    return replace(whole, compact=_compacted(whole, references, parsed), basic=basic)
+    return _extended(replace(whole, compact=_compacted(whole, references, parsed), basic=basic), added)
+
+
+def _optional_modules(program: Program, references: dict[str, References]) -> dict[str, bytes]:
+    """Those for the project's settings. A driver has little heap, so it gets only what it names."""
+    settings, is_app = program.settings, _compaction.DRIVER not in program.library
+    words = {word for file in references.values() for word in file.words}
+    added = {}
+    if settings.zone_table and (is_app or words & _optional.LOCAL_TIME_WORDS):
+        added |= _optional.for_zone(settings.zone_table)
+    may_read_data = settings.files and (is_app or program.needs.opens)
+    if may_read_data or (settings.storage and is_app):
+        added |= _optional.for_files(settings.files)
+    own = set(map(_library.module_name, program.modules))
+    return {path: code for path, code in added.items() if _library.module_name(path) not in own}
+
+
+def _extended(program: Program, added: dict[str, bytes]) -> Program:
+    return replace(
+        program,
+        library=program.library | added,
+        other_heap_bytes=program.other_heap_bytes + _optional.heap_bytes(added, program.library),
+        compact=program.compact and _extended(program.compact, added),
+        basic=program.basic and _extended(program.basic, added),
+    )
 
 
 def _undefined_names(trees: dict[Path, ast.Module], main: Path, boot: Path | None) -> list[str]:

@@ -13,6 +13,7 @@ DEVICES, RULES = "devices.yaml", "rules.yaml"
 PYTHON, PYTHON_MAIN = "python", "main.py"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
 MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
+_SETTINGS = frozenset({"defaults", "timezone", "storage", "files"})  # these fields need no Devices
 # Each valid file has one of these keys, or an empty list.
 _OWN_KEYS = {
     DEVICES: re.compile(r"""\b(?:driver|kind|defaults)["']?\s*:|\bdevices["']?\s*:\s*\{\s*\}"""),
@@ -79,9 +80,11 @@ class Project:
 
     @property
     def has_devices(self) -> bool:
-        """Whether it has devices.yaml or rules.yaml. A file that only chooses the defaults does not count."""
+        """Whether it has devices.yaml or rules.yaml. A file that has only settings does not count."""
         names, file = [RULES, *MISNAMED], self.folder / DEVICES
-        if not (_imports.setting(file, "defaults") and len(_imports.top_level(file)) == 1):
+        text = _imports.text_of(file)
+        given = _imports.top_level(file) if any(key in text for key in _SETTINGS) else {}
+        if not given or given.keys() - _SETTINGS:
             names.append(DEVICES)
         return any(map(self.uses, names))
 

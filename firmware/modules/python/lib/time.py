@@ -1,4 +1,4 @@
-"""MicroPython's time module. The epoch is 1970, and local time is UTC. An unset clock counts from the start."""
+"""MicroPython's time module. The epoch is 1970. An unset clock counts from the start."""
 
 import _k32
 from _k32 import ticks_add as ticks_add
@@ -52,3 +52,6 @@ def strftime(format: str, fields: tuple[int, ...] | None = None) -> str:
     from _strftime import to_text
 
     return to_text(format, fields or gmtime())
+
+
+# deploy may enable: from _local_time import localtime, mktime, strftime

@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.cli import _delivery, _release_defaults, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _git, _placement, _program, _secrets
+from kube32.cli.projects import _git, _placement, _program, _secrets, _settings
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats import _findings
@@ -47,6 +47,9 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted
     elif name or flags != PodFlags(node=flags.node):
         raise CliError("only --node applies to a project with only Devices and rules")
     wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
+    with _findings.tolerated():
+        _settings.apply(wanted, source)
+    used.update(name for _, program in wanted.python_programs for name in program.settings.files)
     _add_secrets(wanted, source / _secrets.FILE)
     wanted.unreadable = _unreadable(project)
     sources = [file for _, program in wanted.python_programs for file in program.files]

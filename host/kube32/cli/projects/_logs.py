@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import Counter
-from datetime import datetime
+from datetime import datetime, tzinfo
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
@@ -10,7 +10,7 @@ from kube32.cli.pod_logs import PodLogs
 from kube32.cli.projects import _lookup, inventory
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import project_of, rules_of
-from kube32.cli.rules_log import local_line
+from kube32.cli.rules_log import _zone, local_line
 from kube32.client.api import ApiError
 from kube32.contract import resource_of
 from kube32.formats.objects import Obj, controller_of, name_of, status_of
@@ -38,10 +38,10 @@ def _source(pod: Obj) -> tuple[str, str]:
     return owner["kind"], owner["name"]
 
 
-def _dated(pod: Obj, line: bytes) -> tuple[datetime, str]:
+def _dated(pod: Obj, line: bytes, zone: tzinfo | None) -> tuple[datetime, str]:
     kind, name = _source(pod)
     title = f"rules/{rules_of(pod)}" if kind == "ConfigMap" else f"{kind.lower()}/{name}"
-    return local_line(line.decode(errors="replace"), None, f"{title}: ")
+    return local_line(line.decode(errors="replace"), zone, f"{title}: ")
 
 
 class _ProjectLogs(PodLogs):
@@ -51,6 +51,7 @@ class _ProjectLogs(PodLogs):
         self._closed = asyncio.Event()
         super().__init__(cluster, self._closed.set)
         self._name = project
+        self._zone = next(filter(None, map(_zone, objects)), None)
         self._namespace = cluster.namespace
         self._sources = {(obj["kind"], name_of(obj)) for obj in objects}
         self._printed = Counter[tuple[str, bytes]]()
@@ -66,7 +67,7 @@ class _ProjectLogs(PodLogs):
                     # While a container waits for its restart, both logs are the same.
                     new = [line for line in log if line not in own]
                     own.update(new)
-                    lines += [_dated(pod, line) for line in new]
+                    lines += [_dated(pod, line, self._zone) for line in new]
             self._printed.update((name_of(pod), line) for line in own.elements())
         for _, text in sorted(lines, key=lambda entry: entry[0]):
             print(text, flush=True)
@@ -102,4 +103,4 @@ class _ProjectLogs(PodLogs):
         if self._printed[name_of(pod), line]:
             self._printed[name_of(pod), line] -= 1
         else:
-            print(_dated(pod, line)[1], flush=True)
+            print(_dated(pod, line, self._zone)[1], flush=True)

@@ -4,6 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
+from zoneinfo import ZoneInfo
 
 from kube32.cli import rules_files
 from kube32.cli.device_file import Entry
@@ -44,6 +45,8 @@ class Wanted:
     """The release whose defaults it has, or "" if the files do not choose."""
     reread: "Callable[[str], Wanted] | None" = field(default=None, repr=False, compare=False)
     """Gives the same project with the defaults of a release."""
+    zone: ZoneInfo | None = None
+    """That of devices.yaml, or else that of the rules."""
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from kube32.cli import manifests
-from kube32.cli.python import installing, pods
+from kube32.cli.python import _volumes, installing, pods
 from kube32.formats.objects import spec_of
 
 
@@ -13,7 +13,8 @@ def show(folder: Path) -> None:
     plan = pods.planned(folder, "", manifests.PodFlags())
     assert plan.script
     plan.script.add_defaults(plan)
-    for warning in plan.script.program.warnings:
+    program = plan.script.program
+    for warning in (*program.warnings, *_volumes.warnings(plan.main, program, folder)):
         print(f"kube32-cli: warning: {warning}", file=sys.stderr)
     pod = manifests.pod_of(plan.main)
     container = manifests.container_of(pod, plan.name) if pod else {}
@@ -21,6 +22,7 @@ def show(folder: Path) -> None:
     requested = {**resources.get("requests", {}), **resources.get("limits", {})}
     lines = {
         "modules": ", ".join(plan.script.program.modules),
+        "data files": ", ".join(program.settings.files),
         "size": f"{len(installing.program_of(plan.main))} bytes, compiled and packed",
         "memory": requested.pop("memory", spec_of(plan.main).get("memory")),
         "requests": ", ".join(requested),

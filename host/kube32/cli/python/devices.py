@@ -41,7 +41,7 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
-    run_program(device, program := installing.read(folder / driver, defaults))
+    run_program(device, program := installing.read(folder / driver, defaults, folder))
     if defaults == _release_defaults.EARLIER:
         _release_defaults.keep_earlier(device, program.library)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import orjson
 
-from kube32.cli import _delivery, manifests, memory
+from kube32.cli import _delivery, _project_settings, manifests, memory
 from kube32.cli._programs import plain_program
 from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
@@ -49,10 +49,11 @@ _BOARD_RUNTIMES = 2
 _BOARD_MODULE_BYTES = 768 << 10
 
 
-def read(file: Path, defaults: str = "") -> Program:
-    """As program.read, and checks the size. Raises CliError."""
+def read(file: Path, defaults: str = "", folder: Path | None = None) -> Program:
+    """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises CliError."""
+    settings = _project_settings.read(folder or file.parent)
     try:
-        found = program.read(file, is_of_0_4=defaults == EARLIER)
+        found = program.read(file, is_of_0_4=defaults == EARLIER, settings=settings)
     except SdkError as error:
         raise CliError(str(error), error.code) from None
     if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:

@@ -11,7 +11,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
 from kube32.cli.projects import _objects, _program
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import _wiring, devices, installing
+from kube32.cli.python import _volumes, _wiring, devices, installing
 from kube32.contract import ABI, NAMES
 from kube32.formats import topics
 from kube32.formats.names import is_dns_label
@@ -24,7 +24,6 @@ from kube32.sdk.projects import MANIFEST, Project
 from kube32.wasm.minimum import MinimumMemory
 
 _MQTT = "mqtt."
-_TEMPORARY = "/tmp"
 
 
 @dataclass(slots=True)
@@ -141,8 +140,10 @@ def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlag
     exits = pod["spec"].get("restartPolicy", "Always") != "Always"
     container["image"] = installing.image()
     annotations.pop(NAMES.ann_wasm_base64, None)
-    annotations[NAMES.ann_python_code] = program.packed(archive.EXITS_AT_END * exits)
     mount_program(pod["spec"], container)
+    annotations[NAMES.ann_python_code] = _volumes.attach(pod, name, program).packed(
+        archive.EXITS_AT_END * exits
+    )
     manifests.apply_flags(
         pod, name, flags, Needs(tuple(ABI.grants[g] for g in sorted(needs.grants)), files=False)
     )
@@ -152,12 +153,6 @@ def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlag
         annotations, NAMES.ann_mqtt_subscribe, {t[len(_MQTT) :] for t in subscribed if t.startswith(_MQTT)}
     )
     _list_topics(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
-    if any(not path.startswith("/") for path in needs.paths):
-        manifests.add_claim(pod, name)
-    is_mounted = any(mount.get("mountPath") == _TEMPORARY for mount in container["volumeMounts"])
-    if any(path.startswith(f"{_TEMPORARY}/") for path in needs.paths) and not is_mounted:
-        pod["spec"]["volumes"].append({"name": "tmp", "emptyDir": {}})
-        container["volumeMounts"].append({"name": "tmp", "mountPath": _TEMPORARY})
 
 
 def _list_topics(annotations: Obj, key: str, wanted: set[str]) -> None:

@@ -4,7 +4,6 @@ from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import UTC, tzinfo
 from pathlib import Path
-from zoneinfo import ZoneInfo
 
 from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
@@ -16,7 +15,6 @@ from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
-from kube32.formats import yaml_io
 from kube32.formats.objects import Obj, name_of, spec_of
 
 
@@ -79,14 +77,13 @@ def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = Fa
     namespace, rules = wanted.namespace or "default", wanted.rule_objects()
     objects = [obj for obj in wanted.objects if obj["metadata"].get("namespace", namespace) == namespace]
     main = program.main if program else next((obj for obj in rules if obj["kind"] == "Pod"), {})
-    zone = yaml_io.load(wanted.rules_text).get("timezone") if rules else None
     return Subject(
         name_of(main) if main else "",
         namespace,
         _devices_in(objects + rules),
         send,
         program is not None,
-        ZoneInfo(zone) if zone else UTC,
+        wanted.zone or UTC,
         _board_fit.least_python_bytes(wanted),
         warnings,
     )

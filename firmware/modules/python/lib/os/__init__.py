@@ -1,4 +1,4 @@
-"""Files in the pod's volumes, and its environment. A pod cannot create directories."""
+"""Files in the pod's volumes, and its environment."""
 
 import _k32
 
@@ -52,6 +52,8 @@ def __getattr__(name: str) -> object:
 
     return getattr(_files, name)
 
+
+# deploy may enable: from _folders import getcwd, listdir, mkdir, remove, rename, rmdir, stat, unlink
 
 try:  # a power cut may have interrupted rename()
     open(".renaming").close()

@@ -1,0 +1,83 @@
+"""Gives a project's objects its time zone, and warns of settings that its code needs or does not use."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from kube32.cli import _project_settings
+from kube32.cli.errors import CliError
+from kube32.cli.projects._wanted import Wanted
+from kube32.contract import NAMES
+from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats import _findings
+from kube32.formats.objects import name_of, spec_of
+from kube32.rules import zones
+from kube32.rules._project_zone import zone_beside, zone_in
+from kube32.sdk import _imports
+from kube32.sdk.projects import DEVICES, RULES
+
+_OFFSETS = "utc-offsets"
+_TIME_FIELD = re.compile(r"(?<!\{)(?:\{\{)*\{time[:}]")
+
+
+def apply(wanted: Wanted, folder: Path) -> None:
+    """Raises CliError."""
+    _project_settings.read(folder)  # checks them also in a project without Python
+    given = _project_settings.given_in(folder)
+    places = {key: f"{folder / DEVICES}:{node.start_mark.line + 1}" for key, node in given.items()}
+    own = zone_beside(folder / RULES) if "timezone" in given else None
+    of_rules = zone_in(wanted.rules_text)
+    if own and of_rules and own.key != of_rules.key:
+        raise CliError(
+            f"{places['timezone']}: the time zone is {own}, but {RULES} has {of_rules}; remove one"
+        )
+    wanted.zone = own or of_rules
+    if own:
+        for obj in [*wanted.devices, *([wanted.program.main] if wanted.program else [])]:
+            metadata = obj["metadata"]
+            metadata["annotations"] = {**(metadata.get("annotations") or {}), NAMES.ann_timezone: own.key}
+    elif of_rules:
+        wanted.notes += [
+            f"{program.needs.local_time}: local time is UTC here, but {of_rules} in the rules; "
+            f'move the line "timezone: {of_rules}" to {DEVICES}, or use time.gmtime'
+            for _, program in wanted.python_programs
+            if program.needs.local_time
+        ]
+    if not _findings.error_count():  # a faulty part may use any file
+        wanted.notes += _about_files(wanted, folder, places)
+    _set_displays(wanted, folder)
+
+
+def _set_displays(wanted: Wanted, folder: Path) -> None:
+    """The table takes a board's heap, so a display gets it only if the project's files show the time."""
+    places = {name_of(entry.device): entry.place for entry in wanted.entries}
+    sources = [file for _, program in wanted.python_programs for file in program.files]
+    for device in wanted.devices:
+        spec = spec_of(device)
+        config = spec.get("config") or {}
+        is_display = _OFFSETS in DESCRIPTIONS.get(str(spec.get("driver")), {}).get("config", ())
+        if not is_display or spec.get("image") or not isinstance(config, dict):
+            continue
+        has_field = bool(_TIME_FIELD.search(str([*config.values()])))
+        messages = [wanted.rules_text, *map(_imports.text_of, sources)]
+        if wanted.zone and (has_field or any(map(_TIME_FIELD.search, messages))):
+            spec["config"] = config | {_OFFSETS: zones._hex_table_of(wanted.zone)}
+        elif has_field and _OFFSETS not in config:
+            raise CliError(
+                f"{places.get(name_of(device), folder)}: {name_of(device)} shows {{time}}, which needs a time zone; "
+                f'add a line such as "timezone: Europe/Berlin" to {DEVICES}'
+            )
+
+
+def _about_files(wanted: Wanted, folder: Path, places: dict[str, str]) -> Iterator[str]:
+    programs = wanted.python_programs
+    if programs:
+        from kube32.cli.python import _volumes  # slow to import
+
+        yield from dict.fromkeys(line for each in programs for line in _volumes.warnings(*each, folder))
+        yield from _volumes.left_out(folder, [program for _, program in programs])
+    if "files" in places and not programs:
+        yield f"{places['files']}: files has no effect, because the project has no Python code; remove it"
+    has_app = any(obj["kind"] != "Device" or program.settings.storage is False for obj, program in programs)
+    if "storage" in places and not has_app:
+        yield f"{places['storage']}: storage has no effect, because the project has no Python program; remove it"

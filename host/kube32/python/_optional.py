@@ -1,0 +1,47 @@
+"""The library modules that only a project's settings add, so that no other program pays for them."""
+
+from collections.abc import Collection, Mapping
+
+from kube32.python import _library, archive, runtime
+
+FILESYSTEM, LOCAL_TIME = "_filesystem.py", "_local_time.py"
+LOCAL_TIME_WORDS = frozenset({"localtime", "mktime", "strftime"})
+_ENABLED = "# deploy may enable: "
+_OS = "os/__init__.py"
+
+
+def _variant(path: str, **values: object) -> dict[str, bytes]:
+    source = _library.with_values(_library.sources()[path].replace(_ENABLED, ""), values)
+    return {path: runtime.compiler().compile(path, source, is_stripped=True)}
+
+
+def _plain(*paths: str) -> dict[str, bytes]:
+    return {path: _library.compiled(path) for path in paths}
+
+
+def for_zone(table: str) -> dict[str, bytes]:
+    """The module `time` with local time, and its parts."""
+    return _variant("time.py") | _variant(LOCAL_TIME, _TABLE=table) | _plain("_calendar.py", "_strftime.py")
+
+
+def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """The modules behind `open` and `os`, and the data files, for a pod without volumes of its own."""
+    found = filesystem(files, ("/python",), "") | _variant(_OS) | _plain("_folders.py", "_files.py")
+    if files:
+        found |= _plain("_data_file.py") | {archive._DATA: b"".join(files.values())}
+    return found
+
+
+def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -> dict[str, bytes]:
+    """The module that knows a pod's volumes. `root` is the path of its PVC, or ""."""
+    index, start = {}, archive._DATA_AT
+    for name, content in files.items():
+        index[name] = (start, len(content))
+        start += len(content)
+    return _variant(FILESYSTEM, DATA=index, MOUNTS=tuple(mounts), ROOT=root)
+
+
+def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
+    """Estimates what the added modules take beside the usual library: twice their code."""
+    loaded = [FILESYSTEM, LOCAL_TIME, "_data_file.py", *["_folders.py"] * (_OS in library)]
+    return sum(2 * len(added.get(path, b"")) for path in loaded)

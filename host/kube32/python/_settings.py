@@ -1,0 +1,13 @@
+"""What a project's devices.yaml sets for its Python code."""
+
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True, slots=True)
+class Settings:
+    """`zone_table` is from kube32/rules/zones.py, or "" for UTC. `storage` is None if the code decides."""
+
+    zone_table: str = ""
+    storage: bool | None = None
+    files: dict[str, bytes] = field(default_factory=dict)
+    """The data files, by their paths in the project."""
