@@ -68,7 +68,7 @@ def projects(context: click.Context, output: str) -> None:
 def logs(context: click.Context, project: str, follow: bool) -> None:
     """Print the logs of a project's program, drivers and rules.
 
-    The lines have this computer's local time. DIR defaults to the current directory.
+    The lines have the project's time zone, or else this computer's. DIR defaults to the current directory.
     """
     from kube32.cli.projects import _logs
 
