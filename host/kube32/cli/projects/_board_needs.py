@@ -6,7 +6,7 @@ import orjson
 
 from kube32.cli import _delivery
 from kube32.cli.memory import quantity
-from kube32.cli.projects import _objects, _program
+from kube32.cli.projects import _objects, _program, _storage
 from kube32.cli.projects.capacity import _Start
 from kube32.cli.projects.plan import Plan
 from kube32.contract import CONSTANTS, K32S, NAMES, limits_for
@@ -30,7 +30,7 @@ def on_board(plan: Plan, board: BoardLimits, pods: list[_Start]) -> Iterator[str
     has_storage = board.has_card_slot or board.board.flash_storage_bytes
     for start in pods:
         if any(volume_claims(start.pod)) and not has_storage:
-            yield _no_storage(plan, start.subject, board.title)
+            yield _storage.message(plan, start.subject, board.title)
     if not board.has_psram:
         yield from _large_configuration(plan, pods, board.title)
     if board.is_control_plane:
@@ -53,14 +53,6 @@ def of_module(program: _program.Program, board: BoardLimits) -> Iterator[str]:
             f"{subject} gives a pod without a memory limit at most {quantity(most)}; "
             f"use --memory {quantity(initial)}"
         )
-
-
-def _no_storage(plan: Plan, subject: str, title: str) -> str:
-    state = "kube32.state" if plan.program and plan.program.script else "saved state"
-    return (
-        f"{subject} uses files, but {title} has no storage, so it cannot open them. "
-        f"Keep small values in {state}, or run it on a computer or a board with a microSD card"
-    )
 
 
 def _final_objects(plan: Plan) -> dict[str, Obj]:

@@ -15,14 +15,16 @@ def warnings(plan: Plan) -> Iterator[str]:
     nodes = plan.inventory.nodes or {}
     for change in plan.changes:
         if change.node in nodes and lacks_storage(nodes[change.node], manifests.pod_of(change.after) or {}):
-            is_python = change.is_main and plan.program and plan.program.script
-            remedy = (
-                f"Keep small values in {'kube32.state' if is_python else 'saved state'}, or run it on a computer, "
-                "a board with a microSD card, or a board with flash storage and current firmware"
-            )
-            if _flash_storage.is_foreign(nodes[change.node]):
-                remedy = f"There, {text.card.flash_foreign(node=change.node)}"
-            yield (
-                f"{short_title(change.manifest)} uses files, but node {change.node} has no storage, so it cannot "
-                f"open them. {remedy}"
-            )
+            foreign = _flash_storage.is_foreign(nodes[change.node])
+            remedy = f"There, {text.card.flash_foreign(node=change.node)}" if foreign else ""
+            yield message(plan, short_title(change.manifest), f"node {change.node}", remedy)
+
+
+def message(plan: Plan, workload: str, place: str, remedy: str = "") -> str:
+    """`place` names a node or a board."""
+    is_python = plan.program and plan.program.script
+    remedy = remedy or (
+        f"Keep small values in {'kube32.state' if is_python else 'saved state'}, or run it on a computer, "
+        "a board with a microSD card, or a board with flash storage and current firmware"
+    )
+    return f"{workload} uses files, but {place} has no storage, so it cannot open them. {remedy}"
