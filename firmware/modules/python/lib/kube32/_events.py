@@ -43,6 +43,6 @@ def on(topic: str) -> Callable:
 
 
 def publish(topic: str, value: object = b"") -> bool:
-    """Sends text or bytes as they are, and anything else as JSON. Returns False if the rate limit dropped it."""
+    """Sends text or bytes as they are, and anything else as JSON. Returns False at the rate or size limit."""
     data = value if isinstance(value, (str, bytes, bytearray)) else json.dumps(value, separators=(",", ":"))
     return _k32.publish(topic, data) is not None
