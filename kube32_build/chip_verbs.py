@@ -90,7 +90,9 @@ def list_boards(context: click.Context, as_json: bool) -> None:
             "and must start with a letter or digit",
             err=True,
         )
-    print(listing.as_json(found) if as_json else listing.table(found), end="")
+    print(listing.as_json(found) if as_json else listing.table(found), end="", flush=True)
+    if not as_json:
+        click.echo(listing._NOTE, err=True)
 
 
 def show_sizes(board: Board, source: Path | None, against: Path | None, as_json: bool) -> None:

@@ -7,6 +7,9 @@ from dataclasses import asdict
 from kube32_build.boards import Board
 
 _TITLES = ("BOARD", "CHIP", "FLASH", "PSRAM", "HEAP", "NETWORK", "DESCRIPTION")
+_NOTE = (
+    "No built-in board's image has run on real hardware. An untested one has not run on an emulator either."
+)
 
 
 def table(found: Sequence[Board]) -> str:

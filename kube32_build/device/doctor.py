@@ -12,6 +12,7 @@ from kube32_build.boards import board
 from kube32_build.steps import BuildError
 
 _ESPTOOL = (5, 7)
+_BUILDERS = ("ESP-IDF", "PlatformIO")
 # Programs that open serial ports by themselves, and disturb whoever writes a board.
 _MEDDLERS = {
     "ModemManager": "it probes new serial ports as modems. Run sudo systemctl disable --now ModemManager",

@@ -491,12 +491,15 @@ def push(file: Path, force: bool, port: Any) -> None:
 
 @click.command()
 @json_option
-def doctor(as_json: bool) -> None:
+@click.option(
+    "--build", "must_build", is_flag=True, help="Also fail if this computer cannot build the firmware."
+)
+def doctor(as_json: bool, must_build: bool = False) -> None:
     """Check the prerequisites for building and flashing.
 
-    Prints how to fix each problem.
+    Prints how to fix each problem. Exits with 2 if this computer cannot flash a board.
     """
-    from kube32_build.device.doctor import findings
+    from kube32_build.device.doctor import _BUILDERS, findings
 
     found = list(findings())
     if as_json:
@@ -505,7 +508,10 @@ def doctor(as_json: bool) -> None:
         print(f"{'ok  ' if not one.remedy else 'no  ' if one.is_needed else 'note'} {one.what}: {one.found}")
         if one.remedy:
             print(f"     {one.remedy}")
-    if any(one.remedy and one.is_needed for one in found):
+    cannot_build = any(one.remedy and one.what in _BUILDERS for one in found)
+    if cannot_build and not as_json:
+        print("This computer cannot build the firmware. Flashing a prebuilt image needs no build.")
+    if (must_build and cannot_build) or any(one.remedy and one.is_needed for one in found):
         raise SystemExit(int(Exit.INPUT))
 
 

@@ -139,7 +139,9 @@ def test_only_a_worker_may_have_a_small_journal(write, tmp_path):
 def test_the_list_marks_untested_boards_and_heaps_without_deductions(write, tmp_path):
     facts = "chip: esp32s3\nnetwork: wifi\ninterpreter: flash\nflash_bytes: 8MB\npsram_bytes: 0\n"
     write(attic=f"name: Attic\n{facts}heap_bytes: 315000")
-    lines = run(tmp_path, "boards").stdout.splitlines()
+    done = run(tmp_path, "boards")
+    lines = done.stdout.splitlines()
+    assert "No built-in board's image has run on real hardware" in done.stderr
     assert [line.split()[0] for line in lines if line.endswith("(untested)")] == UNTESTED
     assert [line.split()[0] for line in lines if "KiB at boot" in line] == ["attic"]
     listed = json.loads(run(tmp_path, "boards", "--json").stdout)

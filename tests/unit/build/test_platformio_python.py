@@ -73,6 +73,8 @@ def test_without_an_older_python_the_remedy_comes_before_any_download(computer, 
         assert "Python 3.14" in ended.err and "Install Python 3.13" in ended.err and "--from" in ended.err
     told = run("doctor").out
     assert "Python 3.14" in told and "Install Python 3.13" in told
+    assert told.splitlines()[-1].startswith("This computer cannot build")
+    assert (run("doctor").code, run("doctor", "--build").code) == (0, 2)
     assert (computer.calls(), chip.blocks) == ([], 0)
 
 
