@@ -168,7 +168,8 @@ def _merged(path: Path | None) -> _Merged:
     if not merged.files:
         named = ":".join(str(f) for f in wanted)
         raise NoCurrentContext(
-            f"{named}: no such file; set KUBECONFIG to the kubeconfig that kube32-sim wrote, "
+            f"{named}: no such file; start a simulated cluster with kube32-sim up, "
+            "set KUBECONFIG to the kubeconfig that kube32-sim wrote, "
             "or connect a control plane board by USB and run kube32-build kubeconfig"
         )
     return merged
@@ -196,7 +197,8 @@ def load_kubeconfig(path: Path | str | None = None, *, context: str | None = Non
     name = context or merged.current
     if not name:
         raise NoCurrentContext(
-            f"{merged.where}: no current-context; set one with kubectl config use-context or --context"
+            f"{merged.where}: no current-context; start a simulated cluster with kube32-sim up, "
+            "or choose one with kubectl config use-context or --context"
         )
     chosen = merged.find("context", name, "")
     needed_by = f" (required by context {name!r})"

@@ -140,6 +140,28 @@ def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, 
     assert expected in result
 
 
+def test_the_apps_that_fill_the_only_suitable_node_are_named():
+    nodes = {name: made("Node", name) for name in ("card", "desk")}
+    for node in nodes.values():
+        node["status"] = {
+            "allocatable": {"pods": "9", "memory": "140Ki"},
+            "conditions": [{"type": "Ready", "status": "True"}],
+        }
+    nodes["card"]["status"]["allocatable"]["hardware.kube32.io/keyboard"] = "9"
+    nodes["card"]["spec"]["taints"] = [{"key": "node.kubernetes.io/memory-pressure", "effect": "NoSchedule"}]
+    manifest = deployment(64)
+    spec = manifest["spec"]["template"]["spec"]
+    spec["containers"][0]["resources"]["limits"]["hardware.kube32.io/keyboard"] = "1"
+    pods = {("default", name): made("Pod", name, nodeName="card", **spec) for name in ("notes", "quiz")}
+    plan = Plan(
+        "a",
+        Inventory("default", {}, {}, pods, nodes),
+        changes=[Change(manifest, {}, manifest, [], is_main=True)],
+    )
+    capacity._fit(plan, {})
+    assert "node card is occupied by notes, quiz; remove one" in plan.warnings[0]
+
+
 @pytest.mark.parametrize(
     ("spec", "homes", "node"),
     [

@@ -126,7 +126,7 @@ def test_skipping_verification_is_possible_when_it_is_written_there(tmp_path: Pa
 @pytest.mark.parametrize(
     ("changes", "words"),
     [
-        ({"current-context": ""}, "no current-context"),
+        ({"current-context": ""}, "no current-context; start a simulated cluster with kube32-sim up"),
         ({"current-context": "x"}, "no context 'x'; available contexts: one"),
         ({"clusters": []}, "no cluster 'c' (required by context 'one'); available clusters: none"),
         ({"users": []}, "no user 'u' (required by context 'one')"),
@@ -178,7 +178,9 @@ def test_a_file_that_is_missing_is_an_error_when_it_was_named_and_a_hint_otherwi
     with pytest.raises(KubeconfigError, match="No such file or directory; name another file"):
         load_kubeconfig(tmp_path / "absent")
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "absent"))
-    with pytest.raises(KubeconfigError, match="set KUBECONFIG to the kubeconfig that kube32-sim wrote"):
+    with pytest.raises(
+        KubeconfigError, match="kube32-sim up, set KUBECONFIG to the kubeconfig that kube32-sim wrote"
+    ):
         load_kubeconfig()
 
 

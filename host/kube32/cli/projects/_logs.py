@@ -23,8 +23,9 @@ async def show(cluster: Cluster, written: str, *, follows: bool) -> None:
     found = await inventory.read(cluster)
     if not (objects := found.objects_of(project)):
         error = _lookup.unknown_project(project, found)
+        pod = f"{written}-driver" if written in found.devices else written
         raise CliError(
-            f"{error} (for a single pod: kubectl{cluster.namespace_option} logs {shell.quote(written)})", 1
+            f"{error} (for a single pod: kubectl{cluster.namespace_option} logs {shell.quote(pod)})", 1
         )
     async with _ProjectLogs(cluster, project, objects) as logs:
         await logs.print_past([pod for key, pod in found.pods.items() if key[0] == cluster.namespace])

@@ -28,6 +28,7 @@ from kube32.formats.hardware.requests import is_pin_resource, request_of
 from kube32.formats.objects import (
     Obj,
     annotation,
+    controller_of,
     is_deleting,
     is_finished,
     key_of,
@@ -286,11 +287,21 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
     for start in sorted(starts, key=lambda start: not start.node):
         node, cause = _place(start, nodes, load)
         if cause:
-            return f"{start.subject}: {cause}"
+            return f"{start.subject}: {_explained(cause, start, nodes, staying)}"
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
         placed.setdefault(node, []).append(start)
     shortages = (_shortage(name, budgets, arriving, staying) for name, arriving in placed.items())
     return next(filter(None, shortages), "")
+
+
+def _explained(cause: str, start: _Start, nodes: dict[str, Obj], staying: dict[tuple[str, str], Obj]) -> str:
+    """Starts the scheduler's refusal with what fills a node that could run the pod if it were empty."""
+    for name in () if start.node else sorted(nodes):
+        pods = [pod for pod in staying.values() if node_of(pod) == name]
+        if pods and not _place(_in_place(start, name), nodes, Load(()))[1]:
+            names = {(controller_of(pod) or pod["metadata"])["name"] for pod in pods}
+            return f"node {name} is occupied by {', '.join(sorted(names))}; remove one ({cause})"
+    return cause
 
 
 def _slot_shortage(subject: str, limit: int, count: int) -> str:
