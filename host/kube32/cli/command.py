@@ -9,6 +9,7 @@ import click
 
 from kube32 import __version__
 from kube32.cli import backup_verbs, move_verb, pod_verbs
+from kube32.cli._stubs import stubs as _stubs
 from kube32.cli.board import board
 from kube32.cli.bridge import bridge
 from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
@@ -36,6 +37,7 @@ from kube32.formats.help_sections import InSections
     sections={
         "Everyday commands": (
             "new",
+            "check",
             "test",
             "deploy",
             "devices",
@@ -46,7 +48,7 @@ from kube32.formats.help_sections import InSections
             "remove",
             "mqtt",
         ),
-        "Commands for your own code": ("dev", "repl", "install", "build", "check", "push", "board"),
+        "Commands for your own code": ("dev", "repl", "install", "stubs", "build", "push", "board"),
         "Cluster commands": ("node", "user", "backup", "firmware", "find"),
         "Migration commands": ("move", "checkpoint", "restore", "inspect"),
     },
@@ -70,6 +72,7 @@ for _verb in (pod_verbs.new, pod_verbs.build, pod_verbs.check, pod_verbs.deploy,
     app.add_command(_verb)
 app.add_command(repl)
 app.add_command(_install)
+app.add_command(_stubs)
 
 
 @app.command()

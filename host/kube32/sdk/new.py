@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES, paths
-from kube32.sdk import python_stubs
+from kube32.sdk import _editors
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import (
     DEVICE_TEMPLATES,
@@ -54,7 +54,7 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
     if template in (*DEVICE_TEMPLATES, EMPTY_TEMPLATE):
         if language:
             raise SdkError(f"the template {template} has no source code: omit --lang")
-        _write(folder, _example(template))
+        _write(folder, _example(template) | _editors.files(has_python=True))
         return
     if not language:
         raise SdkError(
@@ -93,7 +93,7 @@ def _python_files(name: str, template: str) -> dict[str, str]:
         sources["thermometer.yaml"] = "thermometer.yaml"
     facts = {"name": name, "template": template, "description": TEMPLATES[template], "has_framework": True}
     files = {path: project_file(f"{source}.j2", **facts) for path, source in sources.items()}
-    return files | python_stubs.stubs() | {".gitignore": f"/build/\n{_SECRETS}"}
+    return files | _editors.files(has_python=True) | {".gitignore": f"/build/\n{_SECRETS}"}
 
 
 def _example(name: str) -> dict[str, str]:
@@ -152,5 +152,6 @@ def _files(name: str, language: str, template: str) -> dict[str, str]:
         **{path: project_file(f"{source}.j2", **facts) for path, source in sources.items()},
         **{path: bindings(Path(path).name) for path in (kind.abi, helpers)},
         **framework,
+        **_editors.files(has_python=False),
         ".gitignore": f"{kind.ignored}\n{_SECRETS}",
     }

@@ -1,51 +1,43 @@
-"""Type stubs for editors, derived from the annotated library of the Python runtime."""
+"""Type stubs for editors, derived from the annotated library of the Python runtime.
+
+Those of MicroPython's own modules are in templates/stubs, as far as they differ from CPython's.
+"""
 
 import ast
+import re
+from collections.abc import Iterator
+from pathlib import Path
 
 from kube32.contract import paths
+from kube32.sdk import _interface, _loader
 
 _LIBRARY = paths.FIRMWARE / "modules" / "python" / "lib"
-_PATTERNS = (
-    "kube32/*.py",
-    "machine/*.py",
-    "requests.py",
-    "umqtt/*.py",
-    "dht.py",
-    "ds18x20.py",
-    "esp32.py",
-    "neopixel.py",
-    "network.py",
-    "onewire.py",
+_BUILT_IN = Path(__file__).parent / "templates" / "stubs"
+_MARK = "Written by kube32-cli stubs, which replaces this file."
+_WITH_PREFIX_U = (
+    "array asyncio binascii collections errno hashlib heapq io json os random re requests select "
+    "struct sys time"
 )
+_PRIVATE = re.compile(r"(^|/)_(?!_init__)")
 
 
 def stubs() -> dict[str, str]:
     """The files by their paths in a project. Pyright and Pylance look in `typings` by default."""
-    found = {}
-    for file in sorted(file for pattern in _PATTERNS for file in _LIBRARY.glob(pattern)):
-        tree = ast.parse(file.read_text(encoding="utf-8"))
-        tree.body = _interface(tree.body)
-        found[f"typings/{file.relative_to(_LIBRARY).as_posix()}i"] = ast.unparse(tree) + "\n"
-    return found
+    found = dict(_library_stubs())
+    found |= {file.stem: file.read_text(encoding="utf-8") for file in _BUILT_IN.glob("*.j2")}
+    found |= {f"u{name}.pyi": f"from {name} import *\n" for name in _WITH_PREFIX_U.split()}
+    return {f"typings/{path}": f"# {_MARK}\n{text}" for path, text in sorted(found.items())}
 
 
-def _interface(body: list[ast.stmt]) -> list[ast.stmt]:
-    """The public definitions, without their code."""
-    kept: list[ast.stmt] = []
-    for node in body:
-        match node:
-            case ast.If(ast.Constant(False), imports):
-                kept += imports
-            case ast.ImportFrom(str(module)) if module.startswith(("machine.", "umqtt.", "onewire")):
-                kept.append(node)
-            case ast.ClassDef(name) if not name.startswith("_"):
-                node.body = _interface(node.body)
-                kept.append(node)
-            case ast.FunctionDef(name) if not name.startswith("_") or name == "__init__":
-                node.body = [*node.body[: bool(ast.get_docstring(node))], ast.Expr(ast.Constant(...))]
-                kept.append(node)
-            case ast.Assign([target]) | ast.AnnAssign(target) if ast.unparse(target).strip("(")[0] != "_":
-                kept.append(node)
-            case ast.Expr(ast.Constant(str())):
-                kept.append(node)
-    return kept
+def _library_stubs() -> Iterator[tuple[str, str]]:
+    """The public modules, and the private ones that their stubs import."""
+    unread = {file.relative_to(_LIBRARY).as_posix() for file in _LIBRARY.rglob("*.py")} - {"typing.py"}
+    pending = {path for path in unread if not _PRIVATE.search(path)}
+    while pending:
+        unread.remove(path := pending.pop())
+        tree = _interface.of_module(ast.parse((_LIBRARY / path).read_text(encoding="utf-8")), path)
+        yield f"{path}i", ast.unparse(tree) + "\n"
+        for node in tree.body:
+            for imported in _loader.imports_in(node, path.split("/")[:-1]):
+                name = imported.name.replace(".", "/")
+                pending |= unread & {f"{name}.py", f"{name.rpartition('/')[0]}.py"}

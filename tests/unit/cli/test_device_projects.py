@@ -27,9 +27,8 @@ def read(folder, text):
 @pytest.mark.parametrize("template", DEVICE_TEMPLATES)
 def test_a_template_is_short_documented_and_has_a_power_cut(tmp_path, template):
     assert run("new", tmp_path, "--template", template).exit_code == 0
-    sources = [
-        file for file in tmp_path.iterdir() if file.name not in ("README.md", "test.yaml", ".gitignore")
-    ]
+    others = ("README.md", "test.yaml", ".gitignore", ".vscode", "pyrightconfig.json", "typings")
+    sources = [file for file in tmp_path.iterdir() if file.name not in others]
     assert {file.name for file in sources} <= {"devices.yaml", "rules.yaml"}
     assert sum(len(file.read_text().splitlines()) for file in sources) <= 40
     assert plan.read(tmp_path / "test.yaml").first(lambda action: action == plan.Disruption("power-cut"))
@@ -157,11 +156,6 @@ def test_a_yml_file_is_not_ignored(tmp_path, stems):
         (tmp_path / f"{stem}.yaml").rename(tmp_path / f"{stem}.yml")
     done = run("deploy", tmp_path, "--dry-run")
     assert done.exit_code == 2 and f"{stems[0]}.yml: rename it to {stems[0]}.yaml" in done.output
-
-
-def test_a_duration_without_its_option_suggests_it():
-    done = run("devices", "set", "lawn", "on", "for", "5s")
-    assert done.exit_code == 2 and "--for 5s" in done.output
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,147 @@
+# The structure of a project's rules.yaml, test.yaml and secrets.yaml, for editors. Each is a JSON Schema, in which
+# `fields` stands for an object with exactly these properties, and `doc` for the description.
+# tests/unit/sdk/test_schemas.py compares the fields with those that the readers accept.
+shared:
+  - &text {type: [string, number, boolean]}
+  - &texts {type: [string, number, boolean, array], items: *text}
+  - &flag {enum: [true, false, "on", "off", "yes", "no"]}
+  - &duration {type: string, pattern: "^[0-9.].*[a-z]$"}
+  - &number {type: number}
+  - &whole {type: integer}
+  - &node {type: string, doc: The node that stores its value.}
+  - &level {enum: [low, high], doc: The level of a pulse.}
+  - &pin {type: integer, doc: A GPIO number.}
+  - &method {type: string, examples: [GET, POST, PUT, PATCH, DELETE]}
+  - &mapping {type: object, additionalProperties: *text}
+  - &replies {<<: *mapping, doc: The reply to each request. An empty mapping disconnects the part.}
+  - &format {enum: [hex, text], doc: How the bytes are written.}
+  - &compare {<<: *flag, doc: Whether the firmware's result must equal the simulator's.}
+
+secrets: {<<: *mapping, doc: Environment variables that are kept in a Secret.}
+
+rules:
+  fields:
+    name: {<<: *text, doc: The name of these rules in the cluster.}
+    timezone: {type: string, doc: "The zone of times and days, such as Europe/Berlin."}
+    location: {type: array, items: *number, minItems: 2, maxItems: 2, doc: "Latitude and longitude, for sunrise and sunset."}
+    numbers:
+      doc: Setpoints by name, which are kept through power cuts.
+      type: object
+      additionalProperties:
+        fields: {min: *number, max: *number, step: *number, initial: *number, unit: *text, node: *node}
+    flags:
+      doc: Switches without a pin, which are kept through power cuts.
+      type: [array, object]
+      items: {type: string}
+      additionalProperties: {type: [object, "null"], fields: {initial: *flag, node: *node}}
+    interlocks:
+      doc: Groups of outputs of which only one may be on.
+      type: array
+      items: {type: array, items: {type: string}}
+    rules:
+      type: array
+      items:
+        required: [then]
+        fields:
+          name: {<<: *text, doc: The rule's name in the log and the list.}
+          when: {type: string, doc: "A condition, `at 06:00` or `every 10m`. The rule fires each time that it becomes true."}
+          while: {type: string, doc: The rule holds its outputs as long as this condition is true.}
+          for: {<<: *duration, doc: "How long the condition must be true without a break, such as 10m."}
+          until: {type: string, doc: The rule holds its outputs until this condition is true.}
+          if: {type: string, doc: A condition that must also be true. Its change alone fires nothing.}
+          then: {<<: *texts, doc: "The actions, such as `fan on for 5m`."}
+          failsafe: {enum: ["off", "on", keep, false, true], doc: The state of held outputs while a reading is unknown.}
+          override: {<<: *duration, doc: "How long a manual command outranks this rule, such as 1h."}
+          manual: {type: boolean, doc: Whether its commands count as manual.}
+
+test:
+  required: [steps]
+  fields:
+    hardware: {type: string, doc: "The board, such as devkit or cardputer."}
+    worker: {<<: *flag, doc: Whether the board is only a worker and not its own control plane.}
+    timeout: {<<: *number, doc: The seconds that each step may take.}
+    strict: {<<: *flag, doc: Whether a warning fails the test.}
+    setup: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run before the project is deployed.}
+    steps: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run once the project does.}
+  definitions:
+    step:
+      anyOf:
+        - enum: [migrate, restart, power-cut, stop-control-plane, start-control-plane]
+        - maxProperties: 1
+          fields:
+            request:
+              doc: Sends an HTTP request to the program.
+              type: [string, object]
+              fields:
+                path: {type: string}
+                method: *method
+                headers: *mapping
+                body: *text
+                status: {<<: *whole, doc: The expected status.}
+                contains: {<<: *texts, doc: What the response must contain.}
+                eventually: {<<: *flag, doc: Whether the request is repeated until it passes.}
+                compare: *compare
+            type: {<<: *text, doc: Types text on the keyboard.}
+            press: {<<: *texts, doc: "Presses keys, such as Enter or Ctrl+s."}
+            pin: {type: object, additionalProperties: {enum: [low, high, open]}, doc: Drives GPIOs by their numbers.}
+            set: {type: object, additionalProperties: *mapping, doc: Sets what Devices or simulated parts measure.}
+            plug: {type: string, doc: Connects a simulated part.}
+            unplug: {<<: *text, doc: Disconnects a simulated part.}
+            wait:
+              doc: Waits for one condition.
+              maxProperties: 1
+              fields:
+                text: {<<: *text, doc: Text on the screen.}
+                pin: {type: string, doc: "A level, such as 2=high."}
+                led: {<<: *text, doc: "The color of the board's LED, such as ff0000."}
+                strip: {<<: *text, doc: The colors of an LED strip.}
+                spi: {<<: *text, doc: Bytes that were sent over SPI.}
+                log: {<<: *text, doc: Text in a log line.}
+                reading: {type: string, doc: "A comparison, such as air.temperature_c > 28."}
+                mock:
+                  doc: A request that a mock has received.
+                  type: [string, object]
+                  fields: {url: {type: string}, method: *method, contains: *texts, headers: *mapping}
+                exception: {<<: *text, doc: Text in an expected traceback.}
+                exit: {<<: *whole, doc: An expected exit code.}
+            screenshot:
+              doc: Saves the screen, and can compare it with a reference image.
+              type: [string, object]
+              fields: {name: {type: string}, matches: {type: string}, compare: *compare}
+            click: {type: [string, integer], doc: Presses and releases a button Device or a GPIO.}
+            device: {type: string, doc: "Operates a Device, as in `valve on for 5s`."}
+            pulse:
+              doc: Sends pulses to a pin.
+              required: [pin]
+              fields: {pin: *pin, count: *whole, width: *duration, every: *duration, level: *level, wait: *flag}
+            sleep: {<<: *duration, doc: "Waits for a time, such as 2s."}
+            clock: {type: string, doc: "Sets the clock, as in 2027-06-02 05:59:58, or unset."}
+            mock:
+              doc: Responds in place of an outside host.
+              required: [url]
+              fields: {url: {type: string}, method: *method, status: *whole, body: *text, file: {type: string}}
+            uart:
+              doc: Scripts the part at a serial port.
+              fields: {port: *whole, replies: *replies, send: *text, every: *duration, format: *format}
+            i2c:
+              doc: Scripts an I2C part.
+              required: [address, replies]
+              fields: {address: {type: [integer, string]}, replies: *replies, format: *format}
+            spi:
+              doc: Scripts an SPI part.
+              required: [cs, replies]
+              fields: {cs: *pin, replies: *replies, format: *format}
+            signal:
+              doc: Sends timed edges to a pin.
+              required: [pin]
+              fields:
+                pin: *pin
+                durations: {type: array, items: *whole, doc: The microseconds of each level.}
+                nec: {type: array, items: *whole, doc: The address and the command of a remote control.}
+                level: *level
+                repeat: *whole
+                trigger: *pin
+            encoder:
+              doc: Turns a rotary encoder.
+              required: [pins, steps]
+              fields: {pins: {type: array, items: *pin}, steps: *whole, every: *duration}

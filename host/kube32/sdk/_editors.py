@@ -1,0 +1,63 @@
+"""The files that give an editor completion and checks: stubs, schemas, and the settings that point to them."""
+
+import json
+from pathlib import Path
+
+from kube32.formats import disk
+from kube32.sdk import _imports, _schemas, python_stubs
+from kube32.sdk.errors import SdkError
+
+_SETTINGS, _PYRIGHT = ".vscode/settings.json", "pyrightconfig.json"
+_PYRIGHT_OPTIONS = {
+    "typeCheckingMode": "standard",
+    "disableBytesTypePromotions": False,
+    "extraPaths": ["lib"],
+    "ignore": ["lib", "typings"],
+    "reportMissingModuleSource": "none",
+}
+
+
+def files(*, has_python: bool) -> dict[str, str]:
+    """Their content by their paths in a project."""
+    found, associations = {}, {}
+    for name, schema in _schemas.schemas().items():
+        path = f"typings/schemas/{name}.json"
+        found[path] = json.dumps({"$comment": python_stubs._MARK} | schema) + "\n"
+        associations[f"./{path}"] = f"/{name}.yaml"
+    found[_SETTINGS] = json.dumps({"yaml.schemas": associations}, indent=2) + "\n"
+    if has_python:
+        found |= python_stubs.stubs()
+        found[_PYRIGHT] = json.dumps(_PYRIGHT_OPTIONS, indent=2) + "\n"
+    return found
+
+
+def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
+    """Writes the files, and returns a warning for those that it keeps. Raises SdkError.
+
+    The user's settings are never replaced, and stubs from elsewhere only with `force`.
+    """
+    wanted, warnings, foreign = files(has_python=has_python), [], []
+    if "pyright]" in _imports.text_of(folder / "pyproject.toml"):  # the other file would hide these options
+        wanted.pop(_PYRIGHT, None)
+    try:
+        for path, text in wanted.items():
+            file = folder / path
+            is_setting, present = path in (_SETTINGS, _PYRIGHT), _imports.text_of(file)
+            is_replaceable = not is_setting and (force or python_stubs._MARK in present)
+            if is_replaceable or not file.exists():
+                file.parent.mkdir(parents=True, exist_ok=True)
+                disk.write_atomic(file, text.encode(), mode=0o644, durable=False)
+            elif not is_setting:
+                foreign.append(file)
+            elif path == _SETTINGS and "typings/schemas" not in present:
+                warnings.append(
+                    f"{file} is kept; add this setting to it: {json.dumps(json.loads(text))[1:-1]}"
+                )
+    except OSError as error:
+        raise SdkError(f"{error.filename or folder}: {error.strerror}") from None
+    if foreign:
+        more = f" and {len(foreign) - 1} more" if foreign[1:] else ""
+        warnings.append(
+            f"stubs of another tool or an earlier release are kept ({foreign[0]}{more}); to replace them, add --force"
+        )
+    return warnings
