@@ -1,3 +1,4 @@
+strict: true
 setup:
   - uart: {replies: {"ff 01 86 00 00 00 00 00 79": "ff 86 02 60 00 00 00 00 18"}}  # 608 ppm
 steps:

@@ -1,3 +1,4 @@
+strict: true
 setup:
   - plug: sht4x
   - set: {sht4x: {temperature_c: 20, humidity_pct: 50}}

@@ -1,3 +1,4 @@
+strict: true
 steps:
   - wait: {log: Turn the knob}
   - encoder: {pins: [5, 6], steps: 12, every: 4ms}

@@ -1,3 +1,4 @@
+strict: true
 steps:
   - wait: {log: Press a key}
   - signal: {pin: 5, nec: [7, 69]}

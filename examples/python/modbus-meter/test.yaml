@@ -1,3 +1,4 @@
+strict: true
 setup:
   - uart:
       replies:

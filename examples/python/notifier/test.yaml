@@ -1,3 +1,4 @@
+strict: true
 setup:
   - mock: {url: "https://notify.example.com/home", method: POST, status: 503}
 steps:

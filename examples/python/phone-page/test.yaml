@@ -1,3 +1,4 @@
+strict: true
 steps:
   - wait: {log: The password is}
   - request: {path: /, status: 401, contains: Log in}

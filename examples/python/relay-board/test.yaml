@@ -1,4 +1,5 @@
 hardware: cardputer
+strict: true
 setup:
   - plug: tca9554.yaml
   - clock: 2027-06-01 12:00  # a Tuesday

@@ -1,3 +1,4 @@
+strict: true
 setup:
   - spi: {cs: 10, replies: {"": "0c 88"}}
 steps:
