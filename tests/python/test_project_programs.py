@@ -110,6 +110,20 @@ def test_a_misspelled_device_gets_a_warning(house, tmp_path):
     assert said.count("unknown Device") == 2
 
 
+def test_deploy_lists_all_errors_and_counts_the_variables_that_the_cluster_has(house, tmp_path):
+    faulty = "a: {driver: relay}, b: {driver: switch, pins: {pin: GPIO12}}"
+    said = house.refusal("deploy", project(tmp_path / "shed", "node: control", faulty))
+    assert "did you mean 'switch'?" in said and "write 12" in said
+
+    cli, folder = house.cluster.cli, project(tmp_path / "shed", "node: control")
+    assert "nothing sets the variable 'TOKEN'" in cli("deploy", folder, "--plan", code=None)
+    assert "nothing sets" not in cli("deploy", folder, "--plan", "--env", "TOKEN=a", code=None)
+    cli("deploy", write(tmp_path / "shed", {"secrets.yaml": "TOKEN: a"}))
+    (tmp_path / "shed/secrets.yaml").unlink()
+    assert "nothing sets" not in cli("deploy", folder, "--plan", code=None)
+    assert "kubectl logs fan-driver" in cli("logs", "fan", code=1)
+
+
 def test_a_project_of_0_4_0_is_adopted_and_no_other_inherits_its_program(house, tmp_path):
     cli, kitchen = house.cluster.cli, project(tmp_path / "kitchen/app", "name: kitchen\nnode: card")
     write(tmp_path / "kitchen/app", {"rules.yaml": RULES})

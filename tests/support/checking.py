@@ -1,9 +1,12 @@
-"""Runs `kube32-cli check` in this process."""
+"""Runs `kube32-cli check`."""
 
 import json
 import re
+import subprocess
+from pathlib import Path
 
 from click.testing import CliRunner
+from tests.conftest import BIN
 
 from kube32.cli.command import app
 
@@ -20,7 +23,12 @@ def write(folder, files):
 
 
 def findings(folder, *options):
-    return json.loads(run("check", folder, "-o", "json", *options).stdout)["items"]
+    words = ["check", folder, "-o", "json", *options]
+    if Path(folder, "main.c").exists():  # a compiler needs real streams
+        done = subprocess.run([BIN / "kube32-cli", *words], stdout=subprocess.PIPE, check=False)
+    else:
+        done = run(*words)
+    return json.loads(done.stdout)["items"]
 
 
 def assert_marked(folder, files, *options):

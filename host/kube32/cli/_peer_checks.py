@@ -1,15 +1,17 @@
-"""Checks a built-in `cover` or `thermostat` against the Devices and rules that it refers to."""
+"""Checks a built-in `cover`, `thermostat` or display against the Devices and rules that it refers to."""
 
 import math
+import re
 from collections.abc import Iterable, Iterator, Mapping
 
-from kube32.contract.devices import DESCRIPTIONS
+from kube32.contract.devices import DESCRIPTIONS, DRIVERS
 from kube32.formats import _outputs
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.catalog import Known, known
 from kube32.rules.model import RulesError, RuleSet, unknown
 from kube32.rules.words import Words
 
+_FIELD = re.compile(r"\{\{|\{([^{}.:]+)\.([^{}:]+)")
 _UNITS = {
     "target": ("C", "°C", ""),
     "temperature": ("C", "°C", ""),
@@ -24,17 +26,19 @@ def problems(
     rule_set: RuleSet | None,
     descriptions: Mapping[str, Obj] | None = None,
 ) -> Iterator[str]:
-    """`rule_set` has the project's rules. A Device that does not exist is named by `missing_peers`."""
+    """`rule_set` has the project's rules. `missing_peers` names the missing Devices of the first two."""
     driver = _built_in_driver(device)
-    if driver not in ("cover", "thermostat"):
+    if "topics" not in DRIVERS.get(driver, {}):
         return
     manifests = {name_of(each): each for each in devices}
     peers = {name: known(each, (descriptions or {}).get(name)) for name, each in manifests.items()}
     if driver == "cover":
         yield from _in_cover(known(device), peers)
-    else:
+    elif driver == "thermostat":
         numbers = {name for name, each in manifests.items() if _built_in_driver(each) == "number"}
         yield from _in_thermostat(known(device), peers, numbers, rule_set)
+    else:
+        yield from _in_display(known(device), peers)
 
 
 def in_references_to(peer: Obj, description: Obj, devices: Iterable[Obj]) -> Iterator[str]:
@@ -52,6 +56,15 @@ def _built_in_driver(device: Obj) -> str:
 
 def _number(device: Known, driver: str, key: str) -> float:
     return device.setting(key, DESCRIPTIONS[driver]["config"][key]["default"])
+
+
+def _in_display(display: Known, peers: Mapping[str, Known]) -> Iterator[str]:
+    for key, line in display.config.items():
+        for name, reading in filter(any, _FIELD.findall(str(line))):
+            if name not in peers:
+                yield f"{key}: {unknown('Device', name, sorted(peers))}"
+            elif (readings := peers[name].readings) and reading not in readings:
+                yield f"{key}: {unknown('reading', reading, readings, name)}"
 
 
 def _in_cover(cover: Known, peers: Mapping[str, Known]) -> Iterator[str]:

@@ -103,7 +103,12 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     except (KeyError, ValueError, OSError):
         pass
     zones = sorted(zoneinfo.available_timezones() - {"localtime"})
-    _findings.report(error_at(node, str(unknown("time zone", name, zones))))
+    raise error_at(node, str(unknown("time zone", name, zones)))
+
+
+def _zone_or_stand_in(node: yaml.Node) -> zoneinfo.ZoneInfo:
+    with _findings.tolerated():
+        return _zone(node)
     return zoneinfo.ZoneInfo("UTC")
 
 
@@ -453,7 +458,7 @@ def read(
 ) -> tuple[RuleSet, dict[str, Known]]:
     """Returns the rules, and the Devices with the file's own. `name` and `zone` are defaults. Raises TextError."""
     fields, name = _fields_and_name(text, name)
-    zone = _zone(fields["timezone"]) if "timezone" in fields else zone
+    zone = _zone_or_stand_in(fields["timezone"]) if "timezone" in fields else zone
     location = _sun.location_in(fields["location"]) if "location" in fields else None
     rule_set, devices = RuleSet(name, zone, location=location), _Catalog(devices)
     for key, spec in _own_devices(fields).items():

@@ -8,10 +8,10 @@ from kube32.api.admission import no_effect
 from kube32.api.kinds import standalone
 from kube32.api.schema import scalars, schemas
 from kube32.api.status import ApiFailure
-from kube32.cli import device_settings
+from kube32.cli import device_settings, manifests
 from kube32.cli._checking.lines import Lines
 from kube32.cli.projects._objects import resource_for, short_title
-from kube32.contract import limits_for
+from kube32.contract import NAMES, limits_for
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import quoted, unknown
 
@@ -62,6 +62,7 @@ def _refusals(obj: Obj) -> list[tuple[str, str]]:
     """Each path with its message. This sets the object's defaults."""
     resource, limits = resource_for(obj), limits_for("laptop")
     schemas.decode(resource, obj)
+    _detach_module(manifests.pod_of(obj) or {})
     if resource.namespaced:
         obj["metadata"].setdefault("namespace", "default")
     if resource.kind == "Device" and not spec_of(obj).get("nodeSelector"):
@@ -77,6 +78,13 @@ def _refusals(obj: Obj) -> list[tuple[str, str]]:
         found = [(cause["field"], f"{cause['field']}: {cause['message']}") for cause in causes]
         return found or [("", failure.message)]
     return []
+
+
+def _detach_module(pod: Obj) -> None:
+    """The API server stores an inline module before it validates the pod."""
+    if pod.get("metadata", {}).get("annotations", {}).pop(NAMES.ann_wasm_base64, ""):
+        for container in spec_of(pod)["containers"]:
+            container["image"] = container.get("image", "").replace(NAMES.image_inline, NAMES.image_prefix)
 
 
 def _check_types(value: object, kind: schemas.Type, path: str, problems: dict[str, str]) -> bool:

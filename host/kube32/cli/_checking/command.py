@@ -7,19 +7,19 @@ from kube32.cli import device_file
 from kube32.cli._checking import project, report
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.formats import boards
+from kube32.formats import _board_limits, boards
 from kube32.formats._findings import Finding
 from kube32.formats.objects import Obj
-from kube32.sdk.build import build
+from kube32.sdk.build import _has_source, build
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import LANGUAGES, Project
+from kube32.sdk.projects import Project
 
 
 def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_json: bool) -> int:
     """Returns the exit code. Raises CliError if an option is wrong."""
     try:
         if board:
-            boards.board(board, boards.user_folder())
+            _board_limits.named(board, is_worker=False)
     except boards.BoardError as error:
         raise CliError(f"--board: {error}") from None
     others = [entry.device for file in devices for entry in device_file.read(file, is_project=False)]
@@ -36,8 +36,7 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
 
 def _build(files: Project) -> str:
     """Compiles a module that is missing or outdated. Returns the error, or ""; the compiler prints its own."""
-    marks = [mark for language in LANGUAGES.values() for mark in language.marks]
-    if not any(any(files.folder.glob(mark)) for mark in marks):
+    if not _has_source(files.folder):
         return ""
     try:
         if not files.module.exists() or files.newer_source():

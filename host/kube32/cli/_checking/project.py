@@ -1,5 +1,6 @@
 """Runs every check of a project's folder that needs no cluster, and continues after each mistake."""
 
+import copy
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -10,15 +11,18 @@ from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _environment, _folder, _program, capacity, planning
+from kube32.cli.projects import _board_fit, _environment, _folder, _program, capacity, planning
 from kube32.cli.projects._objects import warn
+from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan, Step
 from kube32.cli.testing import plan as test_plan
+from kube32.cli.testing.command import _default_board
 from kube32.cli.testing.subject import _step_problems
 from kube32.contract.devices import DRIVERS
-from kube32.formats import _findings
+from kube32.formats import _board_limits, _findings
 from kube32.formats._findings import Finding, tolerated, within
+from kube32.formats.boards import BoardError
 from kube32.formats.objects import Obj, name_of, node_of, spec_of
 from kube32.rules import RulesError, compile_text
 from kube32.sdk import _imports
@@ -157,7 +161,7 @@ class _Checker:
         if not file.exists():
             return None
         with within(file), tolerated():
-            test = test_plan.read(file, "")
+            test = test_plan.read(file, _default_board(Project(self._folder)))
             has_code = not Project(self._folder).has_only_devices
             has_log = has_code or bool(wanted.rules)
             steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
@@ -169,4 +173,41 @@ class _Checker:
         return None
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> str:
+        """Returns the board that it has checked, or "". A problem is an error if the test is strict."""
+        board = board or (test.hardware if test else "")
+        if not board:
+            return ""
+        try:
+            _board_limits.named(board, is_worker=False)
+        except BoardError as error:  # the simulator also takes a list of parts
+            warn(f"{test_plan.FILE}: no board's limits are checked: {error}")
+            return ""
+        wanted, rules = self._valid_part(), self._plan.rules
+        own = {*map(name_of, wanted.devices), *(rules.rule_set.numbers if rules else ())}
+        others = [device for name, device in self._devices.items() if name not in own]
+        stop = test_plan.Disruption(test_plan.STOP)
+        is_worker = bool(test and (test.is_worker or test.first(lambda action: action == stop)))
+        with tolerated():
+            with within(wanted.rules or ""):  # it compiles them again
+                problems = _board_fit.check(wanted, board, is_worker=is_worker, others=others)
+            for problem in problems:
+                if test and test.strict:
+                    _findings.report(CliError(problem))
+                else:
+                    warn(problem)
+            return board
         return ""
+
+    def _valid_part(self) -> Wanted:
+        wanted, taken = copy.copy(self._wanted), set[int]()
+        valid = {(obj["kind"], name_of(obj)) for obj in self._valid}
+        wanted.entries = []
+        for entry in self._wanted.entries:
+            if ("Device", name_of(entry.device)) in valid and taken.isdisjoint(capacity._pins(entry.device)):
+                taken.update(capacity._pins(entry.device))
+                wanted.entries.append(entry)
+        if any((obj["kind"], name_of(obj)) not in valid for obj in wanted.objects):
+            wanted.program = None
+        if self._plan.rules is None:
+            wanted.rules = None
+        return wanted

@@ -73,8 +73,13 @@ class _Occupancy:
         return [(pod, pod.within(ceiling)) for pod in self.python if pod.within(ceiling) < pod.limit]
 
 
-def check(wanted: Wanted, board: str, *, is_worker: bool = False) -> list[str]:
-    """Why the project, with valid Devices, would not work alone on a board. It needs no cluster. Raises CliError."""
+def check(
+    wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None
+) -> list[str]:
+    """Why the project, with valid Devices, would not work alone on a board. It needs no cluster. Raises CliError.
+
+    `others` are the Devices elsewhere that its rules may use.
+    """
     try:
         limits = _board_limits.named(board, is_worker=is_worker)
     except BoardError as error:
@@ -82,7 +87,7 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False) -> list[str]:
     if limits is None:
         return []
     wanted = copy.deepcopy(wanted)
-    plan = _plan_without_cluster(wanted, board)
+    plan = _plan_without_cluster(wanted, board, others)
     pods = [replace(start, node=board) for start in capacity._turnover(plan)[0]]
     occupancy = _Occupancy(board, limits, pods, _python_pods(plan, wanted, {board, ""}))
     return [*_missing_hardware(occupancy), *_problems(plan, occupancy, has_program=True)]
@@ -226,7 +231,7 @@ def _python_pods(plan: Plan, wanted: Wanted, nodes: set[str]) -> "list[PythonPod
     return [pod for pod in _sizing.pods_of(wanted) if _python_memory._place_of(plan, pod)[0] in nodes]
 
 
-def _plan_without_cluster(wanted: Wanted, node: str) -> Plan:
+def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -> Plan:
     """The plan for an empty cluster with one node. It completes the objects of `wanted` in place."""
     program = wanted.program
     plan = Plan(wanted.project, Inventory("default", {}, {}, {}, None), program=program)
@@ -237,7 +242,7 @@ def _plan_without_cluster(wanted: Wanted, node: str) -> Plan:
         _program.settle_memory(program, program.main)
     objects = [(entry.device, entry.place) for entry in wanted.entries]
     objects += [(obj, MANIFEST) for obj in wanted.objects[len(objects) :]]
-    objects += [(obj, str(wanted.rules)) for obj in wanted.rule_objects()]
+    objects += [(obj, str(wanted.rules)) for obj in wanted.rule_objects(others)]
     if wanted.secrets is not None:
         secret = _secrets.manifest(_secrets.name_for(wanted.project), _secrets.encoded(wanted.secrets), {})
         _secrets.attach(wanted, secret)

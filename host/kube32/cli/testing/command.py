@@ -76,12 +76,7 @@ def run_test(
         if board and control_plane:
             raise CliError("give either --board or --control-plane")
         project, chosen = Project(folder), board or control_plane
-        steps = plan.read(
-            folder / plan.FILE,
-            "devkit"
-            if project.has_only_devices or (project.is_python and project.has_devices)
-            else "cardputer",
-        )
+        steps = plan.read(folder / plan.FILE, _default_board(project))
         steps = replace(steps, timeout_s=timeout or steps.timeout_s, strict=strict or steps.strict)
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
@@ -123,6 +118,12 @@ def run_test(
         return int(any(result.problems for result in results))
 
     run_verb(verb)
+
+
+def _default_board(project: Project) -> str:
+    return (
+        "devkit" if project.has_only_devices or (project.is_python and project.has_devices) else "cardputer"
+    )
 
 
 def _hardware_of(board: str, option: str) -> str:

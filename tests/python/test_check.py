@@ -1,0 +1,122 @@
+"""`check DIR` on Python projects, and on every example and template."""
+
+import shutil
+
+import pytest
+
+from kube32.sdk.new import new_project
+from kube32.sdk.projects import DEVICE_TEMPLATES, EMPTY_TEMPLATE, TEMPLATES, Project
+from tests.conftest import ROOT
+from tests.support.checking import assert_marked, findings, write
+
+EXAMPLES = ROOT / "examples"
+PROJECTS = {file.parent for name in ("devices.yaml", "pod.yaml", "main.py") for file in EXAMPLES.rglob(name)}
+POD = """
+apiVersion: v1
+kind: Pod
+metadata: {name: app}
+spec:
+  restartPolicy: Sometimes  # error: supported values: "Always"
+  containers:
+  - name: app
+    port: []  # error: did you mean 'ports'?
+    env:
+    - name: A
+      value: 1  # error: put it in quotes
+"""
+MAIN = """
+import socket  # error: a pod has no sockets
+import helper
+from kube32 import Device, env, rout  # error: did you mean route?
+air = Device("aire")  # warning: did you mean 'air'?
+Device("gone").read()
+time.sleep(from_boot)  # warning: add: import time
+print(Pin)  # warning: add: from machine import Pin
+print(airr)  # warning: did you mean air?
+print(env("NTFY_URL", ""))  # warning: did you mean 'NOTIFY_URL' of secrets.yaml?
+print(env("KEY"))  # warning: add it to secrets.yaml
+"""
+DEVICES = """
+devices:
+  air:
+    driver: air.py
+    config:
+      gain: 2  # warning: does not use the setting gain
+  gone: {driver: gone.py}  # error: does not exist
+"""
+DRIVER = """
+from kube32 import driver, env
+@driver.readings(value="")
+def read():
+    return {"value": math.pi, "name": env("DEVICE_NAME")}  # warning: add: import math
+"""
+
+
+def test_the_mistakes_of_all_files_are_listed(tmp_path):
+    files = {
+        "main.py": MAIN,
+        "boot.py": "from_boot = 1",
+        "helper.py": "\ndef f(:  # error: SyntaxError",
+        "devices.yaml": DEVICES,
+        "air.py": DRIVER,
+        "secrets.yaml": "NOTIFY_URL: hidden",
+    }
+    assert_marked(tmp_path / "app", files)
+
+
+def test_the_mistakes_of_a_manifest_have_their_lines(tmp_path):
+    assert_marked(tmp_path / "app", {"main.py": "", "pod.yaml": POD})
+
+
+def test_a_missing_secrets_file_is_named(tmp_path):
+    main = "import os\nprint('a' + os.getenv('KEY'))  # warning: create secrets.yaml with it"
+    assert_marked(tmp_path / "app", {"main.py": main})
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        "print(env('A', 1), env('B') or 2, env('C') == '1', env('HOSTNAME'))",
+        "key = env('A')\nif not key: pass",
+        "if (key := env('A')) is None: pass",
+        "def f(a: Unknown) -> Other:\n global g\n g = [b for b in a]\nprint(g)\nX = const(1)",
+        "try: unicode\nexcept NameError as error: print(error)",
+        "from math import *\nprint(pi)",
+        "import package",
+    ],
+)
+def test_correct_code_gets_no_warning(tmp_path, code):
+    files = {"lib/package.py": "def rarely(): return undefined"} if "package" in code else {}
+    assert findings(write(tmp_path / "app", files | {"main.py": f"from kube32 import env\n{code}"})) == []
+
+
+@pytest.mark.parametrize("folder", sorted(PROJECTS), ids=lambda folder: folder.name)
+def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
+    copy = shutil.copytree(folder, tmp_path / folder.name)
+    (copy / "thermostat.yaml").unlink(missing_ok=True)  # the tutorial's alternative to its program
+    for module in folder.glob("*.wasm"):  # `make examples` compiles these
+        (copy / "build").mkdir()
+        shutil.copy(module, Project(copy).module)
+    assert findings(copy) == []
+    assert all("strict: true" in file.read_text() for file in folder.glob("test.yaml"))
+
+
+@pytest.mark.parametrize(
+    ("language", "template"),
+    [
+        *(("", template) for template in (DEVICE_TEMPLATES[0], EMPTY_TEMPLATE)),
+        *(("python", template) for template in TEMPLATES),
+        *(pytest.param("c", template, marks=pytest.mark.nightly) for template in [*TEMPLATES][1:]),
+        ("c", "http"),
+    ],
+)
+def test_a_template_has_no_warning_and_a_strict_test(tmp_path, language, template):
+    new_project(tmp_path / "app", language, template)
+    assert findings(tmp_path / "app") == []
+    assert "strict: true" in (tmp_path / "app/test.yaml").read_text()
+
+
+def test_a_failed_build_does_not_hide_the_other_mistakes(tmp_path):
+    files = {"main.c": "wrong", "devices.yaml": "devices: {a: {driver: relay}}"}
+    build, driver = findings(write(tmp_path / "app", files))
+    assert "does not compile" in build["message"] and "'switch'" in driver["message"]
