@@ -7,6 +7,7 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from kube32.cli.errors import CliError
+from kube32.cli.projects._program import use_default_objects
 from kube32.cli.rules_log import _zone
 from kube32.rules.zones import _hex_table_of
 from tests.python.project_rig import App, project
@@ -40,6 +41,7 @@ def test_python_keeps_utc_until_the_project_opts_in(tmp_path):
     assert DENVER in map(_zone, wanted.rule_objects())
     wanted = project(tmp_path / "app", MAIN, f"timezone: {DENVER}")
     assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])
+    use_default_objects(wanted.program, "renamed")  # as the planner does
     assert _zone(wanted.program.main) == DENVER
     with pytest.raises(CliError, match="yaml:1: the time zone is Asia/Tokyo, but rules"):
         project(tmp_path / "app", MAIN, "timezone: Asia/Tokyo")

@@ -31,6 +31,7 @@ _RARE = {
     "_files.py",
     "machine/_deployed.py",
     "kube32/_calibration.py",
+    "kube32/_glyphs.py",
     "kube32/_device_names.py",
     "kube32/_driver_async.py",
     "kube32/_driver_metrics.py",

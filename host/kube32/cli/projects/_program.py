@@ -131,10 +131,13 @@ def use_default_objects(program: Program, name: str) -> None:
     template = {"metadata": {"labels": {"app": name}}, "spec": pod}
     spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
     program.name = check_name(name)
+    zone = annotation(program.main, NAMES.ann_timezone)
     program.main = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
     program.objects = [program.main]
     if program.folder_name:
         program.main["metadata"]["annotations"] = {DEFAULT_NAME: ANY_FOLDER}
+    if zone:
+        program.main["metadata"].setdefault("annotations", {})[NAMES.ann_timezone] = zone
     if "kube32.route" in program.script.program.needs.names:
         ports = [{"name": "http", "port": 80, "targetPort": "http"}]
         service = {"type": "NodePort", "selector": {"app": name}, "ports": ports}
