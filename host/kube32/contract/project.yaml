@@ -9,4 +9,15 @@ fields:
   timezone: {type: string, description: "The time zone of the rules, Python, displays and logs, such as Europe/Berlin."}
   storage: {type: boolean, description: Whether the Python program keeps files on its node. It then cannot migrate.}
   files: {type: array, items: {type: string}, description: The data files and folders that Python code can read.}
+  page:
+    description: Serves a page for a phone. Unless it is public and read-only, it needs PAGE_PASSWORD in secrets.yaml.
+    anyOf:
+    - {enum: [true, false, public]}
+    - type: object
+      additionalProperties: false
+      properties:
+        public: {type: boolean, description: Whether the page is read-only and needs no password.}
+        port: {type: integer, minimum: 30000, maximum: 32767, description: Its NodePort. By default the cluster chooses one.}
+        node: {type: string, description: Its node. The default is that of the Devices.}
+        history: {type: array, items: {type: string}, description: "What it plots, each as DEVICE or DEVICE.READING."}
   defaults: {type: string, description: The release whose defaults the project keeps.}

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from kube32._page.format import PASSWORD_VARIABLE
 from kube32.cli import check as module_checks
 from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
@@ -82,6 +83,8 @@ class _Checker:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
         plan.warnings += _environment.warnings(wanted, self._valid)
+        if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
+            plan.warnings.append(wanted.page.missing_password)
         for warning in (*wanted.notes, *plan.warnings):
             with within(self._place_of(warning)):
                 warn(warning)

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.cli.memory import quantity
-from kube32.cli.projects import _board_needs, _objects, _program, _secrets, _storage, capacity
+from kube32.cli.projects import _board_needs, _objects, _page_content, _program, _secrets, _storage, capacity
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.capacity import _Start
@@ -242,7 +242,9 @@ def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -
         _program.settle_memory(program, program.main)
     objects = [(entry.device, entry.place) for entry in wanted.entries]
     objects += [(obj, MANIFEST) for obj in wanted.objects[len(objects) :]]
-    objects += [(obj, str(wanted.rules)) for obj in wanted.rule_objects(others)]
+    rules = wanted.rule_objects(others)
+    objects += [(obj, str(wanted.rules)) for obj in rules]
+    objects += [(obj, "") for obj in _page_content.manifests_of(wanted, rules)]
     if wanted.secrets is not None:
         secret = _secrets.manifest(_secrets.name_for(wanted.project), _secrets.encoded(wanted.secrets), {})
         _secrets.attach(wanted, secret)

@@ -9,7 +9,17 @@ from dataclasses import dataclass, replace
 from kube32.cli import _entity_checks, manifests, rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _adoption, _homing, _lock, _objects, _program, deploying, inventory, planning
+from kube32.cli.projects import (
+    _adoption,
+    _homing,
+    _lock,
+    _objects,
+    _page_address,
+    _program,
+    deploying,
+    inventory,
+    planning,
+)
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
@@ -77,6 +87,8 @@ async def applied(
     async with _lock.held(cluster, subject):
         planned = await plan(cluster, wanted, options)
         await deploying.carry_out(cluster, planned, report)
+        if planned.page:
+            await _report_page(cluster, planned, report)
         yield planned, await _deployed(cluster, planned)
 
 
@@ -99,6 +111,14 @@ async def run(
         else:
             await settle(cluster, planned.program, sent.obj, quiet, translate)
         return [sent.obj]
+
+
+async def _report_page(cluster: Cluster, planned: Plan, report: deploying.Report) -> None:
+    stored = [change.after for change in planned.changes]
+    if address := _page_address.find(stored, planned.inventory.nodes or {}):
+        if address.host:
+            await _opens(cluster, address.service, address.host, address.port)
+        report(f"page: {address.url}{address.caveat}")
 
 
 async def _deployed(cluster: Cluster, planned: Plan) -> Deployed:

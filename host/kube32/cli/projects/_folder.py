@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.cli import _delivery, _release_defaults, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _git, _placement, _program, _secrets, _settings
+from kube32.cli.projects import _git, _page_content, _page_settings, _placement, _program, _secrets, _settings
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats import _findings
@@ -50,7 +50,13 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted
     with _findings.tolerated():
         _settings.apply(wanted, source)
     used.update(name for _, program in wanted.python_programs for name in program.settings.files)
+    with _findings.tolerated():
+        if DEVICES in used:
+            _add_page(wanted, source / DEVICES)
     _add_secrets(wanted, source / _secrets.FILE)
+    with _findings.tolerated():
+        if wanted.has_private_page:
+            _page_settings.check_password(wanted.secrets or {}, source / _secrets.FILE)
     wanted.unreadable = _unreadable(project)
     sources = [file for _, program in wanted.python_programs for file in program.files]
     if wanted.program and wanted.program.script:
@@ -83,6 +89,15 @@ def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -
         wanted.entries.remove(entry)
 
 
+def _add_page(wanted: Wanted, file: Path) -> None:
+    wanted.page = _page_settings.read(file)
+    if wanted.page:
+        wanted.page.node = wanted.node or wanted.page.node
+        wanted.page.zone = str(wanted.zone or "")
+    if not _findings.error_count():
+        _page_content.check_history(wanted)
+
+
 def _is_for_kubectl(project: Project) -> bool:
     """Beside compiled code, devices.yaml could be any manifest until 0.4.0."""
     with suppress(SdkError):
@@ -103,7 +118,8 @@ def _add_secrets(wanted: Wanted, file: Path) -> None:
         values = _secrets.read(file) or None
     except CliError as error:
         cause = fault = str(error)
-    if wanted.program or any(map(drivers.has_own_driver, wanted.objects)) or _findings.error_count():
+    has_code = wanted.program or any(map(drivers.has_own_driver, wanted.objects))
+    if has_code or wanted.has_private_page or _findings.error_count():
         wanted.secrets, wanted.secrets_error = values, fault
     else:
         cause = "the project has no program or driver that could read it"
@@ -190,4 +206,6 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
     for obj in wanted.objects:
         _delivery.wrap(obj, ())
     objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
-    return [*objects[:count], *wanted.rule_objects(), *objects[count:]]
+    rules = wanted.rule_objects()
+    wanted.notes += _page_content.manifest_notes(wanted)
+    return [*objects[:count], *rules, *objects[count:], *_page_content.manifests_of(wanted, rules)]

@@ -43,7 +43,8 @@ def _deployed(plan: Plan, wanted: Wanted) -> Obj:
 
 def _readers(wanted: Wanted, secret: Obj) -> str:
     readers = _secrets.readers(wanted, name_of(secret), secret.get("data", {}))
-    return ", ".join(_objects.short_title(obj) for obj, _ in readers)
+    titles = [_objects.short_title(obj) for obj, _ in readers]
+    return ", ".join([*titles, "the page"] if wanted.has_private_page else titles)
 
 
 async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> None:

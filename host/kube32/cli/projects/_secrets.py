@@ -1,4 +1,4 @@
-"""Turns secrets.yaml into a Secret for the program and the drivers. No message here may quote the file."""
+"""Turns secrets.yaml into a Secret for the program, the drivers and the page. No message may quote the file."""
 
 import base64
 import hashlib
@@ -10,6 +10,8 @@ from pathlib import Path
 
 import yaml
 
+from kube32._page.format import PASSWORD_VARIABLE
+from kube32._page.objects import Password
 from kube32.cli import drivers, manifests
 from kube32.cli.errors import CliError
 from kube32.cli.projects._wanted import Wanted
@@ -132,6 +134,8 @@ def readers(wanted: Wanted, name: str, keys: Collection[str]) -> Iterator[tuple[
 def attach(wanted: Wanted, secret: Obj) -> None:
     """Gives its readers the Secret as environment variables."""
     name, present = name_of(secret), secret.get("data", {}).keys()
+    if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE in present:
+        wanted.page.password = Password(name, _revision_for(secret, {PASSWORD_VARIABLE}))
     for obj, keys in readers(wanted, name, present | _revisions(secret)[1].keys()):
         if keys.isdisjoint(present):
             continue

@@ -7,7 +7,16 @@ from kube32.cli import _entity_checks, rollout, rules_files
 from kube32.cli import _rule_pods as rule_sets
 from kube32.cli.cluster import Cluster
 from kube32.cli.modules import push
-from kube32.cli.projects import _objects, _outputs, _replacing, _saved_state, planning, removal, values
+from kube32.cli.projects import (
+    _objects,
+    _outputs,
+    _page_plan,
+    _replacing,
+    _saved_state,
+    planning,
+    removal,
+    values,
+)
 from kube32.cli.projects._actions import Actions, Report
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import home_of, rules_of
@@ -35,6 +44,8 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     stops_rules_first = plan.deletes_first or (bool(transfers) and restarts_rules)
 
     actions.add(partial(_push_modules, cluster, plan))
+    if page := _page_plan.Rollout.of(cluster, plan):
+        actions.add(page.read_history)
     _replacing.add_destination(actions, cluster, plan)
     for change in sorted(first, key=lambda change: change.kind != "Namespace"):
         await _replacing.add_change(actions, cluster, plan, change)
@@ -59,7 +70,10 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     if not plan.deletes_first:
         await removal._add_devices(actions, cluster, found, plan.deleted)
     for change in last:
-        await _replacing.add_change(actions, cluster, plan, change)
+        if not change.is_page:
+            await _replacing.add_change(actions, cluster, plan, change)
+    if page:
+        await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
     return actions

@@ -10,6 +10,7 @@ from kube32.cli import rules_files
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
 from kube32.cli.projects._ownership import label
+from kube32.cli.projects._page_settings import PageSettings
 from kube32.cli.projects._program import Program
 from kube32.formats import _findings
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
@@ -47,6 +48,7 @@ class Wanted:
     """Gives the same project with the defaults of a release."""
     zone: ZoneInfo | None = None
     """That of devices.yaml, or else that of the rules."""
+    page: PageSettings | None = None
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
@@ -55,6 +57,11 @@ class Wanted:
         except CliError as error:
             _findings.report(error)
             self.rules, self.rules_text = None, ""
+
+    @property
+    def has_private_page(self) -> bool:
+        """Whether it has a page that needs a password."""
+        return self.page is not None and not self.page.is_public
 
     @property
     def namespace(self) -> str:

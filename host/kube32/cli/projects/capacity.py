@@ -102,8 +102,9 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
 
     if cause := problem([start for start in starts if not start.may_wait], set()):
         raise _refusal(plan, cause)
-    others = [start for start in parts if not start.may_wait]
+    page = [start for change in plan.changes if change.is_page for start in _starts_of(plan, change)]
     for change in [change for change in plan.changes if change.restarts and change.homes]:
+        others = [start for start in parts if not start.may_wait] + ([] if change.is_page else page)
         old, new = _keys(change.pods), _starts_of(plan, change)[:1]
         change.stops_first = bool(problem(others, old))
         if not (problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)):
@@ -170,7 +171,7 @@ def _starts_of(plan: Plan, change: Change) -> list[_Start]:
     is_needed = any(not step.may_wait for step in plan.steps) or (
         change.kind == "Deployment" and change.homes
     )
-    may_wait = not (change.is_main and change.node and is_needed)
+    may_wait = not (change.is_page or (change.is_main and change.node and is_needed))
     if change.is_main and not change.homes and requests(template).keys() & _SIGNALS:
         may_wait = False
     subject, starts = _objects.short_title(change.manifest), []

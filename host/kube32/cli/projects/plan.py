@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.cli.projects._change import Change
+from kube32.cli.projects._page_content import Page
 from kube32.cli.projects._program import Program
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.formats.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
@@ -104,6 +105,7 @@ class Plan:
     """Objects that the files do not list, but that this plan still uses, as in "secret/NAME"."""
     prune_hazard: str = ""
     """What --prune would do to them."""
+    page: Page | None = None
 
     @property
     def main(self) -> Change | None:

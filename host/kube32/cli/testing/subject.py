@@ -65,6 +65,8 @@ def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = Fa
     wanted = _folder.read(folder, "", manifests.PodFlags(node=node))
     if program := wanted.program:
         _isolate(program, node)
+    if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
+        wanted.page.port, wanted.page.is_public = None, True
     warnings: list[str] = []
 
     async def send(cluster: Cluster) -> None:

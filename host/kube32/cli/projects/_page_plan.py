@@ -1,0 +1,149 @@
+"""The planner's part for the project's page. The functions raise CliError or ApiError."""
+
+from contextlib import suppress
+from dataclasses import dataclass
+from http import HTTPStatus
+
+from kube32._page import history, objects
+from kube32.cli import rollout
+from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _objects, _replacing, _workloads
+from kube32.cli.projects._actions import Actions
+from kube32.cli.projects._change import Change
+from kube32.cli.projects._page_content import Page
+from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import project_of
+from kube32.cli.projects.plan import Plan, Step
+from kube32.client.api import ApiError
+from kube32.client.devices import RemoteDevice
+from kube32.contract import NAMES
+from kube32.formats._projects import COMPONENT, PAGE_COMPONENT, is_of_page, owners_of
+from kube32.formats.objects import Obj, annotation, is_deleting, is_true, name_of, node_of
+
+
+async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
+    """Call it when the plan has its Secret, Devices and rules."""
+    _delete_overtaken_pages(plan)
+    if (settings := wanted.page) is None:
+        return
+    if not (settings.is_public or settings.password):
+        raise CliError(wanted.secrets_error or settings.missing_password)
+    if settings.node:
+        await cluster.check_node(settings.node)
+    devices = [step.after | {"status": {"nodeName": step.node}} for step in plan.steps]
+    page = Page(plan.project, settings, devices, plan.rules.summary if plan.rules else {})
+    deployed = [obj for obj in plan.inventory.objects_of(plan.project) if is_of_page(obj)]
+    if deployed and plan.inventory.is_down(page.node):
+        plan.kept.update(map(_objects.short_title, deployed))
+        plan.warnings.append(f"the page is not updated, because node {page.node} is not Ready")
+        return
+    await _describe(cluster, plan, page, [step for step in plan.steps if not step.restarts])
+    taken = {*map(_objects.short_title, wanted.objects), *(f"service/{step.name}" for step in plan.steps)}
+    for manifest in page.manifests():
+        before, title = await _objects.stored(cluster, manifest), _objects.short_title(manifest)
+        if title in taken or (before and not is_of_page(before)):
+            raise CliError(
+                f"{settings.place}: the page needs the name {title}; rename that or the project", 1
+            )
+        try:
+            plan.changes.append(await _workloads.change_for(cluster, plan, manifest, before))
+        except ApiError as error:
+            if error.code != HTTPStatus.UNPROCESSABLE_ENTITY:
+                raise
+            raise CliError(f"{settings.place}: {error.message}", 1) from None
+    plan.page = page
+
+
+def _delete_overtaken_pages(plan: Plan) -> None:
+    """A page knows its Devices by name, also after another project has taken them over."""
+    for obj in plan.inventory.others:
+        names, owner = (annotation(obj, NAMES.ann_uses_devices) or "").split(","), project_of(obj)
+        lost = [
+            step.name for step in plan.steps if step.name in names and owner not in owners_of(step.manifest)
+        ]
+        if lost and is_of_page(obj):
+            plan.deleted_others += [each for each in plan.inventory.objects_of(owner) if is_of_page(each)]
+            plan.warnings.append(
+                f"the page of project {owner} is deleted, because it would reach {', '.join(lost)}; "
+                f"if {owner} still needs a page, deploy it again"
+            )
+
+
+async def _describe(cluster: Cluster, plan: Plan, page: Page, steps: list[Step]) -> None:
+    for step in steps:
+        if step.name not in page.descriptions and not plan.inventory.is_down(step.node):
+            device = {"metadata": {"namespace": cluster.namespace, "name": step.name}}
+            with suppress(ApiError, OSError):
+                page.descriptions[step.name] = await RemoteDevice(cluster.client, device).description()
+
+
+@dataclass(slots=True)
+class Rollout:
+    """Replaces the page's pod, and carries its history over."""
+
+    cluster: Cluster
+    plan: Plan
+    page: Page
+    change: Change
+    recorded: history.History | None = None
+
+    @classmethod
+    def of(cls, cluster: Cluster, plan: Plan) -> "Rollout | None":
+        """None if the plan has no page."""
+        change = next((each for each in plan.changes if each.is_page), None)
+        return cls(cluster, plan, plan.page, change) if plan.page and change else None
+
+    async def read_history(self) -> None:
+        """Run it before anything stops the pod."""
+        for pod in self.change.pods if self.change.restarts else ():
+            if is_true(pod, "Ready") and not self.plan.inventory.is_down(node_of(pod)):
+                try:
+                    self.recorded = await history.read(self.cluster.client, pod)
+                except (ApiError, OSError) as error:
+                    _warn_of_loss(error)
+
+    async def add_actions(self, actions: Actions) -> None:
+        """They come after those of the Devices and rules."""
+        if self.change.restarts:
+            actions.add(self._complete)
+        await _replacing.add_change(actions, self.cluster, self.plan, self.change)
+        actions.add(self._wait)
+
+    async def _complete(self) -> None:
+        """Builds the module again, now that the new drivers can describe themselves."""
+        page = self.page
+        for step in self.plan.steps:
+            if step.may_wait and self.plan.program and step.manifest is self.plan.program.main:
+                await rollout.wait_for_driver(
+                    self.cluster, await _objects.stored(self.cluster, step.manifest)
+                )
+        await _describe(self.cluster, self.plan, page, self.plan.steps)
+        if page.summary:
+            page.summary = await _objects.stored(self.cluster, page.summary) or page.summary
+        self.change.manifest["spec"] = page.deployment()["spec"]
+
+    async def _wait(self) -> None:
+        for warning in self.page.series()[1]:
+            _objects.warn(warning)
+        for name in sorted(set(map(name_of, self.page.devices)) - self.page.descriptions.keys()):
+            _objects.warn(
+                f"the page may lack controls of device/{name}; deploy again when its driver responds"
+            )
+        await rollout.wait(self.cluster, objects.name_for(self.page.project))
+        try:
+            for pod in await self._pods() if self.recorded else ():
+                assert self.recorded
+                await history.hand_over(self.cluster.client, pod, self.recorded)
+        except (ApiError, OSError) as error:
+            _warn_of_loss(error)
+
+    async def _pods(self) -> list[Obj]:
+        selector = f"{COMPONENT}={PAGE_COMPONENT},{NAMES.label_project}={self.page.project}"
+        listed = await self.cluster.client.list("Pod", self.cluster.namespace, label_selector=selector)
+        old = set(map(name_of, self.change.pods))
+        return [pod for pod in listed.items if not is_deleting(pod) and name_of(pod) not in old]
+
+
+def _warn_of_loss(error: Exception) -> None:
+    _objects.warn(f"the page starts without its history: {str(error) or 'its node is not responding'}")
