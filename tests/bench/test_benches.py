@@ -126,6 +126,13 @@ def test_rules():
 
 
 @pytest.mark.nightly
+def test_page():
+    outcome("page").has_or_skips(
+        "valgrind", "size of the first load", "instructions of a refresh", "setpoint to pin"
+    )
+
+
+@pytest.mark.nightly
 def test_alone() -> None:
     outcome("alone").has(*names(("button to relay,",), ("kube32-sim", "k32node")))
 
