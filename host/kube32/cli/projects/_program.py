@@ -10,7 +10,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, needs_of, read_module
 from kube32.contract import NAMES
 from kube32.formats.footprint import memory_limit
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, annotation
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
