@@ -17,6 +17,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_former_uids,
     NAMES.ann_pinned_to,
     NAMES.ann_shared_with,
+    NAMES.ann_timezone,
     NAMES.ann_default_name,
     NAMES.ann_secret_revision,
     NAMES.ann_stopped_for_deploy,
