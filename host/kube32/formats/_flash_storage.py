@@ -17,7 +17,7 @@ _MMU_PAGE = 0x10000
 def is_in_table(table: Path) -> bool:
     """Whether it has a `storage` partition that the firmware can use. A build reports an invalid table."""
     try:
-        row = _ROW.search(read_text(table, _TABLE_BYTES))
+        row = _ROW.search(read_text(table, _TABLE_BYTES).replace("\r", "\n"))
         offset, size = map(_number, row.groups()) if row else (0, 0)
     except (OSError, TextError, ValueError):
         return False
