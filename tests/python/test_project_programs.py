@@ -254,7 +254,7 @@ NOTES = """
 def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path):
     own_cluster.control_plane("control", "--hardware", "cardputer")
     own_cluster.board("card", "--hardware", "cardputer")
-    own_cluster.board("bare", "--hardware", "devkit")
+    own_cluster.board("bare", "--hardware", "devkit", "--no-flash-storage")
     folder, large = write(tmp_path / "notes", {"main.py": NOTES}), bytes(range(256)) * 1024
 
     def move(node):

@@ -79,7 +79,14 @@ def room(board: str, folder: str = "") -> Room | None:
 
 def hardware_option(board: str) -> list[str]:
     """The words that give k32node the hardware of a built-in board."""
-    return ["--hardware", board] if board in boards.names() and boards.board(board).hardware else []
+    return _hardware_words(boards.board(board)) if board in boards.names() else []
+
+
+def _hardware_words(facts: boards.Board) -> list[str]:
+    if not facts.hardware:
+        return []
+    has_storage = "sd" in facts.components or facts.flash_storage_bytes
+    return ["--hardware", facts.id, *([] if has_storage else ["--no-flash-storage"])]
 
 
 def hardware_of(board: str, folder: str, cluster: ClusterFolder) -> list[str]:
@@ -89,14 +96,15 @@ def hardware_of(board: str, folder: str, cluster: ClusterFolder) -> list[str]:
     """
     if not folder:
         return hardware_option(board)
-    if not (layouts := read(board, folder).hardware):
+    facts = read(board, folder)
+    if not (layouts := facts.hardware):
         return []
     file = cluster.path.absolute() / "hardware.json"
     try:
         write_atomic(file, layout_file.encode(layouts))
     except OSError as error:
         raise StartError(f"{file} cannot be written: {error.strerror}") from None
-    return ["--hardware", board, "--hardware-file", str(file)]
+    return [*_hardware_words(facts), "--hardware-file", str(file)]
 
 
 def with_hardware(given: list[str], before: list[str], hardware: str | None, parts: str | None) -> list[str]:
