@@ -17,6 +17,8 @@ namespace kube32::proxy {
 namespace {
 
 constexpr uint16_t https_port = 443;
+// The rules must get a Device's report also while the heap is low.
+constexpr size_t unchecked_response_bytes = 2048;
 
 struct Name {
     std::string_view space;
@@ -216,6 +218,11 @@ async::Task<int32_t> ServiceCalls::read(PodAnswer answer, uint32_t capacity, std
         }
         if (got == 0) {
             break;
+        }
+        if (body.size() + size_t(got) > unchecked_response_bytes &&
+            !memory::has_room_for(body, size_t(got))) {
+            body.clear();
+            co_return abi::K32_ERR_NOMEM;
         }
         body.append(reinterpret_cast<const char *>(piece.data()), size_t(got));
     }
