@@ -2,9 +2,12 @@
 
 import _k32
 from _k32 import resp_write
+from micropython import const
 
 if False:  # for editors
     from types import ModuleType
+
+_USES_SCALED = const(1)  # as in _driver_switch.py
 
 
 def describe(driver: ModuleType) -> None:
@@ -27,7 +30,7 @@ def describe(driver: ModuleType) -> None:
             resp_write(',"%s":{' % key)
             for index, name in enumerate(sorted(members)):
                 value = members[name]
-                if type(value) is dict:
+                if _USES_SCALED and type(value) is dict:
                     value = value.copy()
                     value.pop("scaled", None)
                 resp_write(("," if index else "") + driver._json({name: value})[1:-1])

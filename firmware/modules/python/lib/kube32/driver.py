@@ -19,6 +19,7 @@ _ATTEMPTS = const(3)  # before a failure is reported, as in the built-in drivers
 _RETRY_MS = const(1000)
 _EVENT_RETRY_MS = const(50)
 _EVENT_BYTES = const(1024)  # a board refuses more as if it were busy
+_USES_SCALED = const(1)  # as in _driver_switch.py
 _name = _getenv("DEVICE_NAME")
 if not _name:
     raise RuntimeError("kube32.driver works only in a Device: name this file as a driver in devices.yaml")
@@ -181,7 +182,7 @@ def _checked(values: dict) -> dict:
             and (type(value) is not float or value - value)
         ):
             raise ValueError(f"the reading {name} is {value}")
-        if _variable("CALIBRATION_", name) or "scaled" in _entities.get(name, ()):
+        if _variable("CALIBRATION_", name) or (_USES_SCALED and "scaled" in _entities.get(name, ())):
             from kube32._calibration import calibrate
 
             calibrate(_self, result, name)
@@ -248,8 +249,8 @@ def _tick(wait_ms: int = 0) -> None:
     if _has_news:
         topic, report = _getenv("DEVICE_TOPIC"), _report()
         try:
-            _has_news = _k32.publish(topic, text := _json(report)) is None
-            if _has_news and len(text.encode()) > _EVENT_BYTES:
+            _has_news = _k32.publish(topic, _json(report)) is None
+            if _has_news and len(_json(report).encode()) > _EVENT_BYTES:
                 raise OSError
         except OSError:  # too large, so subscribers are told to read the report
             _has_news = _k32.publish(topic, _json({"ok": report["ok"], "more": True})) is None
