@@ -19,11 +19,18 @@ HOLD = {"action": "hold", "on": True, "for_s": 600, "rule": "frost"}
 ON_NODES = ("switch", "sht4x", "c-pin", "python-0.4.0-pin", "python-bus")
 ON_NODES += ("c-valve-later-pin", "python-valve-later-bus", "python-climate-declared-pin")
 ON_NODES += ("c-climate-declared-bus",)
+ON_NODES_NIGHTLY = ("c-bus", "c-valve-later-bus", "python-valve-later-pin")
 
 
 def everywhere(*kinds):
     cases = [("clock", kind) for kind in kinds]
     cases += [(node, kind) for node in ("simulator", "firmware") for kind in kinds if kind in ON_NODES]
+    cases += [
+        pytest.param((node, kind), marks=pytest.mark.nightly)
+        for node in ("simulator", "firmware")
+        for kind in kinds
+        if kind in ON_NODES_NIGHTLY
+    ]
     return pytest.mark.parametrize("start", cases, indirect=True, ids="-".join)
 
 
