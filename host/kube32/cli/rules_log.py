@@ -10,8 +10,9 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client import rules as remote
 from kube32.client.polling import followed_log
-from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj, annotation, labels_of, name_of
+from kube32.contract import resource_of
+from kube32.formats._projects import zone_of
+from kube32.formats.objects import Obj, labels_of, name_of
 from kube32.rules import LABEL, RulesError
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
@@ -62,8 +63,7 @@ def local_line(line: str, zone: tzinfo | None, prefix: str = "") -> tuple[dateti
 
 def _zone(obj: Obj) -> tzinfo | None:
     """That of a summary of rules, or of another object of a project. None stands for this computer's."""
-    data = (obj.get("data") or {}) if LABEL in labels_of(obj) else {}
-    name = data.get("timezone") or data.get("log-timezone") or annotation(obj, NAMES.ann_timezone)
+    name = zone_of(obj)
     try:
         return ZoneInfo(name) if name else None
     except (KeyError, ValueError, OSError):

@@ -21,3 +21,9 @@ def owners_of(obj: Obj) -> list[str]:
     if not (first := labels_of(obj).get(NAMES.label_project)):
         return []
     return [first, *filter(None, (annotation(obj, SHARED_WITH) or "").split(","))]
+
+
+def zone_of(obj: Obj) -> str:
+    """The time zone in a summary of rules, or on another object of a project; or ""."""
+    data = (obj.get("data") or {}) if NAMES.label_rules in labels_of(obj) else {}
+    return data.get("timezone") or data.get("log-timezone") or annotation(obj, NAMES.ann_timezone) or ""

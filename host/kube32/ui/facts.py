@@ -3,6 +3,7 @@
 from typing import Any
 
 from kube32.contract import NAMES
+from kube32.formats._projects import zone_of
 from kube32.formats.blockers import blockers_of
 from kube32.formats.objects import (
     Obj,
@@ -121,6 +122,7 @@ def device_item(device: Obj) -> Item:
         "name": name_of(device),
         "version": f"{uid_of(device)} {metadata_of(device).get('generation')}",
         "project": labels_of(device).get(NAMES.label_project, ""),
+        "zone": zone_of(device),
         "driver": str(spec_of(device).get("driver") or ""),
         "node": str(status.get("nodeName") or ""),
         "phase": str(status.get("phase") or "Pending"),

@@ -12,7 +12,7 @@ from kube32.client import rules
 from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
-from kube32.formats._projects import is_of_page
+from kube32.formats._projects import is_of_page, zone_of
 from kube32.formats.objects import Obj, key_of, labels_of, name_of, namespace_of, spec_of, status_of
 from kube32.formats.rule_sets import LABEL
 from kube32.ui.facts import Item
@@ -51,6 +51,7 @@ async def _rule_sets(client: ApiClient, feed: Feed, namespace: str) -> dict[str,
         found["/".join(key_of(summary))] = item | {
             "namespace": namespace_of(summary),
             "pod": name_of(summary),
+            "zone": zone_of(summary),
             "project": labels_of(summary).get(NAMES.label_project, ""),
         }
     return found
@@ -70,6 +71,7 @@ async def _programs(client: ApiClient, feed: Feed, namespace: str) -> dict[str, 
             "kind": obj["kind"],
             "name": name_of(obj),
             "project": project,
+            "zone": zone_of(obj),
         }
         for obj in objects
         if (project := labels_of(obj).get(NAMES.label_project)) and not is_of_page(obj)

@@ -3,7 +3,7 @@
 import { $, bytes, el, write } from "./dom.js";
 import { path, read } from "./link.js";
 import { move, reasonsOf } from "./moves.js";
-import { byName, cluster, item, items, lookOf, moveOf } from "./state.js";
+import { byName, cluster, item, items, lookOf, moveOf, zoneOf } from "./state.js";
 
 const panel = $("#pod");
 const log = $("#log");
@@ -120,10 +120,11 @@ async function followLog() {
           begin();
           const lines = (rest + text).split("\n");
           rest = lines.pop();
-          put(lines.map(withLocalTime).join(""));
+          const zone = zoneOf(pod);
+          put(lines.map((line) => withLocalTime(line, zone)).join(""));
         }, mine.signal);
         begin();
-        if (rest) put(withLocalTime(rest));
+        if (rest) put(withLocalTime(rest, zoneOf(pod)));
       } catch (error) {
         if (!mine.signal.aborted) write($(".log-trouble", panel), error.message);
         pause = 3000;
@@ -134,10 +135,10 @@ async function followLog() {
 }
 
 // A board without a clock counts from 1970.
-function withLocalTime(line) {
+function withLocalTime(line, timeZone) {
   const [stamp, ...words] = line.split(" ");
   const time = new Date(stamp);
-  return `${time.getFullYear() > 2000 ? `${time.toLocaleString()}  ` : ""}${words.join(" ")}\n`;
+  return `${time.getFullYear() > 2000 ? `${time.toLocaleString([], { timeZone })}  ` : ""}${words.join(" ")}\n`;
 }
 
 function drawContainers() {

@@ -4,7 +4,7 @@ import { $, arrange, el, some, write } from "./dom.js";
 import { drawHistories } from "./history.js";
 import { drawDevices } from "./readings.js";
 import { drawRules } from "./rules.js";
-import { byName, cluster, exceptionOf, idOf, item, items, lookOf } from "./state.js";
+import { byName, cluster, exceptionOf, idOf, item, items, lookOf, zoneOf } from "./state.js";
 
 const cards = new Map();
 const programs = new Map();
@@ -40,7 +40,7 @@ const newCard = (name) => el("li", { "data-project": name }, el("details", { ope
 
 function drawCard(card, pairs) {
   const exceptions = pairs.flatMap(([part]) =>
-    podsOf({ kind: part.driver && "Device", ...part }).filter(exceptionOf).map((pod) => describe(part.name, exceptionOf(pod))));
+    podsOf({ kind: part.driver && "Device", ...part }).filter(exceptionOf).map((pod) => describe(part.name, exceptionOf(pod), zoneOf(pod))));
   const list = $(".exceptions", card);
   arrange(list, exceptions.map((text, at) => {
     const line = list.children[at] ?? el("p");
@@ -54,9 +54,9 @@ function drawCard(card, pairs) {
 }
 
 // A board without a clock counts from 1970.
-function describe(name, { message, count, time }) {
+function describe(name, { message, count, time }, timeZone) {
   const last = new Date(time);
-  return `${name}: ${message} (${some(count, "time")}${last.getFullYear() > 2000 ? `, last at ${last.toLocaleString()}` : ""})`;
+  return `${name}: ${message} (${some(count, "time")}${last.getFullYear() > 2000 ? `, last at ${last.toLocaleString([], { timeZone })}` : ""})`;
 }
 
 // Of several pods, one that does not work says most.

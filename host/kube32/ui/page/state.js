@@ -28,6 +28,22 @@ export const byName = (a, b) => numbered.compare(a.name, b.name) || numbered.com
 // The Device whose card stands for this pod, if it is a driver.
 export const deviceOf = (pod) => (pod.owner === "Device" ? item("device", idOf(pod).replace(/-driver$/, "")) : undefined);
 
+// The time zone of a pod's project or rules. Undefined stands for the browser's.
+export function zoneOf(pod) {
+  const program = item("program", `${pod.namespace}/${pod.owner || "Pod"}/${pod.ownerName || pod.name}`);
+  const project = program?.project ?? pod.labels["kube32.io/project"];
+  const parts = ["rules", "device", "program"].flatMap(items).filter((part) => project && part.project === project && part.namespace === pod.namespace);
+  return knownZone([item("rules", idOf(pod)), ...parts].find((part) => part?.zone)?.zone);
+}
+
+export function knownZone(timeZone) {
+  try {
+    return new Intl.DateTimeFormat("en", { timeZone }).resolvedOptions().timeZone;
+  } catch {
+    return undefined;
+  }
+}
+
 // A driver's next version has a pod of the same name. A migrated program has only a new UID.
 export function exceptionOf(pod) {
   const last = item("exception", idOf(pod));
