@@ -43,7 +43,8 @@ static int32_t answer_state(void) {
         relay_response();
     }
     if (content.has_rules) {
-        if (fetch(content.devices, "/why") == K32_ERR_TOOBIG)
+        const int32_t status = fetch(content.devices, "/why");
+        if (status == K32_ERR_TOOBIG || status == K32_ERR_NOMEM)
             fetch(content.devices, "/");
         relay_response();
     }

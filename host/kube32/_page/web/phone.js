@@ -40,7 +40,10 @@ async function refresh() {
   const askedAt = Date.now();
   const state = project && await read("state");
   hasFailed = !state;
-  if (!state) return;
+  if (hasFailed) {
+    historyAt = 0;
+    return;
+  }
   if (versionOf(state) !== project.version) return location.reload();
   const changes = stateChanges(project, state);
   updatedAt = askedAt;

@@ -2,7 +2,7 @@
 
 import { $, arrange, el, some, svg, write } from "./dom.js";
 import { STATES, labelOf, unitOf } from "./readings.js";
-import { idOf, items } from "./state.js";
+import { idOf, items, knownZone } from "./state.js";
 
 const HOUR_MS = 3_600_000;
 const SPANS_H = [1, 2, 4, 8, 12, 24];
@@ -33,16 +33,7 @@ function drawRow(row, { series, values, stepMs, lastStepAt, zone }) {
 }
 
 const isKnown = (value) => value !== null;
-
-// Without a zone that the browser knows, times are in its own.
-function clockOf(zone) {
-  const options = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
-  try {
-    return new Intl.DateTimeFormat("en-GB", { ...options, timeZone: zone });
-  } catch {
-    return new Intl.DateTimeFormat("en-GB", options);
-  }
-}
+const clockOf = (zone) => new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", hourCycle: "h23", timeZone: knownZone(zone) });
 
 // Round times of day, each with its share of the width.
 function ticksOf({ steps, stepMs, start, clock }) {
@@ -107,7 +98,9 @@ function newFigure(series, values, axis) {
     cursor.setAttribute("d", `M${at + 0.5} 0V${HEIGHT}`);
     write(readout, `${axis.clock.format(axis.start + at * axis.stepMs)} · ${isKnown(values[at]) ? plot.text(values[at]) : "no data"}`);
   };
-  picture.onpointerleave = () => {
+  // The value stays after a tap. Scrolling cancels the pointer.
+  picture.onpointerleave = picture.onpointercancel = ({ type, pointerType }) => {
+    if (type === "pointerleave" && pointerType === "touch") return;
     cursor.removeAttribute("d");
     write(readout, plot.summary);
   };

@@ -1,0 +1,70 @@
+"""A client of a project's page, and the README's project with one."""
+
+import gzip
+import http.client
+import json
+import re
+from contextlib import closing
+from urllib.parse import urlsplit
+
+from kube32._page.format import CONTENT_TYPE
+from kube32._page.history import History
+from tests.conftest import ROOT
+from tests.patience import PATIENCE_S
+
+PASSWORD = "warm enough"
+HEATER_PIN = 15
+
+
+def readme_file(name):
+    readme = (ROOT / "README.md").read_text(encoding="utf-8")
+    return re.search(f"# heating/{name}\n(.*?)```", readme, re.DOTALL)[1]
+
+
+def heating(house, page="true", rules=None, password=PASSWORD):
+    """Writes the project, and returns its folder."""
+    devices = f"page: {page}\n" * bool(page) + readme_file("devices.yaml")
+    folder = house.write("heating", devices, rules or readme_file("rules.yaml"))
+    secrets = house.cluster.folder / "projects/heating/secrets.yaml"
+    secrets.unlink(missing_ok=True)
+    if password:
+        secrets.write_text(f"PAGE_PASSWORD: '{password}'\n")
+    return folder
+
+
+class Phone:
+    def __init__(self, output_of_deploy, key=""):
+        self.url, self.key = re.search(r"^page: (\S+)", output_of_deploy, re.MULTILINE)[1], key
+
+    def request(self, method, target, body=None):
+        """The status, or 0 without a response, and the body."""
+        with closing(http.client.HTTPConnection(urlsplit(self.url).netloc, timeout=PATIENCE_S)) as connection:
+            try:
+                connection.request(method, target, body, {"Content-Type": CONTENT_TYPE})
+                response = connection.getresponse()
+                return response.status, response.read()
+            except (ConnectionError, http.client.IncompleteRead):
+                return 0, b""
+
+    def ask(self, operation, rest=b"", credential=None):
+        first = self.key if credential is None else credential
+        return self.request("POST", f"/?{operation}", f"{first}\n".encode() + rest)
+
+    def wait(self, cluster):
+        cluster.until("the page is served", lambda: self.request("GET", "/")[0] == 200)
+        return self
+
+    def log_in(self, password=PASSWORD):
+        status, key = self.ask("login", credential=password)
+        assert status == 200, key
+        self.key = key.decode()
+        return self
+
+    def command(self, device, **action):
+        return self.ask("command", f"{device}\n{json.dumps({'action': 'set'} | action)}".encode())
+
+    def project(self):
+        return json.loads(gzip.decompress(self.ask("project")[1]))
+
+    def history(self):
+        return History.parse(self.ask("history")[1])
