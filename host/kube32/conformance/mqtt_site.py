@@ -109,9 +109,7 @@ class Site:
         return _boards(self.s.side)[-1]
 
     async def device(self, name: str, driver: str, **spec: Any) -> None:
-        """Creates a Device on the board. The driver's Module is deleted after the run, unless it was there."""
-        if (await self.s.send("GET", self.s.path("Module", f"driver-{driver}"))).code == 404:
-            self.s.side.modules.add(f"driver-{driver}")
+        """Creates a Device on the board."""
         await self.s.create("Device", name, spec={"driver": driver, "nodeName": self.board, **spec})
 
     async def lamp(self, client: Recorder) -> None:

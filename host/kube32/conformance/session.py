@@ -168,7 +168,15 @@ class Session:
         """Creates an object. One that is not in the namespace is deleted after the scenario."""
         if not resource_of(kind).namespaced:
             self.cleanup.push_async_callback(self.delete, kind, name)
+        if kind == "Device":
+            await self._note_driver(fields.get("spec", {}))
         return await self.call("POST", self.path(kind), manifest(kind, name, **fields))
+
+    async def _note_driver(self, spec: Obj) -> None:
+        """The control plane adds the Module of a built-in driver. It is deleted after the run, unless it was there."""
+        module = f"driver-{spec.get('driver')}"
+        if not spec.get("image") and (await self.send("GET", self.path("Module", module))).code == 404:
+            self.side.modules.add(module)
 
     async def get(self, kind: str, name: str) -> Any:
         return await self.call("GET", self.path(kind, name))

@@ -150,11 +150,9 @@ class _Job(_Workload):
 
 class _Device(_Workload):
     async def start(self) -> None:
-        s, module = self.s, f"driver-{_DRIVER}"
+        s = self.s
         if not next(node.hardware for node in s.side.nodes if node.name == self.node):
             raise Skipped(f"node {self.node} has no hardware")
-        if (await s.send("GET", s.path("Module", module))).code == 404:
-            s.side.modules.add(module)
         await s.create("Device", self.name, spec={"driver": _DRIVER, "nodeName": self.node})
         await self._answer("")
 

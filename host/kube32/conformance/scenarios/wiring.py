@@ -14,9 +14,6 @@ from kube32.formats.objects import Obj
 
 
 async def _create(s: Session, name: str, driver: str, node: str, **spec: Any) -> None:
-    """The driver's Module is deleted after the run, unless it was there."""
-    if (await s.send("GET", s.path("Module", f"driver-{driver}"))).code == 404:
-        s.side.modules.add(f"driver-{driver}")
     await s.create("Device", name, spec={"driver": driver, "nodeName": node, **spec})
 
 
