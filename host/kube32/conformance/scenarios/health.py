@@ -6,8 +6,10 @@ from typing import Any
 from kube32.conformance import pods
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.scenario import scenario
+from kube32.conformance.scenarios.mqtt_errors import _driver
 from kube32.conformance.session import Session
 from kube32.contract import NAMES, resource_of
+from kube32.formats import devices
 from kube32.formats.hardware.parts import from_option
 
 # A busy control plane renews its own Lease late too, so this limit of about 30 s does not depend on load.
@@ -78,6 +80,15 @@ async def lost_event(s: Session) -> None:
     await s.call("POST", s.path("Pod", "meter-driver", "proxy/"), {})
     s.expect("message within six Lease renewals", await s.until("the error to show", read), "no signal")
     await _expect_health(s, "meter", "Unhealthy", "no signal")
+
+
+@scenario("Device", pods=1)
+async def invalid_report(s: Session) -> None:
+    """A report whose `ok` is not a boolean makes the Device unhealthy, and its readings are not exported."""
+    image = await pods.uploaded(s, "invalid-report", _driver({}, {"ok": 1, "readings": {"w": 1}}))
+    await s.create("Device", "meter", spec={"driver": "meter", "image": image, "nodeName": s.nodes[-1]})
+    await _expect_health(s, "meter", "Unhealthy", devices.invalid_report()["error"])
+    s.expect("metrics", await _samples(s, "meter"), {"up": 0})
 
 
 @scenario("Device", pods=1)
