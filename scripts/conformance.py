@@ -26,7 +26,7 @@ def check_routes(arguments: list[str]) -> int:
         or options.only
         or options.node
         or options.scenarios
-        or {"--list", "--help"} & {*arguments}
+        or {"--list", "--help", "--quick"} & {*arguments}
     ):
         return 0
     properties = ElementTree.parse(options.junit).iterfind(".//property[@name='routes']")

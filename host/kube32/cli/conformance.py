@@ -36,6 +36,13 @@ CLUSTERS = "kube32.conformance.clusters"
     metavar="PATTERN",
     help="Run only the areas or scenarios that match this name or glob (see --list); repeatable.",
 )
+@click.option("--quick", is_flag=True, help="Run only a short, representative set of scenarios.")
+@click.option(
+    "--jumper",
+    metavar="OUT,IN[,CLOCK]",
+    help="Also test pins, edges, UART and SPI through a wire from GPIO OUT to GPIO IN. SPI needs the unconnected "
+    "GPIO CLOCK. No other pin of a physical board is used.",
+)
 @click.option(
     "--scenarios",
     type=PATH,
@@ -106,6 +113,8 @@ def conformance(
     fault: str = "",
     fault_seed: int | None = None,
     rotate_join_token: bool = False,
+    quick: bool = False,
+    jumper: str | None = None,
 ) -> None:
     """Compare the cluster with the simulator.
 
@@ -132,6 +141,8 @@ def conformance(
         fault_seed,
         context.meta.get(CLUSTERS, ()),
         rotate_join_token,
+        quick,
+        jumper,
     )
 
     def verb() -> int:

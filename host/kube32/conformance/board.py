@@ -24,7 +24,8 @@ class Bench:
     def __init__(self, s: Session, node: Node) -> None:
         self.s = s
         self.node = node.name
-        self.layout = node.layout
+        if node.built_in_board:  # a jumper may also be on a custom board
+            self.layout = node.layout
         self.remote = RemoteBoard(s.side.client, node.name)
         self.buffer = b""
         """The pod's buffer after the last call."""

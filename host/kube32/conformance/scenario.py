@@ -41,6 +41,8 @@ class Scenario:
     may_skip: bool = False
     """It needs something optional, so --strict accepts that it is skipped."""
     rotates_join_token: bool = False
+    jumper: bool = False
+    """It uses the pins of --jumper."""
 
     def matches(self, pattern: str) -> bool:
         """Whether --only selects it: by area, title, full name or a shell pattern for one of them."""

@@ -10,6 +10,7 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
+from kube32.conformance._jumper import Jumper
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.simulator import SIMULATOR
@@ -118,6 +119,7 @@ class Side:
     """The routes of the contract that the current scenario's requests have reached."""
     worker_program: Sequence[str] = SIMULATOR
     """The command of a temporary worker on this computer that runs the tested implementation, if there is one."""
+    jumper: Jumper | None = None
 
     @property
     def limits(self) -> Limits:

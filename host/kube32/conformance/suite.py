@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from kube32.conformance import fault_matrix, own, report
+from kube32.conformance import _quick, fault_matrix, own, report
+from kube32.conformance._jumper import Jumper, jumper_on, parse_pins
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.kubectl import find_kubectl
 from kube32.conformance.reference import reference_for
@@ -19,6 +20,8 @@ from kube32.conformance.scenario import Scenario, all_scenarios
 from kube32.conformance.session import Settings
 from kube32.conformance.side import Side, connected
 from kube32.conformance.simulator import SIMULATOR
+from kube32.contract import NAMES
+from kube32.formats.objects import annotation
 from kube32.system import processes, shell
 
 
@@ -57,15 +60,23 @@ class Options:
     clusters: Sequence[Starter] = ()
     """Equal temporary clusters that share the scenarios, in place of `kubeconfig` and `power_cycle`."""
     rotate_join_token: bool = False
+    quick: bool = False
+    jumper: str | None = None
 
 
 def matching(options: Options) -> list[Scenario]:
-    """The scenarios that --only and --node name. Raises CannotRun, also for a pattern without a match."""
+    """The scenarios that --only, --node and --quick name. Raises CannotRun, also for a pattern without a match."""
+    if options.scenarios and (options.quick or options.jumper is not None):
+        raise CannotRun("--quick and --jumper select built-in scenarios: omit --scenarios")
+    if options.jumper is not None:
+        parse_pins(options.jumper)
     known = own.load(options.scenarios) if options.scenarios else all_scenarios()
     found = [one for one in known if one.on_node or not options.node]
     if options.fault_seed is not None:
         selected = {cell.name for cell in fault_matrix.selection(options.fault_seed)}
         found = [one for one in found if not one.fault or one.name in selected]
+    if options.quick:
+        found = [one for one in found if _quick.includes(one, lacks_option=bool(missing_flag(one, options)))]
     for pattern in options.only:
         if not any(one.matches(pattern) for one in found):
             raise CannotRun(f'--only "{pattern}" matches no scenario; see --list without --only')
@@ -78,6 +89,8 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
         return "--fault"
     if scenario.power_cycle and not (options.power_cycle or options.clusters):
         return "--power-cycle"
+    if scenario.jumper and not options.jumper:
+        return "--jumper"
     if scenario.rotates_join_token and not options.rotate_join_token:
         return "--rotate-join-token"
     return "--disruptive" if scenario.disruptive and not options.disruptive else ""
@@ -220,10 +233,15 @@ async def _connect(
             f"the valid nodes are {', '.join(names) or 'none'}"
         )
     tested.power_cycle, tested.worker_program = cluster.power_cycle, cluster.worker_program
+    if options.jumper:
+        tested.jumper = _find_jumper(tested, options.node, options.jumper)
     if options.fault:
         tested.inject = partial(_inject, options.fault, options.timeout_s)
     if options.against is None:
         reference = await stack.enter_async_context(reference_for(tested, settings.folder / "nodes"))
+        boards = [node.name for node in reference.nodes if node.hardware]
+        if tested.jumper and tested.jumper.node in boards:
+            reference.jumper = tested.jumper
     else:
         reference = await stack.enter_async_context(connected("reference", options.against))
         await check_usable(reference, settings)
@@ -235,6 +253,18 @@ async def _connect(
         role = min(names.index(options.node), len(reference.schedulable) - 1)
         tested.subject, reference.subject = options.node, reference.schedulable[role].name
     return tested, reference
+
+
+def _find_jumper(side: Side, subject: str, pins: str) -> Jumper:
+    """The board is never guessed, because anything may be wired to the same pins of another."""
+    boards = [
+        node for node in side.nodes if annotation(node.obj, NAMES.ann_hardware) and subject in ("", node.name)
+    ]
+    if len(boards) > 1:
+        raise CannotRun(f"--jumper needs --node, with one of {', '.join(node.name for node in boards)}")
+    if not boards or not boards[0].is_schedulable:
+        raise CannotRun("--jumper needs a Ready, schedulable node with pins")
+    return jumper_on(boards[0].obj, boards[0].hardware, pins)
 
 
 def _introduce(side: Side) -> None:
