@@ -22,8 +22,8 @@ from kube32.rules.catalog import known
 from kube32.rules.model import unknown
 
 _TEXT_UNITS = ("text", "str", "string", "uid")
-# The default history leaves out what is too brief to be sampled, or repeats another Device.
-_BRIEF_READINGS = ("pressed", "message")
+# The default history leaves out brief events, and what repeats another Device.
+_BRIEF_READINGS = ("pressed", "presses", "message")
 _REPEATING_DRIVERS = ("thermostat",)
 
 

@@ -56,12 +56,12 @@ function runsOf(values, passes) {
   return runs;
 }
 
-// A state is drawn as bars for its share of each step. The shortest pulse stays visible.
+// A state is drawn as bars for its share of each step. The shortest pulse stays visible, and "off" differs from a gap.
 function statePlot({ reading }, values) {
   const [off, on] = STATES.get(reading) ?? ["no", "yes"];
   const known = values.filter(isKnown);
   const text = (share) => (share === 0 ? off : share === 1 ? on : `${on} ${share < 0.01 ? "under 1" : Math.round(share * 100)}% of the time`);
-  const bars = values.map((share, at) => (share ? `M${at} ${HEIGHT}v${-HEIGHT * Math.max(share, 0.15)}h1V${HEIGHT}z` : ""));
+  const bars = values.map((share, at) => (isKnown(share) ? `M${at} ${HEIGHT}v${-HEIGHT * Math.max(share, share ? 0.25 : 0.04)}h1V${HEIGHT}z` : ""));
   return { kind: "bars", outline: bars.join(""), scale: [on, off], text, summary: text(known.reduce((sum, share) => sum + share, 0) / known.length) };
 }
 
@@ -104,7 +104,7 @@ function newFigure(series, values, axis) {
     cursor.removeAttribute("d");
     write(readout, plot.summary);
   };
-  const times = ticks.filter(([, share]) => share < 0.97).map(([text, share]) => {
+  const times = ticks.filter(([, share]) => share < 0.94).map(([text, share]) => {
     const time = el("span", {}, text);
     time.style.left = `${share * 100}%`;
     return time;

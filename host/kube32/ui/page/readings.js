@@ -94,8 +94,9 @@ function drawCard(card, device, { units, actions, problem, history, ranges, clas
   const hasControl = (name) => Object.hasOwn(own, name) || (name === "on" && possible.set?.on);
   // In the order of the description, because that of a Python driver's report is arbitrary.
   const names = Object.keys({ ...units, ...readings }).filter((name) => Object.hasOwn(readings, name) && !hasControl(name));
+  const kinds = names.includes("state") ? { open: "contact", ...classes } : classes; // a cover has both
   arrange(list, names.map((name, at) =>
-    drawReading(list.children[at] ?? newReading(), name, readings[name], String(units[name] ?? ""), history, classes[name])));
+    drawReading(list.children[at] ?? newReading(), name, readings[name], String(units[name] ?? ""), history, kinds[name])));
   drawControls($(".controls", card), possible, readings, controls.value ?? ranges.value);
   return card;
 }
