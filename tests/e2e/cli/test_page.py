@@ -145,6 +145,9 @@ def test_the_page_follows_its_project(own_cluster):
     assert moved.history().means[0][0] == OLD_VALUE
     assert moved.command("setpoint", value=10)[0] == 200
     house.turns("card", HEATER_PIN, False)
+    cluster.cli("move", "heating-page", "--to", "control")
+    assert "back to card by live migration" in cluster.cli("deploy", heating(house), "--node", "card")
+    assert moved.wait(cluster).history().means[0][0] == OLD_VALUE
 
     assert "deployment/heating-page" in cluster.cli("deploy", heating(house, page=""), code=None)
     assert "deployment/heating-page deleted with its history" in cluster.cli(

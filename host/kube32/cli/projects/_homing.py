@@ -38,9 +38,10 @@ def _obstacle(found: Inventory, home: str) -> str:
 
 
 def away_pod(plan: Plan, change: Change) -> Obj:
-    """The only pod of a project's program, if that is not at home and no edit replaces it. Otherwise {}."""
+    """The only pod of a project's program or page, if that is not at home and no edit replaces it. Else {}."""
     pods = [pod for pod in change.pods if node_of(pod) and not (is_finished(pod) or is_deleting(pod))]
-    is_kept_program = plan.project and change.is_main and change.kind == "Deployment" and not change.restarts
+    has_home = plan.project and (change.is_main or change.is_page)
+    is_kept_program = has_home and change.kind == "Deployment" and not change.restarts
     if not is_kept_program or len(pods) != 1:
         return {}
     return pods[0] if change.node not in ("", node_of(pods[0])) else {}

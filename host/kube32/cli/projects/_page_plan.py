@@ -131,9 +131,10 @@ class Rollout:
                 f"the page may lack controls of device/{name}; deploy again when its driver responds"
             )
         await rollout.wait(self.cluster, objects.name_for(self.page.project))
+        if self.recorded is None:
+            return
         try:
-            for pod in await self._pods() if self.recorded else ():
-                assert self.recorded
+            for pod in await self._pods():
                 await history.hand_over(self.cluster.client, pod, self.recorded)
         except (ApiError, OSError) as error:
             _warn_of_loss(error)

@@ -128,7 +128,7 @@ def _detail(plan: Plan, change: Change, move: Move | None) -> str:
         text = "created"
     else:
         text = "configured" if change.stopped else _objects.outcome(change.before, change.after)
-    if change.is_main and (plan.steps or is_away):
+    if (change.is_main or change.is_page) and (plan.steps or is_away):
         text += f": {_homing.place(plan, change)}"
     if change.stops_first or not change.replaces_pods:
         return text
