@@ -24,6 +24,7 @@ devices:
   belt: {driver: relay, pins: {pin: 13}}  # error: did you mean 'switch'?
   door: {driver: button, pin: 4}  # error: Write pins: {pin: NUMBER}
   lamp: {driver: light}  # error: needs pins: {pin: NUMBER}
+  gate: {driver: cover, pins: {pin: 5}}  # error: needs config: {opener: ...}
   air:
     driver: bme280
     interval: 5  # error: did you mean 'intervalMs'?
@@ -127,6 +128,16 @@ def test_rules_may_use_the_devices_of_another_project(tmp_path, monkeypatch):
 def test_the_board_is_that_of_the_option_or_of_the_test(tmp_path, test, options, mark):
     files = {"devices.yaml": "devices: {fan: {driver: switch, pins: {pin: 19}}} " + mark}
     assert_marked(tmp_path, files | ({"test.yaml": test} if test else {}), *options)
+
+
+def test_an_empty_field_of_a_manifest_counts_as_absent(tmp_path):
+    device = "{apiVersion: kube32.io/v1, kind: Device, metadata: {name: a}, spec: {driver: flag, config: }}"
+    assert_marked(tmp_path, {"devices.yaml": device}, "--board", "devkit")
+
+
+def test_a_file_that_is_left_out_is_the_place_of_its_warning(tmp_path):
+    (found,) = findings(write(tmp_path, {"devices.yaml": HEATER, "tool.py": ""}))
+    assert found["file"] == str(tmp_path / "tool.py") and found["message"].startswith("it is left out: ")
 
 
 def test_a_folder_without_a_project_is_an_error(tmp_path):

@@ -12,6 +12,7 @@ from kube32.cli import device_settings, manifests
 from kube32.cli._checking.lines import Lines
 from kube32.cli.projects._objects import resource_for, short_title
 from kube32.contract import NAMES, limits_for
+from kube32.contract.devices import DESCRIPTIONS
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import quoted, unknown
 
@@ -43,7 +44,7 @@ def validate(manifest: Obj, lines: Lines) -> Verdict:
     subject = name_of(obj) if resource.kind == "Device" else short_title(obj)
     problems: dict[str, str] = {}
     if resource.kind == "Device":
-        problems |= device_settings._driver_problems(spec_of(obj))
+        problems |= device_settings._driver_problems(spec_of(obj)) or _missing_settings(spec_of(obj))
     _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
     for path, message in _refusals(obj):
         is_consequence = any(path.startswith(each) or each.startswith(path) for each in problems)
@@ -56,6 +57,17 @@ def validate(manifest: Obj, lines: Lines) -> Verdict:
         path = re.split("[: ]", message)[0]
         verdict.warnings.append(f"{lines.place_of(manifest, path)}: {subject}: {message}")
     return verdict
+
+
+def _missing_settings(spec: Obj) -> dict[str, str]:
+    """For a built-in driver without a config, which the file's reader does not start."""
+    if spec.get("image") or spec.get("config"):
+        return {}
+    return {
+        f"spec.config[{key}]": f"the driver {spec['driver']} needs config: {{{key}: ...}}"
+        for key, setting in DESCRIPTIONS[spec["driver"]]["config"].items()
+        if setting["doc"].endswith("; required")
+    }
 
 
 def _refusals(obj: Obj) -> list[tuple[str, str]]:
@@ -120,6 +132,7 @@ def _mismatch(value: object, kind: schemas.Type, path: str) -> str:
     except (scalars.WrongType, ValueError):
         expected = _EXPECTED.get(kind.name, f"a valid {kind.name}")
         if isinstance(value, str) and expected.endswith("number"):
-            return f"{expected}, not {quoted(value)}{device_settings._number_advice(path, value)}"
+            advice = "; remove the quotes" if value.isdigit() else device_settings._number_advice(path, value)
+            return f"{expected}, not {quoted(value)}{advice}"
         return expected
     return ""

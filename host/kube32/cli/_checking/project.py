@@ -7,13 +7,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32._page.format import PASSWORD_VARIABLE
+from kube32.api.schema import schemas
 from kube32.cli import check as module_checks
 from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _board_fit, _environment, _folder, _program, capacity, planning
-from kube32.cli.projects._objects import warn
+from kube32.cli.projects._objects import resource_for, warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan, Step
@@ -202,10 +203,13 @@ class _Checker:
         return ""
 
     def _valid_part(self) -> Wanted:
-        wanted, taken = copy.copy(self._wanted), set[int]()
+        wanted, taken = copy.deepcopy(self._wanted), set[int]()
         valid = {(obj["kind"], name_of(obj)) for obj in self._valid}
-        wanted.entries = []
-        for entry in self._wanted.entries:
+        for obj in wanted.objects:
+            if (obj["kind"], name_of(obj)) in valid:
+                schemas.decode(resource_for(obj), obj)  # drops its empty fields
+        entries, wanted.entries = wanted.entries, []
+        for entry in entries:
             if ("Device", name_of(entry.device)) in valid and taken.isdisjoint(capacity._pins(entry.device)):
                 taken.update(capacity._pins(entry.device))
                 wanted.entries.append(entry)

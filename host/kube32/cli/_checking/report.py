@@ -37,7 +37,8 @@ def rows_of(findings: Iterable[Finding], folder: Path) -> list[Row]:
 
 def _row(finding: Finding, folder: Path) -> Row:
     severity = "error" if finding.is_error else "warning"
-    for text in (finding.text, f"{finding.place}: {finding.text}"):
+    about_file = finding.text.replace(" is left out: ", ": it is left out: ", 1)
+    for text in (finding.text, about_file, f"{finding.place}: {finding.text}"):
         for end in _END_OF_PLACE.finditer(text):
             if file := _file_named(text[: end.start()], folder):
                 return Row(str(file), int(end[1] or 0), severity, text[end.end() :])
