@@ -149,7 +149,7 @@ async def _reaction_s(client: ApiClient) -> float:
         began = time.perf_counter()
         await setpoint.act({"action": "set", "value": 30 if level else 5})
         while not any(
-            (pin["pin"], pin["level"]) == (HEATER_PIN, level) for pin in (await board.state())["pins"]
+            (pin["pin"], pin.get("level")) == (HEATER_PIN, level) for pin in (await board.state())["pins"]
         ):
             if time.perf_counter() - began > TIMEOUT_S:
                 raise BenchFailed("the rule did not switch the heater")
