@@ -3,8 +3,11 @@
 
 #include <esp_netif.h>
 #include <lwip/api.h>
-#include <lwip/priv/sockets_priv.h>
 #include <lwip/tcp.h>
+
+extern "C" { // the header declares its function outside its own such block
+#include <lwip/priv/sockets_priv.h>
+}
 
 namespace kube32::platform {
 
