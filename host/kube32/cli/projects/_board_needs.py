@@ -12,7 +12,7 @@ from kube32.cli.projects.plan import Plan
 from kube32.contract import CONSTANTS, K32S, NAMES, limits_for
 from kube32.formats._board_limits import BoardLimits
 from kube32.formats.needs import config_names, volume_claims
-from kube32.formats.objects import Obj, annotation, metadata_of, name_of, spec_of
+from kube32.formats.objects import Obj, annotation, containers, metadata_of, name_of, spec_of
 from kube32.formats.topics import topics_of
 
 _METADATA_BYTES = 300  # of a stored Secret, so that its size is the same with and without a cluster
@@ -33,6 +33,7 @@ def on_board(plan: Plan, board: BoardLimits, pods: list[_Start]) -> Iterator[str
             yield _storage.message(plan, start.subject, board.title)
     if not board.has_psram:
         yield from _large_configuration(plan, pods, board.title)
+        yield from _large_pod_objects(board, pods)
     if board.is_control_plane:
         yield from _refused_by_api(plan, board, pods)
 
@@ -77,6 +78,27 @@ def _large_configuration(plan: Plan, pods: list[_Start], title: str) -> Iterator
                 f"{subject} takes about {size} bytes as JSON, and {title} may lack the memory for over "
                 f"{CONSTANTS.board_config_bytes}, so its readers may not start; remove or shorten values"
             )
+
+
+def _settings_bytes(pod: Obj) -> int:
+    """The API server stores programs and inline modules apart from the object."""
+    annotations = metadata_of(pod).get("annotations") or {}
+    texts = [
+        text for key, text in annotations.items() if key not in (NAMES.ann_python_code, NAMES.ann_wasm_base64)
+    ]
+    texts += [container.get(key) for container in containers(pod) for key in ("env", "command", "args")]
+    return len(orjson.dumps(texts))
+
+
+def _large_pod_objects(board: BoardLimits, pods: list[_Start]) -> Iterator[str]:
+    """As Roster::object_charge in the firmware, which needs two more copies of an object to receive it."""
+    sizes = [(_settings_bytes(start.pod), start.subject) for start in pods]
+    largest, subject = max(sizes, default=(0, ""))
+    if sum(size for size, _ in sizes) + 2 * largest > board.limits.node_object_bytes:
+        yield (
+            f"{subject} has {largest} bytes of variables, arguments and annotations, and {board.title} "
+            "may lack the memory for its Pod object; shorten them"
+        )
 
 
 def _refused_by_api(plan: Plan, board: BoardLimits, pods: list[_Start]) -> Iterator[str]:
