@@ -44,6 +44,14 @@ devices:
       gain: 2  # warning: does not use the setting gain
   gone: {driver: gone.py}  # error: does not exist
 """
+SETTINGS = """
+timezone: Europe/Berln  # error: did you mean 'Europe/Berlin'?
+storage: maybe  # error: must be true or false
+files: [missing.json]  # error: No such file
+page: {publc: true}  # error: unknown field 'publc'
+devices:
+  fan: {driver: relay}  # error: did you mean 'switch'?
+"""
 DRIVER = """
 from kube32 import driver, env
 @driver.readings(value="")
@@ -66,6 +74,10 @@ def test_the_mistakes_of_all_files_are_listed(tmp_path):
 
 def test_the_mistakes_of_a_manifest_have_their_lines(tmp_path):
     assert_marked(tmp_path / "app", {"main.py": "", "pod.yaml": POD})
+
+
+def test_the_mistakes_of_the_projects_settings_are_listed(tmp_path):
+    assert_marked(tmp_path / "app", {"main.py": "import kube32", "devices.yaml": SETTINGS})
 
 
 def test_a_missing_secrets_file_is_named(tmp_path):

@@ -25,7 +25,7 @@ CONTEXT = "from kube32 import driver\nfrom machine import UART, Pin\npins = [Pin
 IDIOMS = """
 import asyncio, gc, json, os, sys, time, ujson, utime
 import requests
-from kube32 import env
+from kube32 import env, screen
 from machine import I2C, Pin
 from micropython import const
 from neopixel import NeoPixel
@@ -37,6 +37,8 @@ I2C(0).writeto(0x40, bytearray(2))
 time.sleep_ms(utime.ticks_diff(time.ticks_ms(), 0) + gc.mem_free())
 reply = requests.get(env("URL"))
 print(reply.status_code, reply.json()["a"], os.path.exists("a"), os.uname(), ujson.dumps(1))
+os.mkdir(time.strftime("%Y", time.localtime()))
+screen.text(0, 0, "Stra\u00dfe", screen.GREEN, size=2)
 with open("settings.json") as file:
     json.load(file)
 try:

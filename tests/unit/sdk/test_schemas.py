@@ -17,6 +17,21 @@ from kube32.sdk.projects import TEMPLATES
 from kube32.sdk.rendering import project_file
 
 SCHEMAS = _schemas.schemas()
+EVERY_FIELD = """
+name: shed
+node: shed
+program: main.py
+programNode: desk
+defaults: 0.5.0
+timezone: Europe/Berlin
+storage: true
+files: [settings.json, www]
+page: {public: true, port: 30080, history: [garden.lawn]}
+devices:
+  garden: {driver: relays.py, config: {all.max-on-s: 600}}
+  gate: {driver: cover, pins: {pin: 4}, config: {opener: garden.gate}}
+  oled: {driver: ssd1306, config: {line1: "{time}", size1: 2}}
+"""
 KEYS = {"devices": "devices", "rules": "rules", "interlocks": "rules", "steps": "test", "apiVersion": "pod"}
 
 
@@ -57,6 +72,7 @@ def test_the_manual_is_accepted():
     ("name", "text"),
     [
         ("devices", "device: {}"),
+        ("devices", "page: {port: 80}"),
         ("devices", "devices: {a: {driver: relay}}"),
         ("devices", "devices: {a: {driver: switch}}"),
         ("devices", "devices: {a: {driver: switch, pins: {pin: GPIO12}}}"),
@@ -75,6 +91,11 @@ def test_the_manual_is_accepted():
 )
 def test_a_mistake_is_rejected(name, text):
     assert errors(name, text)
+
+
+def test_every_field_of_a_project_is_accepted():
+    assert yaml_io.load(EVERY_FIELD).keys() == SCHEMAS["devices"]["else"]["properties"].keys()
+    assert not errors("devices", EVERY_FIELD)
 
 
 def test_the_fields_of_rules_are_those_of_their_reader():

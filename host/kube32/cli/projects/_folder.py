@@ -90,7 +90,8 @@ def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -
 
 
 def _add_page(wanted: Wanted, file: Path) -> None:
-    wanted.page = _page_settings.read(file)
+    with _findings.within(file):
+        wanted.page = _page_settings.read(file)
     if wanted.page:
         wanted.page.node = wanted.node or wanted.page.node
         wanted.page.zone = str(wanted.zone or "")
