@@ -140,7 +140,7 @@ class Loop:
         variables = {
             name_of(obj): wanted.variables_of(obj) for obj in wanted.objects if installing.program_of(obj)
         }
-        return _Version(wanted, programs, [*objects, files, variables, wanted.page])
+        return _Version(wanted, programs, [*objects, files, variables, {"page": wanted.page}])
 
     async def _follow(self, version: _Version) -> None:
         def note(line: str, pod: Obj) -> str:
