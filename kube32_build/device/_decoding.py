@@ -32,6 +32,10 @@ class Decoder:
             return self._check_build(found[1], "not decoded") or self._places(found[2].split())
         if found := _BUILD.search(line):
             return self._check_build(found[1], "the names above are wrong")
+        if line.rstrip().endswith("ELF file SHA256:"):
+            return [
+                "the board crashed too early to name its build; the names above assume that it is this one"
+            ]
         if found := _COUNTER.search(line):
             return self._places([found[1]])
         if found := _BACKTRACE.search(line):

@@ -55,8 +55,8 @@ _SIGNS = (
     _Sign(
         r"Guru Meditation Error: Core +\d panic'ed \([\w ]+\)|abort\(\) was called at PC 0x[0-9a-f]+"
         r"|assert failed: [\w:]+|A stack overflow in task|Task watchdog got triggered",
-        "the firmware has crashed: decode its backtrace with kube32-build monitor STATUS and --board BOARD "
-        "or --from IMAGE, and attach the file of kube32-build report to a bug report",
+        "the firmware has crashed: attach the file of kube32-build report to a bug report; "
+        "kube32-build decode names the functions in its backtrace",
         ("panic",),
     ),
     _Sign(

@@ -51,6 +51,8 @@ def test_the_symbols_of_another_build_are_named_as_such(run, release, tmp_path):
         log.write_text(f"Backtrace: {release.address:#x}:0x3fc9f1a0\nELF file SHA256: {build}\n")
         ended = run("decode", log, "--from", release.archive)
         assert bool(ended.code) == ("the names above are wrong" in ended.out) == is_other
+    log.write_text(f"Backtrace: {release.address:#x}:0x3fc9f1a0\nELF file SHA256: \n")
+    assert "too early to name its build" in run("decode", log, "--from", release.archive).out
 
 
 def test_monitor_and_report_show_the_last_crash(run, usb, release, tmp_path):
