@@ -119,14 +119,25 @@ async::Task<bool> Stream::until_writable(async::Loop &loop, int socket) const {
     co_return is_in_time;
 }
 
+namespace {
+
+constexpr size_t send_queue_bytes = 8192; // of heap, for one connection that is not paced
+constexpr size_t segment_bytes = board::small_mtu - 40;
+
+// The clients of a NodePort come several at once, and their send queues must leave the node its reserve.
+bool queues_into_reserve(int socket) {
+    return limits::tls_full_records == 0 && !memory::has_free(memory::Work::grows, send_queue_bytes) &&
+           platform::unacknowledged_bytes(socket) > segment_bytes;
+}
+
+} // namespace
+
 bool Stream::is_paced() {
-    constexpr size_t send_queue_bytes = 8192; // of heap, for one connection that is not paced
     return limits::tls_full_records == 0 && !memory::has_free(memory::Work::queues, send_queue_bytes);
 }
 
 // A peer delays the acknowledgment of a single segment, so one may remain.
 async::Task<bool> Stream::until_acknowledged(async::Loop &loop, int socket) const {
-    constexpr size_t segment_bytes = board::small_mtu - 40;
     constexpr uint32_t longest_poll_ms = 32;
     const uint64_t until_ms = loop.now_ms() + write_deadline_ms_;
     for (uint32_t poll_ms = 2; is_paced() && platform::unacknowledged_bytes(socket) > segment_bytes;
@@ -155,7 +166,11 @@ async::Task<int32_t> TcpStream::read(MutableBytes into) {
 }
 
 async::Task<bool> TcpStream::write(Bytes data) {
+    constexpr uint32_t poll_ms = 8, most_polls = 500;
     co_await loop_.fair_turn();
+    for (uint32_t polls = 0; polls < most_polls && queues_into_reserve(socket_.number()); polls++) {
+        co_await loop_.sleep(poll_ms);
+    }
     while (!data.empty()) {
         Bytes piece = data;
         if (is_paced()) {

@@ -111,7 +111,7 @@ async::Task<void> pass_on(async::Loop &loop, PodAnswer answer, net::Exchange &ex
         exchange.body_in_pieces();
     }
     // A Device's report is short, and a slow client makes a board hold this buffer for long.
-    constexpr int64_t most_bytes = 2048;
+    const auto most_bytes = int64_t(std::min<uint64_t>(2048, limits::pod_response_ahead_bytes / 4));
     std::vector<uint8_t> piece(
         size_t(answer.length < 0 ? most_bytes : std::clamp<int64_t>(answer.length, 1, most_bytes)));
     int32_t got = is_empty || exchange.request.method == "HEAD" ? 0 : 1;
