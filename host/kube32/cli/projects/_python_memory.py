@@ -53,7 +53,10 @@ def output_warnings(pod: PythonPod, before: Obj) -> Iterator[str]:
             names = ["the speed or color of on" if name == "on" else name for name in unprotected]
             yield f"{title}: time limits, blocks and restore leave out {', '.join(names)} {remedy}"
         for name in pod.program.whole_temperatures:
-            yield f"{title}: {name} refuses the fractions that Home Assistant sends after converting a unit, {remedy}"
+            yield (
+                f"{title}: {name} refuses fractions {remedy}; "
+                "Home Assistant sends them after converting a unit, unless the entity has a step"
+            )
         return
     image = spec_of(before).get("image", spec["image"])
     is_upgraded = image != spec["image"] and not is_constants_runtime(image)
