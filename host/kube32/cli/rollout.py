@@ -33,7 +33,9 @@ _PATIENCE_BY_REASON_S = {
 }
 HOPELESS = ("CrashLoopBackOff", "ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError")
 # How nodes and the scheduler report that a pod does not fit.
-_NO_MEMORY = re.compile("bytes of memory left|largest free block|Insufficient memory|memory-pressure")
+_NO_MEMORY = re.compile(
+    "bytes of memory left|largest free block|node's free memory|Insufficient memory|memory-pressure"
+)
 _NODE_FULL = text.scheduling.too_many_pods(count="")
 _UNUSABLE_PIN = re.compile(r"GPIO \d+ is (reserved|not available|input only)")
 
@@ -165,6 +167,8 @@ def troubles_of(pod: Obj) -> list[tuple[str, str]]:
         for condition in status.get("conditions") or []
         if condition["type"] == "PodScheduled" and condition["status"] == "False"
     ]
+    if status.get("phase") == "Pending" and status.get("message"):  # its node cannot receive the object
+        found.append((str(status.get("reason")), f"pod {name}: {status['message']}"))
     for container in status.get("containerStatuses") or []:
         state = container.get("state") or {}
         last = (container.get("lastState") or {}).get("terminated")
