@@ -26,6 +26,7 @@ AIMS = {
         "secret": 2800,
         "scratch": 4096,
         "files": 32,
+        "variable": 10400,
     },
     "devkit": {
         "pods": 20,
@@ -119,10 +120,11 @@ class Site:
 
     def read(self, case):
         self._trials += 1
-        folder = self.cluster.folder / f"p{self._trials}"
+        folder = self.cluster.folder / f"{self.node}-{self._trials}"
         files, memory = case.files()
         write(folder, files)
-        return _folder.read(folder, "", PodFlags(node=self.node, memory=memory))
+        env = {"LARGE": "x" * case.amount} if case.limit == "variable" else {}
+        return _folder.read(folder, "", PodFlags(env, node=self.node, memory=memory))
 
     def trial(self, case):
         wanted, printed, log = self.read(case), io.StringIO(), ""
@@ -131,7 +133,7 @@ class Site:
                 self.run(lambda cluster: _deploy.run(cluster, wanted, Options(), quiet=True))
                 failure, log = self._probe(wanted.project)
             except (CliError, ApiError) as error:
-                failure = str(error)
+                failure = f"{error} {printed.getvalue()}"
         self.remove(wanted.project)
         lines = (printed.getvalue() + log).splitlines()
         return Outcome(failure, [line for line in lines if "warning:" in line or line.startswith("[LIMIT]")])
