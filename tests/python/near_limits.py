@@ -26,7 +26,7 @@ AIMS = {
         "secret": 2800,
         "scratch": 4096,
         "files": 32,
-        "variable": 10400,
+        "variable": 6050,
     },
     "devkit": {
         "pods": 20,

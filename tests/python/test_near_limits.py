@@ -5,9 +5,11 @@ import os
 import re
 from contextlib import closing
 from dataclasses import replace
+from unittest import mock
 
 import pytest
 
+from kube32.cli import rollout
 from kube32.cli.projects import _board_fit
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer
@@ -17,8 +19,8 @@ from tests.python.near_limits import AIMS, Site, generate
 CASES = int(os.environ.get("KUBE32_LIMIT_CASES", "0"))
 SEED = int(os.environ.get("KUBE32_LIMIT_SEED", "1"))
 # These have no fixed limit: the same project fits or fails depending on the heap's fragmentation. The warning
-# starts at what a full board holds, and a new, empty one holds less than 2.5 times that.
-FRAGMENTED = {("cardputer", limit): 2.5 for limit in ("secret", "scratch", "variable")}
+# starts at what a full board holds, and a new, empty one holds less than these multiples of that.
+FRAGMENTED = {("cardputer", "secret"): 2.5, ("cardputer", "scratch"): 2.5, ("cardputer", "variable"): 3.5}
 REFUSALS = {
     "pods": r"at most \d+ pods",
     "memory": r"lacks \d+ bytes",
@@ -61,7 +63,8 @@ def disagreement(case, simulated, firmware):
         print(f"{case}: no warning; firmware: {failure or 'works'}")
         return failure and f"it has no warning, but fails on the firmware: {failure}"
     spare = FRAGMENTED.get((case.board, case.limit), 1.1)
-    larger = firmware.trial(replace(case, amount=math.ceil(case.amount * spare)))
+    with mock.patch.object(rollout, "_MEMORY_S", 3):  # no other pod is about to free memory
+        larger = firmware.trial(replace(case, amount=math.ceil(case.amount * spare)))
     print(f"{case}: {outcome.warnings[0]}; firmware, with more: {larger.failure!r:.150}")
     if re.search(REFUSALS[case.limit], larger.failure):
         return ""

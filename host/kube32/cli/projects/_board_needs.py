@@ -15,6 +15,8 @@ from kube32.formats.needs import config_names, volume_claims
 from kube32.formats.objects import Obj, annotation, containers, metadata_of, name_of, spec_of
 from kube32.formats.topics import topics_of
 
+# A new Cardputer receives a pod with 17 KB of settings, but one with a fragmented heap fails below 10 KB.
+_POD_SETTINGS_BYTES = 6 << 10
 _METADATA_BYTES = 300  # of a stored Secret, so that its size is the same with and without a cluster
 
 
@@ -94,7 +96,8 @@ def _large_pod_objects(board: BoardLimits, pods: list[_Start]) -> Iterator[str]:
     """As Roster::object_charge in the firmware, which needs two more copies of an object to receive it."""
     sizes = [(_settings_bytes(start.pod), start.subject) for start in pods]
     largest, subject = max(sizes, default=(0, ""))
-    if sum(size for size, _ in sizes) + 2 * largest > board.limits.node_object_bytes:
+    heap_bytes = sum(size for size, _ in sizes) + 2 * largest
+    if largest > _POD_SETTINGS_BYTES or heap_bytes > board.limits.node_object_bytes:
         yield (
             f"{subject} has {largest} bytes of variables, arguments and annotations, and {board.title} "
             "may lack the memory for its Pod object; shorten them"
