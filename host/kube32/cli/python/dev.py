@@ -14,6 +14,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.pod_logs import PodLogs
 from kube32.cli.projects import _adoption, _deploy, _folder, _placement, _program, inventory
+from kube32.cli.projects._objects import warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _sizing, installing
@@ -106,6 +107,9 @@ class Loop:
             before = self._running
             if before and before.rest == version.rest and await self._reload(before, version):
                 self._running, self._is_reloaded = version, True
+                for note in version.wanted.notes:
+                    if note not in before.wanted.notes:
+                        warn(note)
                 return
             if self._is_reloaded:  # after a refusal, `finish` must still store the running version
                 await _deploy.plan(self._cluster, version.wanted, Options(replace=True))
@@ -136,7 +140,7 @@ class Loop:
                 del pod["metadata"]["annotations"][NAMES.ann_python_code]
             else:
                 del obj["spec"]["python"]
-        files = {"rules": wanted.rules_text, "secrets": wanted.secrets, "notes": wanted.notes}
+        files = {"rules": wanted.rules_text, "secrets": wanted.secrets}
         variables = {
             name_of(obj): wanted.variables_of(obj) for obj in wanted.objects if installing.program_of(obj)
         }
