@@ -72,6 +72,7 @@ _OF_CLI = (
     "projects",
     "remove",
     "repl",
+    "stubs",
     "mqtt",
     "backup",
     "board",
