@@ -61,7 +61,7 @@ async def unknown_ingress_class(s: Session) -> None:
 @scenario("PersistentVolumeClaim")
 async def claims(s: Session) -> None:
     kind = "PersistentVolumeClaim"
-    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+    spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "64Ki"}}}  # fits in flash
     for name, storage_class, reason in (
         ("data", None, "WaitForFirstConsumer"),
         ("classless", "", "FailedBinding"),
