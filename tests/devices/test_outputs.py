@@ -290,6 +290,14 @@ def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, ac
     assert not any("Error" in line for line in device.log)
 
 
+@pytest.mark.parametrize("name", ["garden", "valve"])
+def test_deploy_names_a_device_that_the_service_of_the_program_hides(name, tmp_path):
+    files = {"devices.yaml": f"devices: {{{name}: {{driver: switch, pins: {{pin: 4}}}}}}"}
+    write(tmp_path / "garden", files | {"main.py": "from kube32 import route\nroute('/')(str)"})
+    notes = _folder.read(tmp_path / "garden", "", PodFlags()).notes
+    assert ["cannot reach garden" in note for note in notes] == [True] * (name == "garden")
+
+
 def test_a_cover_may_start_by_itself_and_recovers_from_a_failed_command():
     button = "driver.action('button')(lambda: values.update(state='opening'))"
     device = Board(drivers.PYTHON["python-cover-declared-bus"] + button)
