@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import subprocess
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -132,11 +131,10 @@ class Cluster:
         (folder / "runtime").chmod(0o755)
         (folder / "images").symlink_to(archives[0].parent)
 
-    def start_runtime(self, name, image):
+    def start_runtime(self, name):
         """Prepares a VM host as the deployment guide does, but without systemd."""
         root = self.folder / name / "var/lib/kairon"
         (root / "images").mkdir(parents=True)
-        shutil.copy(image, root / "images")
         (root / "token").write_text(os.urandom(16).hex())
         self.run("kaironctl", "certificate", name, "--no-kubeconfig", "-o", root / "certificates")
         self.run("chown", "-R", f"{UID}:{UID}", root)

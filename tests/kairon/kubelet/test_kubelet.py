@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import time
 from pathlib import Path
 
@@ -17,6 +18,7 @@ pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
 SYSTEM = "--namespace=kairon-system"
 TIMEOUT = f"--timeout={WAIT_S}s"
 WAIT = f"--wait={WAIT_S}"
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
 VARIABLE = "/sys/firmware/efi/efivars/Note-5d1c4a52-0b7e-4c39-9f0a-6b1e2d3c4f50"
 
 
@@ -35,7 +37,8 @@ def debian():
 
 
 @pytest.fixture(scope="module")
-def site(debian, tmp_path_factory):
+def site(debian, kernel, tmp_path_factory):
+    """The guests are built first, because the cluster's network namespace cannot download packages."""
     before = host_settings()
     with cluster(tmp_path_factory.mktemp("n"), images.archives()) as found:
         yield found
@@ -94,7 +97,8 @@ def stored(site):
     ).split()
 
 
-def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, debian):
+@pytest.fixture(scope="module")
+def installed(site):
     site.run("kaironctl", "chart", site.folder / "chart")
     helm(
         site,
@@ -103,10 +107,51 @@ def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, de
         f"--set=image={images.KAIRON},controller.pauseImage={images.PAUSE}",
     )
     for name in NODES:
-        site.start_runtime(name, debian)
+        site.start_runtime(name)
     site.run("kubectl", "rollout", "restart", "daemonset/kairon-node", SYSTEM)  # they load their certificates
-    before = agents(site)
+    agents(site)
+    return site
 
+
+@pytest.fixture
+def hosts(installed):
+    """Two schedulable VM hosts without a machine."""
+    yield installed
+    installed.run("kubectl", "delete", "machines", "--all", TIMEOUT)
+    installed.run("kubectl", "uncordon", *NODES)
+
+
+def add_images(site, *files):
+    for name in NODES:
+        for file in files:
+            shutil.copyfile(file, site.folder / name / "var/lib/kairon/images" / file.name)
+
+
+def test_a_machine_survives_a_drain_and_an_upgrade(hosts, kernel, tmp_path):
+    site, disk = hosts, tmp_path / "empty.img"
+    disk.write_bytes(bytes(32 << 20))
+    add_images(site, disk, *kernel.parent.glob("vmlinuz*"))
+    options = ("--kernel=vmlinuz", "--memory=128Mi", "--guest-agent", "--node=a")
+    site.run("kaironctl", "create", "web", "--image", disk.name, *options, WAIT)
+    boot = wait_for_file(site, BOOT_ID)
+    shell(site, "echo kept >/data/note; sync")
+
+    site.run("kubectl", "wait", "--for=condition=Ready", "pods", "--all", "--namespace=kairon-drain", TIMEOUT)
+    site.run("kubectl", "drain", "a", "--ignore-daemonsets", "--delete-emptydir-data", TIMEOUT)
+    assert site.get("machine", "web")["status"]["nodeName"] == "b"
+
+    before = agents(site)
+    helm(site, "upgrade", "--reuse-values", "--set=console.enabled=true")
+    after = agents(site)
+    assert len(after.keys() - before.keys()) == len(NODES)
+    assert not re.search("already registered|is forbidden|Traceback", "".join(after.values())), after
+    assert shell(site, f"cat {BOOT_ID}") == boot
+    assert shell(site, "echo 3 >/proc/sys/vm/drop_caches; cat /data/note") == "kept\n"
+
+
+def test_a_compressed_uefi_image_survives_a_saved_state_a_migration_and_a_halt(hosts, debian):
+    site = hosts
+    add_images(site, debian)
     options = ("--disk-size=2Gi", "--memory=384Mi", "--guest-agent", "--hostname=shed", "--node=a")
     site.run("kaironctl", "create", "web", "--image", debian.name, *options, WAIT)
     assert site.get("machine", "web")["status"]["firmware"] == "uefi"
@@ -123,19 +168,13 @@ def test_a_compressed_uefi_image_survives_a_drain_an_upgrade_and_a_halt(site, de
     site.run("kaironctl", "state", "delete", "web", "first")
 
     write(site, "kept")
-    boot = shell(site, "cat /proc/sys/kernel/random/boot_id")
-    site.run("kubectl", "wait", "--for=condition=Ready", "pods", "--all", "--namespace=kairon-drain", TIMEOUT)
-    site.run("kubectl", "drain", "a", "--ignore-daemonsets", "--delete-emptydir-data", TIMEOUT)
+    boot = shell(site, f"cat {BOOT_ID}")
+    site.run("kaironctl", "migrate", "web", WAIT)
     assert site.get("machine", "web")["status"]["nodeName"] == "b"
-
-    helm(site, "upgrade", "--reuse-values", "--set=console.enabled=true")
-    after = agents(site)
-    assert len(after.keys() - before.keys()) == len(NODES)
-    assert not re.search("already registered|is forbidden|Traceback", "".join(after.values())), after
-    assert shell(site, "cat /proc/sys/kernel/random/boot_id") == boot
+    assert shell(site, f"cat {BOOT_ID}") == boot
     assert stored(site) == ["kept", "kept"]
 
     site.run("kaironctl", "halt", "web", WAIT)
     site.run("kaironctl", "start", "web", WAIT)
-    assert wait_for_file(site, "/proc/sys/kernel/random/boot_id") != boot
+    assert wait_for_file(site, BOOT_ID) != boot
     assert stored(site) == ["kept", "kept"]
