@@ -110,6 +110,7 @@ class Scripted final : net::Handler {
             controllers::add_scheduling_controllers(cluster_);
             controllers::add_namespace_controller(cluster_);
             controllers::add_deployment_controller(cluster_);
+            controllers::add_device_controller(cluster_);
         } else if (verb == "start_workloads") {
             controllers::add_daemon_set_controller(cluster_);
             controllers::add_job_controller(cluster_);
