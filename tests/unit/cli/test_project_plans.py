@@ -140,6 +140,40 @@ def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, 
     assert expected in result
 
 
+@pytest.mark.parametrize(
+    ("own", "free", "recreates", "warns"),
+    [
+        (["crashed"], 129, True, False),
+        (["crashed"], 130, False, False),
+        (["crashed", "waiting"], 65, True, False),
+        (["running"], 129, True, False),
+        (["running"], 130, False, False),
+        (["running"], 64, True, True),
+    ],
+)
+def test_a_crashed_pod_keeps_its_memory(own, free, recreates, warns):
+    """Each pod needs 65 KiB. Those that are not the program's `own` belong to something else."""
+    ready = [{"type": "Ready", "status": "True"}]
+    board = made("Node", "board")
+    board["status"] = {"allocatable": {"pods": "9", "memory": "279Ki"}, "conditions": ready}
+    before, manifest = deployment(64, "old", nodeName="board"), deployment(64, nodeName="board")
+    statuses = {
+        "crashed": {"phase": "Running", "containerStatuses": [{"restartCount": 1}]},
+        "waiting": {"phase": "Pending"},
+        "running": {"phase": "Running", "conditions": ready},
+    }
+    pods = {
+        ("default", name): made("Pod", name, **before["spec"]["template"]["spec"]) | {"status": status}
+        for name, status in statuses.items()
+    }
+    change = Change(manifest, before, manifest, [pods["default", name] for name in own], is_main=True)
+    plan = Plan("a", Inventory("default", {}, {}, pods, {"board": board}), changes=[change])
+    held = {"default/crashed": 0, "default/waiting": 0, "default/running": 65 << 10}
+    capacity._fit(plan, {"board": {"freeBytes": free << 10, "podOverheadBytes": 1024, "pods": held}})
+    assert ("strategy" in manifest["spec"], bool(plan.warnings)) == (recreates, warns)
+    assert change.replaces_pods
+
+
 def test_the_apps_that_fill_the_only_suitable_node_are_named():
     nodes = {name: made("Node", name) for name in ("card", "desk")}
     for node in nodes.values():

@@ -5,7 +5,16 @@ from dataclasses import dataclass
 from kube32.cli import manifests
 from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page
-from kube32.formats.objects import Obj, annotation, is_finished, is_true, labels_of, node_of, spec_of
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    is_finished,
+    is_true,
+    labels_of,
+    node_of,
+    spec_of,
+    status_of,
+)
 from kube32.formats.template_hash import template_hash
 
 STOPPED = NAMES.ann_stopped_for_deploy
@@ -28,6 +37,11 @@ def stop_of(obj: Obj) -> tuple[int, str] | None:
 def destination_of(obj: Obj) -> str:
     """The node to which an unfinished command was moving a Deployment, or ""."""
     return _progress(obj)[2]
+
+
+def _has_restarted(pod: Obj) -> bool:
+    containers = status_of(pod).get("containerStatuses") or ()
+    return not is_finished(pod) and any(each.get("restartCount") for each in containers)
 
 
 @dataclass(slots=True)
@@ -92,10 +106,12 @@ class Change:
 
     @property
     def replaces_pods(self) -> bool:
-        """Whether a Deployment loses a Ready pod. Reverting a failed edit keeps the pod that still runs."""
+        """Whether a Deployment loses a Ready pod, or else one that crashes.
+
+        Reverting a failed edit keeps the pod that still runs.
+        """
         if self.kind != "Deployment" or not self.restarts:
             return False
         wanted = template_hash(spec_of(self.after)["template"])
-        return any(
-            is_true(pod, "Ready") and labels_of(pod).get("pod-template-hash") != wanted for pod in self.pods
-        )
+        current = [pod for pod in self.pods if is_true(pod, "Ready")] or filter(_has_restarted, self.pods)
+        return any(labels_of(pod).get("pod-template-hash") != wanted for pod in current)

@@ -22,7 +22,7 @@ from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import about_node, choose, reasons_against
 from kube32.formats import _findings
 from kube32.formats.devices import driver_of
-from kube32.formats.footprint import pool_overhead, reserved_bytes
+from kube32.formats.footprint import memory_limit, pool_overhead, reserved_bytes
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import is_pin_resource, request_of
 from kube32.formats.objects import (
@@ -36,6 +36,7 @@ from kube32.formats.objects import (
     name_of,
     node_of,
     spec_of,
+    status_of,
 )
 from kube32.rules import pod_name
 
@@ -96,11 +97,16 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     starts, gone = _turnover(plan)
     old_drivers = _keys([found.driver(name_of(device)) for device in plan.deleted])
     old_rules = _keys([found.rules_pod(name) for name in plan.deleted_rules])
+    reserved = {node: _with_crashed_pods(plan, budget) for node, budget in budgets.items()}
 
     def problem(among: list[_Start], staying: set[tuple[str, str]]) -> str:
-        return _problem(plan, among, gone - staying, budgets)
+        return _problem(plan, among, gone - staying, reserved)
 
-    if cause := problem([start for start in starts if not start.may_wait], set()):
+    def certain_problem(among: list[_Start]) -> str:
+        """Leaves out crashed pods, because a simulated board reserves no memory for them."""
+        return _problem(plan, among, gone, budgets)
+
+    if cause := certain_problem([start for start in starts if not start.may_wait]):
         raise _refusal(plan, cause)
     page = [start for change in plan.changes if change.is_page for start in _starts_of(plan, change)]
     for change in [change for change in plan.changes if change.restarts and change.homes]:
@@ -110,10 +116,11 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
         if not (problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)):
             continue
         in_place = [_in_place(start, change.homes[0]) for start in new]
-        if not problem(others + in_place, set()):
-            manifests.avoid_rolling_update(change.manifest, is_node_small=True)
+        if not certain_problem(others + in_place):
+            for obj in (change.manifest, change.after):
+                manifests.avoid_rolling_update(obj, is_node_small=True)
             starts = [start for start in starts if start not in new] + in_place
-        elif change.is_main and change.kind == "Deployment" and (cause := problem(others + new, set())):
+        elif change.is_main and change.kind == "Deployment" and (cause := certain_problem(others + new)):
             raise _refusal(plan, cause)
     if cause := problem(starts, set()):
         plan.warnings.append(f"not all pods can start now: {cause}")
@@ -124,6 +131,24 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
         problem(drivers, old_drivers | old_rules | running | _keys([plan.rules_pod]))
         or problem(parts, old_drivers | running)
     )
+
+
+def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
+    """The firmware reports the memory of a crashed pod as free, but reserves it for the pod's next start."""
+    if not (overhead := budget.get("podOverheadBytes")):
+        return budget
+    charges = {
+        "/".join(key): sum(
+            (reserved_bytes(memory_limit(container), None) or K32S.page_bytes) + overhead
+            for container in spec_of(pod)["containers"]
+        )
+        for key, pod in plan.inventory.pods.items()
+        if budget["pods"].get("/".join(key)) == 0 and status_of(pod).get("phase") == "Running"
+    }
+    return budget | {
+        "freeBytes": budget["freeBytes"] - sum(charges.values()),
+        "pods": budget["pods"] | charges,
+    }
 
 
 def _refusal(plan: Plan, cause: str) -> CliError:
