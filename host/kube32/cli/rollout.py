@@ -8,6 +8,7 @@ import time
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
+from kube32.cli._driver_start import DriverStart
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
@@ -70,8 +71,14 @@ async def wait(
     await _wait(f"deployment {name}", look)
 
 
-async def wait_for_driver(cluster: Cluster, device: Obj, translate: Translate | None = None) -> None:
-    """As `wait`, until the driver of this version of a Device is Ready."""
+async def wait_for_driver(
+    cluster: Cluster, device: Obj, translate: Translate | None = None, *, was_running: bool = False
+) -> None:
+    """As `wait`, until the driver of this version of a Device has started.
+
+    `was_running` says that its pod was Ready before the command, and has not been replaced.
+    """
+    start = DriverStart(cluster.client, device, was_running=was_running)
     name, generation = device["metadata"]["name"], str(device["metadata"]["generation"])
 
     async def look() -> list[tuple[str, str]] | None:
@@ -80,7 +87,7 @@ async def wait_for_driver(cluster: Cluster, device: Obj, translate: Translate | 
             message = status_of(await cluster.client.get("Device", name, cluster.namespace)).get("message")
             return [("", f"device {name}: {message}")] if message else []
         if is_true(pod, "Ready"):
-            return None
+            return None if await start.is_complete(pod) else []
         if status_of(pod).get("phase") == "Failed":
             return [(_REJECTED, f"device {name}: its driver pod failed: {status_of(pod).get('message')}")]
         troubles = [(reason, (translate or _unchanged)(words, pod)) for reason, words in troubles_of(pod)]

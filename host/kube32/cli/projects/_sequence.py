@@ -24,7 +24,7 @@ from kube32.cli.projects.plan import Plan, Step
 from kube32.cli.projects.values import Transfer
 from kube32.client import simulated_parts
 from kube32.formats._projects import WORKLOADS
-from kube32.formats.objects import node_of
+from kube32.formats.objects import is_true, node_of
 from kube32.rules import Compiled
 
 # These are applied after the Devices and rules. All other kinds come first, because pods refer to them.
@@ -163,7 +163,8 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
 
 async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: Transfer | None) -> None:
     device = await cluster.client.get("Device", step.name, cluster.namespace)
-    await rollout.wait_for_driver(cluster, device)
+    was_running = not step.restarts and is_true(plan.inventory.driver(step.name), "Ready")
+    await rollout.wait_for_driver(cluster, device, was_running=was_running)
     for warning in await _entity_checks.warnings(
         cluster.client,
         device,
