@@ -9,6 +9,7 @@ import orjson
 
 from kube32._page import bundle
 from kube32._page.format import NAME_BYTES, STEP_MS
+from kube32.contract import limits_for
 from kube32.formats.objects import Obj
 from kube32.formats.wasm_module import parse_module
 
@@ -46,7 +47,7 @@ def prebuilt() -> bytes:
 def build(content: Content) -> bytes:
     """The same content gives the same bytes."""
     wasm, segment = prebuilt(), _segment(content)
-    info = parse_module(wasm)
+    info = parse_module(wasm, limits_for("sim"))
     index = len(info.data_segments)
     built = bytearray(wasm[:8])
     for section in info.sections:
