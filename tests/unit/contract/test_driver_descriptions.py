@@ -52,6 +52,8 @@ def examples(driver, key, setting):
             return ["true", "false"], ["2"]
         case "text" if driver == "thermostat":
             return ["{air.temperature_c}"], ["air.temperature_c", "{air}", "{a.b.c}", '{a.b"}']
+        case "text" if key == "utc-offsets":
+            return ["04", "0421c408"], ["a", "zz"]
         case "text":
             return ["a"], []
     bounds = {"min": setting.get("min", 0), "max": setting["max"]}
