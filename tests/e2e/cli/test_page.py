@@ -201,6 +201,36 @@ async def test_own_entities_and_text_on_the_page_and_history_in_the_web_ui(house
 
 
 @pytest.mark.nightly
+async def test_the_plot_of_a_named_output_says_on_and_off(house, tmp_path):
+    house.cluster.control_plane("control", "--hardware", "devkit")
+    files = {
+        "devices.yaml": "page: true\ndevices: {relays: {driver: relays.py}}",
+        "relays.py": """
+            from kube32 import driver
+            driver.outputs("pump", "fan")(lambda index, on: None)
+            driver.readings(wet="bool")(lambda: {"wet": True})
+        """,
+        "secrets.yaml": f"PAGE_PASSWORD: {PASSWORD}",
+    }
+    phone = Phone(house.cluster.cli("deploy", write(tmp_path / "yard", files))).wait(house.cluster).log_in()
+    house.cluster.until(
+        "all are recorded", lambda: not any(all(map(math.isnan, row)) for row in phone.history().means)
+    )
+
+    async def check(page):
+        await page.reads('[data-series="relays.wet"] .scale', "yes")
+        await page.reads('[data-series="relays.pump"] .scale', "off")
+
+    async with browser(tmp_path / "profile") as page:
+        await page.open(phone.url, 390, 844)
+        await enter(page, "#password", PASSWORD)
+        await check(page)
+        with shown(house.cluster) as address:
+            await page.open(address)
+            await check(page)
+
+
+@pytest.mark.nightly
 async def test_another_site_can_neither_operate_nor_frame_the_page(house, tmp_path):
     house.cluster.control_plane("control", "--hardware", "devkit")
     phone = Phone(house.cluster.cli("deploy", heating(house))).wait(house.cluster).log_in()

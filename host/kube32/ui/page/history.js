@@ -2,7 +2,7 @@
 
 import { $, arrange, el, some, svg, write } from "./dom.js";
 import { STATES, labelOf, unitOf } from "./readings.js";
-import { idOf, items, knownZone } from "./state.js";
+import { idOf, item, items, knownZone } from "./state.js";
 
 const HOUR_MS = 3_600_000;
 const SPANS_H = [1, 2, 4, 8, 12, 24];
@@ -16,10 +16,18 @@ export function drawHistories() {
   return items("history").filter(({ series }) => series.length).map((history) => {
     if (!rows.has(idOf(history))) rows.set(idOf(history), el("li", { "data-history": idOf(history) }, el("h3"), el("div")));
     const row = rows.get(idOf(history));
-    if (drawn.get(row) !== history) drawRow(row, history);
-    drawn.set(row, history);
+    const series = history.series.map((one) => ({ ...one, states: statesOf(history, one) }));
+    const words = series.map(({ states }) => states).join();
+    if (drawn.get(row)?.history !== history || drawn.get(row).words !== words) drawRow(row, { ...history, series });
+    drawn.set(row, { history, words });
     return [history, row];
   });
+}
+
+// The words for false and true. A Device's controls may arrive after the history.
+function statesOf({ namespace }, { device, reading }) {
+  const isSwitch = item("reading", `${namespace}/${device}`)?.controls[reading]?.type === "switch";
+  return STATES.get(isSwitch ? "on" : reading) ?? ["no", "yes"];
 }
 
 // A short history is not squeezed into a corner of a whole day.
@@ -57,8 +65,7 @@ function runsOf(values, passes) {
 }
 
 // A state is drawn as bars for its share of each step. The shortest pulse stays visible, and "off" differs from a gap.
-function statePlot({ reading }, values) {
-  const [off, on] = STATES.get(reading) ?? ["no", "yes"];
+function statePlot({ states: [off, on] }, values) {
   const known = values.filter(isKnown);
   const text = (share) => (share === 0 ? off : share === 1 ? on : `${on} ${share < 0.01 ? "under 1" : Math.round(share * 100)}% of the time`);
   const bars = values.map((share, at) => (isKnown(share) ? `M${at} ${HEIGHT}v${-HEIGHT * Math.max(share, share ? 0.25 : 0.04)}h1V${HEIGHT}z` : ""));
