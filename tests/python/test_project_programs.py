@@ -6,6 +6,8 @@ import shutil
 import signal
 import subprocess
 from contextlib import closing
+from datetime import datetime
+from zoneinfo import ZoneInfo
 
 import pytest
 from click.testing import CliRunner
@@ -76,7 +78,7 @@ def test_a_program_lives_and_moves_with_its_devices(house, tmp_path):
     assert "bytes of memory" in house.refusal("deploy", folder, "--node", "card", "--memory", "192Ki")
     cli("deploy", folder, "--memory", "128Ki")
     assert ask(house.cluster, "kuche") == [1, None, 1]
-    cli("deploy", project(tmp_path / "K\u00fcche", version=2))
+    cli("deploy", project(tmp_path / "K\u00fcche", "timezone: Asia/Kathmandu", version=2))
     assert ask(house.cluster, "kuche") == [2, None, 2]
     assert "bytes of memory" in house.refusal("deploy", folder, "--memory", "192Ki")
     assert "would" not in cli("deploy", folder, "--plan")
@@ -87,8 +89,10 @@ def test_a_program_lives_and_moves_with_its_devices(house, tmp_path):
 
     house.cluster.http("GET", f"{CORE}/services/kuche/proxy/fail")
     house.wait(f"{CORE}/events?fieldSelector=reason%3DHandlerFailed", lambda events: events["items"])
-    assert re.search(
-        r"\d:\d\d  deployment/kuche: main.py:12: ValueError: at night \(count 1\)", cli("projects")
+    (raised,) = listed(house)["kuche"]["exceptions"]
+    local = datetime.fromisoformat(raised["time"]).astimezone(ZoneInfo("Asia/Kathmandu"))
+    assert f"{local:%H:%M:%S}  deployment/kuche: main.py:12: ValueError: at night (count 1)" in cli(
+        "projects"
     )
     assert re.search(r"\d:\d\d  deployment/kuche: start 3\n", cli("logs", "kuche"))
 

@@ -70,6 +70,10 @@ def _zone(obj: Obj) -> tzinfo | None:
         return None
 
 
+def _project_zone(objects: list[Obj]) -> tzinfo | None:
+    return next(filter(None, map(_zone, objects)), None)
+
+
 async def _print_each(log: AsyncIterator[tuple[datetime, str]]) -> None:
     async for _, line in log:
         print(line, flush=True)

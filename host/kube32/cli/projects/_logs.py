@@ -10,7 +10,7 @@ from kube32.cli.pod_logs import PodLogs
 from kube32.cli.projects import _lookup, inventory
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import project_of, rules_of
-from kube32.cli.rules_log import _zone, local_line
+from kube32.cli.rules_log import _project_zone, local_line
 from kube32.client.api import ApiError
 from kube32.contract import resource_of
 from kube32.formats.objects import Obj, controller_of, name_of, status_of
@@ -52,7 +52,7 @@ class _ProjectLogs(PodLogs):
         self._closed = asyncio.Event()
         super().__init__(cluster, self._closed.set)
         self._name = project
-        self._zone = next(filter(None, map(_zone, objects)), None)
+        self._zone = _project_zone(objects)
         self._namespace = cluster.namespace
         self._sources = {(obj["kind"], name_of(obj)) for obj in objects}
         self._printed = Counter[tuple[str, bytes]]()

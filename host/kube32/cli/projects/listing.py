@@ -9,7 +9,7 @@ from kube32.cli.projects import _files, _homing, _page_address, inventory
 from kube32.cli.projects._change import destination_of, stop_of
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
-from kube32.cli.rules_log import local_line
+from kube32.cli.rules_log import _project_zone, local_line
 from kube32.client._exceptions import last_exceptions
 from kube32.contract import NAMES, text
 from kube32.formats._projects import WORKLOADS, is_of_page, owners_of
@@ -180,9 +180,8 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
         print("   ".join(map(str.ljust, row, widths)).rstrip())
     if pages := [f"{item['name']}: {item['page']}" for item in items if "page" in item]:
         print("\nPages:", *pages, sep="\n")
-    if raised := [last for item in items for last in item["exceptions"]]:
+    if raised := [(item["name"], last) for item in items for last in item["exceptions"]]:
         print("\nLast exceptions:")
-    for last in raised:
-        print(
-            local_line(f"{last['time']} {last['object']}: {last['message']} (count {last['count']})", None)[1]
-        )
+    for project, last in raised:
+        line = f"{last['time']} {last['object']}: {last['message']} (count {last['count']})"
+        print(local_line(line, _project_zone(found.objects_of(project)))[1])
