@@ -1,8 +1,9 @@
-"""Finds uses of the `kube32` package that can only fail in the pod."""
+"""Finds code that is valid in CPython, but can only fail in a pod."""
 
 import ast
 import difflib
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from kube32.python import _library
@@ -29,6 +30,28 @@ def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
                         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1)
                     )
                     yield f"{file}:{node.lineno}: kube32 has no {name}{advice}"
+
+
+def colons_in_f_strings(file: Path | str, tree: ast.Module) -> Iterator[str]:
+    """A message for each expression of an f-string that MicroPython ends at a colon."""
+    for node in ast.walk(tree):
+        if isinstance(node, ast.FormattedValue):
+            with suppress(RecursionError, ValueError):
+                if _has_exposed_colon(expression := ast.unparse(node.value)):
+                    yield (
+                        f"{file}:{node.lineno}: SyntaxError: MicroPython takes the colon in this f-string's "
+                        f"expression for the start of a format; assign {expression} to a variable first"
+                    )
+
+
+def _has_exposed_colon(expression: str) -> bool:
+    """MicroPython counts only square brackets and braces, and ignores quotes and parentheses."""
+    depth = 0
+    for character in expression:
+        depth += (character in "[{") - (character in "]}")
+        if character == ":" and depth == 0:
+            return True
+    return False
 
 
 def routes_without_request(file: Path, tree: ast.Module) -> Iterator[str]:

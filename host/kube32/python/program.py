@@ -250,7 +250,11 @@ def _compiled(source: _loader.Source, name: str) -> bytes:
     if source.read_error:
         raise source.read_error
     _check_integers(source)
-    code = runtime.compiler().compile(name, source.text, str(file))
+    try:
+        code = runtime.compiler().compile(name, source.text, str(file))
+    except SdkError as error:
+        cause = next(_mistakes.colons_in_f_strings(file, source.tree), str(error))
+        raise SdkError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error
     if len(code) > archive.MODULE_BYTES:
