@@ -161,10 +161,17 @@ class Project:
         """Where `build` puts the module."""
         return self.folder / "build" / f"{self.name}.wasm"
 
+    @property
+    def _deployed_module(self) -> Path:
+        """Until `build` has run, a module of the same name beside the source is used, as in the examples."""
+        built = self.module
+        prebuilt = self.folder / built.name
+        return prebuilt if not built.exists() and prebuilt.is_file() else built
+
     def newer_source(self) -> Path | None:
         """A source that changed after the module was built."""
         kind = LANGUAGES[self.language]
         main = self.folder / kind.main
         sources = [p for p in main.parent.glob(f"*{main.suffix}") if p.is_file()]
-        built = self.module.stat().st_mtime_ns
+        built = self._deployed_module.stat().st_mtime_ns
         return next((p for p in sources if p.stat().st_mtime_ns > built), None)

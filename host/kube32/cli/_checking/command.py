@@ -39,6 +39,8 @@ def _build(files: Project) -> str:
     if not _has_source(files.folder):
         return ""
     try:
+        if files._deployed_module != files.module:  # another tool builds it
+            return ""
         if not files.module.exists() or files.newer_source():
             build(files)
     except SdkError as error:

@@ -74,7 +74,7 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
     if source.is_dir():
         project = Project(source)
         try:
-            objects, file, shown = project.manifests, project.module, str(source / MANIFEST)
+            objects, file, shown = project.manifests, project._deployed_module, str(source / MANIFEST)
             if not objects and (source / MANIFEST).exists():
                 print(
                     f"kube32-cli: {shown} defines no objects, so only the module is deployed",
