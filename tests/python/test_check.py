@@ -7,7 +7,7 @@ import pytest
 from kube32.sdk.new import new_project
 from kube32.sdk.projects import DEVICE_TEMPLATES, EMPTY_TEMPLATE, TEMPLATES, Project
 from tests.conftest import ROOT
-from tests.support.checking import assert_marked, findings, write
+from tests.support.checking import assert_marked, findings, run, write
 
 EXAMPLES = ROOT / "examples"
 PROJECTS = {file.parent for name in ("devices.yaml", "pod.yaml", "main.py") for file in EXAMPLES.rglob(name)}
@@ -106,9 +106,6 @@ def test_correct_code_gets_no_warning(tmp_path, code):
 def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
     copy = shutil.copytree(folder, tmp_path / folder.name)
     (copy / "thermostat.yaml").unlink(missing_ok=True)  # the tutorial's alternative to its program
-    for module in folder.glob("*.wasm"):  # `make examples` compiles these
-        (copy / "build").mkdir()
-        shutil.copy(module, Project(copy).module)
     assert findings(copy) == []
     assert all("strict: true" in file.read_text() for file in folder.glob("test.yaml"))
 
@@ -132,3 +129,63 @@ def test_a_failed_build_does_not_hide_the_other_mistakes(tmp_path):
     files = {"main.c": "wrong", "devices.yaml": "devices: {a: {driver: relay}}"}
     build, driver = findings(write(tmp_path / "app", files))
     assert "does not compile" in build["message"] and "'switch'" in driver["message"]
+
+
+@pytest.mark.parametrize(
+    ("setting", "mark"),
+    [
+        ("timezone: America/Denvr  # error: unknown time zone", "# warning: has no storage"),
+        ("storage: ture  # error: must be true or false", ""),
+    ],
+)
+def test_a_refused_call_does_not_hide_the_rest_of_the_program(tmp_path, setting, mark):
+    main = [
+        "from kube32 import env, route",
+        "open('settings.json')  # error: files: [settings.json]",
+        "print(env('LOG_TOKN'))  # warning: did you mean 'LOG_TOKEN'",
+        "name = time.strftime('%F')  # warning: add: import time",
+        f"open(name, 'a')  {mark}",
+        "@route('/')",
+        "async def index(request): pass  # error: cannot be async",
+    ]
+    files = {"devices.yaml": setting, "settings.json": "{}", "secrets.yaml": "LOG_TOKEN: abc"}
+    assert_marked(tmp_path / "app", files | {"main.py": "\n".join(main)})
+
+
+@pytest.mark.parametrize(
+    ("content", "line"),
+    [(b'{\n"a": 1,}', 2), (b"", 1), (b"\xef\xbb\xbf{}", 1), (b'"\xff"', 1), (b"[" * 5000, 1)],
+    ids=["comma", "empty", "BOM", "Latin-1", "deep"],
+)
+def test_a_data_file_with_invalid_json_gets_a_warning(tmp_path, content, line):
+    files = {"main.py": "", "devices.yaml": "files: [www]", "www/good.json": "[1]", "www/a.txt": "{"}
+    folder = write(tmp_path / "app", files)
+    (folder / "www/bad.json").write_bytes(content)
+    (found,) = findings(folder)
+    assert (found["file"], found["line"], found["severity"]) == (
+        str(folder / "www/bad.json"),
+        line,
+        "warning",
+    )
+    assert "not valid JSON" in found["message"]
+
+
+@pytest.mark.parametrize(
+    "code",
+    [
+        """f"{str('%H:%M')} h"  # error: assign str('%H:%M') to a variable""",
+        """f"{a[0] + ':':>5}"  # error: the colon""",
+        'f"{(b := 1)}"  # error: the colon',
+        "match a:  # error: invalid syntax\n case 1: pass",
+    ],
+)
+def test_a_colon_in_the_expression_of_an_f_string_is_explained(tmp_path, code):
+    valid = 'a = "text"\nprint(f"at: {a[1:2]:>3} { {1: 2}[1] }")\n'
+    assert_marked(tmp_path / "app", {"main.py": valid + code})
+
+
+def test_a_built_module_takes_precedence_over_the_one_beside_the_source(tmp_path):
+    folder = shutil.copytree(EXAMPLES / "counter", tmp_path / "counter")
+    assert run("deploy", folder, "--dry-run").exit_code == 0
+    write(folder, {"build/counter.wasm": "damaged"})
+    assert [each["file"] for each in findings(folder)] == [str(Project(folder).module)]

@@ -92,6 +92,11 @@ def takes_warning(text: str) -> bool:
     return collector is not None
 
 
+def is_collecting() -> bool:
+    """Whether the readers continue after a mistake."""
+    return _current.get() is not None
+
+
 def error_count() -> int:
     """Lets a reader omit the checks whose findings would only follow from an earlier error."""
     collector = _current.get()

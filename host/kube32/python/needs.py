@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.contract import NAMES
+from kube32.formats import _findings
 from kube32.python import _hardware, _opens, _silence
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
@@ -85,13 +86,14 @@ def needs_of(
     hardware = _hardware.Hardware(flow, needs, has_slow_i2c=is_of_0_4)
     for name, call in flow.calls:
         hardware.note(name, call)
-        _note(needs, name, call)
         if name == "kube32.driver.readings":
             needs.silence = _silence.place_of(call, trees[call.file])
-        if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
-            _open(needs, call, main.parent, data_files)
-        if name in _opens.FUNCTIONS and call.is_live:
-            needs.opens += _opens.opens_of(name, call)
+        with _findings.tolerated():
+            _note(needs, name, call)
+            if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
+                _open(needs, call, main.parent, data_files)
+            if name in _opens.FUNCTIONS and call.is_live:
+                needs.opens += _opens.opens_of(name, call)
         if _reads_local_time(name, call):
             needs.local_time = needs.local_time or call.place
     hardware.finish()

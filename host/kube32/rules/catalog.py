@@ -138,4 +138,13 @@ def _mapping(value: object) -> Obj:
 def _built_in(spec: Obj) -> tuple[Obj, Obj]:
     entries = map(_mapping, _mapping(spec.get("calibration")).values())
     added = {str(entry["name"]): str(entry.get("unit", "")) for entry in entries if entry.get("name")}
-    return readings_of(spec["driver"], spec["config"]) | added, DESCRIPTIONS[spec["driver"]]["actions"]
+    return _possible_readings(spec["driver"], spec["config"]) | added, DESCRIPTIONS[spec["driver"]]["actions"]
+
+
+def _possible_readings(driver: str, config: Obj) -> Obj:
+    """If the setting that selects them is invalid, any of them may be meant."""
+    description, readings = DESCRIPTIONS[driver], readings_of(driver, config)
+    for key, cases in description["readings_by"].items():
+        if config.get(key) not in (None, "", *description["config"][key]["of"]):
+            readings |= {name: unit for case in cases for name, unit in case["readings"].items()}
+    return readings

@@ -335,16 +335,21 @@ class _RuleReader:
             ops = {term.op for terms in condition for term in terms}
             if fmt.OP_AT in ops and key in ("if", "while"):
                 raise RulesError(f"'at' is only a moment; in '{key}', write 'between 06:00 and 07:00'")
-            if ops & {fmt.OP_AT, fmt.OP_BETWEEN} and self._set.zone is None:
-                raise RulesError(
-                    "times and days need a time zone: add a line such as 'timezone: Europe/Berlin'"
-                )
-            has_sun = any(isinstance(term, _sun.SunTerm) for terms in condition for term in terms)
-            if has_sun and self._set.location is None:
-                raise RulesError(_sun.NO_LOCATION)
+            self._check_zone_and_location(node, condition)
             if any(sum(term.op == fmt.OP_AT for term in terms) > 1 for terms in condition):
                 raise RulesError("two times are never reached at once; join them with 'or'")
             return condition
+
+    def _check_zone_and_location(self, node: yaml.Node, condition: Condition) -> None:
+        terms, problems = [term for terms in condition for term in terms], []
+        if self._set.zone is None and any(term.op in (fmt.OP_AT, fmt.OP_BETWEEN) for term in terms):
+            problems.append("times and days need a time zone: add a line such as 'timezone: Europe/Berlin'")
+        if self._set.location is None and any(isinstance(term, _sun.SunTerm) for term in terms):
+            problems.append(_sun.NO_LOCATION)
+        for problem in problems[:-1]:
+            _findings.report(error_at(node, problem))
+        if problems:
+            raise RulesError(problems[-1])
 
     def _delay(self, when: Condition) -> int:
         if (node := self._fields.get("for")) is None:

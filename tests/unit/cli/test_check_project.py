@@ -162,3 +162,39 @@ def test_damaged_files_give_findings_and_an_error_whenever_deploy_refuses(tmp_pa
         done = run("check", tmp_path, "-o", "json")
         assert done.exit_code == any(each["severity"] == "error" for each in json.loads(done.stdout)["items"])
         assert done.exit_code or not run("deploy", tmp_path, "--dry-run").exit_code, files
+
+
+@pytest.mark.parametrize("place", ["devices.yaml", "rules.yaml"])
+def test_an_invalid_setting_causes_no_error_where_it_is_used(tmp_path, place):
+    files = {
+        "devices.yaml": """
+devices:
+  leak: {driver: button, pins: {pin: 15}, config: {class: leak}}  # error: class must be
+  bell: {driver: button, pins: {pin: 16}, config: {class: none}}
+  lamp: {driver: switch, pins: {pin: 4}}
+  oled: {driver: ssd1306, config: {line1: "{time} {leak.detected}"}}
+""",
+        "rules.yaml": """
+rules:
+- {while: leak.detected, then: block lamp}
+- {while: leak.detectd, then: block lamp}  # error: did you mean 'detected'?
+- {while: bell.detected, then: block lamp}  # error: has no reading
+- {while: between sunset and sunrise, then: lamp on}  # error: location
+""",
+    }
+    files[place] += "timezone: America/Denvr  # error: unknown time zone"
+    assert_marked(tmp_path, files, "--board", "devkit")
+
+
+def test_an_invalid_time_zone_does_not_conflict_with_a_valid_one(tmp_path):
+    files = {
+        "devices.yaml": f"{HEATER}\ntimezone: Asia/Tokio  # error: unknown time zone",
+        "rules.yaml": "timezone: Asia/Tokyo\nrules: []",
+    }
+    assert_marked(tmp_path, files)
+
+
+def test_a_missing_time_zone_does_not_hide_the_missing_location(tmp_path):
+    write(tmp_path, {"devices.yaml": HEATER, "rules.yaml": "rules: [{when: at sunset, then: heater off}]"})
+    location, zone = (each["message"] for each in findings(tmp_path))
+    assert "location" in location and "need a time zone" in zone

@@ -4,6 +4,8 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+import orjson
+
 from kube32.cli import _project_settings
 from kube32.cli.errors import CliError
 from kube32.cli.projects._wanted import Wanted
@@ -12,37 +14,42 @@ from kube32.contract.devices import DESCRIPTIONS
 from kube32.formats import _findings
 from kube32.formats.objects import name_of, spec_of
 from kube32.rules import zones
-from kube32.rules._project_zone import zone_beside, zone_in
+from kube32.rules._project_zone import StandIn, zone_beside, zone_in
 from kube32.sdk import _imports
 from kube32.sdk.projects import DEVICES, RULES
 
 _OFFSETS = "utc-offsets"
+_STORAGE = re.compile(r"^storage:", re.MULTILINE)
 _TIME_FIELD = re.compile(r"(?<!\{)(?:\{\{)*\{time[:}]")
 
 
 def apply(wanted: Wanted, folder: Path) -> None:
     """Raises CliError."""
-    _project_settings.read(folder)  # checks them also in a project without Python
+    settings = _project_settings.read(folder)  # checks them also in a project without Python
+    wanted.notes += _about_json(folder, settings.files)
     given = _project_settings.given_in(folder)
     places = {key: f"{folder / DEVICES}:{node.start_mark.line + 1}" for key, node in given.items()}
     own = zone_beside(folder / RULES) if "timezone" in given else None
     of_rules = zone_in(wanted.rules_text)
-    if own and of_rules and own.key != of_rules.key:
-        raise CliError(
-            f"{places['timezone']}: the time zone is {own}, but {RULES} has {of_rules}; remove one"
-        )
+    are_valid = not any(isinstance(zone, StandIn) for zone in (own, of_rules))
+    if own and of_rules and are_valid and own.key != of_rules.key:
+        problem = f"the time zone is {own}, but {RULES} has {of_rules}; remove one"
+        _findings.report(CliError(f"{places['timezone']}: {problem}"))
     wanted.zone = own or of_rules
     if own:
         for obj in [*wanted.devices, *([wanted.program.main] if wanted.program else [])]:
             metadata = obj["metadata"]
             metadata["annotations"] = {**(metadata.get("annotations") or {}), NAMES.ann_timezone: own.key}
-    elif of_rules:
+    elif of_rules and are_valid:
         wanted.notes += [
             f"{program.needs.local_time}: local time is UTC here, but {of_rules} in the rules; "
             f'move the line "timezone: {of_rules}" to {DEVICES}, or use time.gmtime'
             for _, program in wanted.python_programs
             if program.needs.local_time
         ]
+    has_unread_storage = settings.storage is None and _STORAGE.search(_imports.text_of(folder / DEVICES))
+    if not (has_unread_storage and _findings.error_count()):
+        wanted.notes += dict.fromkeys(_about_opens(wanted, folder))
     if not _findings.error_count():  # a faulty part may use any file
         wanted.notes += _about_files(wanted, folder, places)
     _set_displays(wanted, folder)
@@ -69,12 +76,27 @@ def _set_displays(wanted: Wanted, folder: Path) -> None:
             )
 
 
+def _about_json(folder: Path, files: dict[str, bytes]) -> Iterator[str]:
+    for name, content in files.items():
+        try:
+            if name.lower().endswith(".json"):
+                orjson.loads(content)
+        except orjson.JSONDecodeError as error:
+            yield f"{folder / name}:{error.lineno}: the file is not valid JSON: {error.msg}"
+
+
+def _about_opens(wanted: Wanted, folder: Path) -> Iterator[str]:
+    for obj, program in wanted.python_programs:
+        from kube32.cli.python import _volumes  # slow to import
+
+        yield from _volumes.warnings(obj, program, folder)
+
+
 def _about_files(wanted: Wanted, folder: Path, places: dict[str, str]) -> Iterator[str]:
     programs = wanted.python_programs
     if programs:
         from kube32.cli.python import _volumes  # slow to import
 
-        yield from dict.fromkeys(line for each in programs for line in _volumes.warnings(*each, folder))
         yield from _volumes.left_out(folder, [program for _, program in programs])
     if "files" in places and not programs:
         yield f"{places['files']}: files has no effect, because the project has no Python code; remove it"
