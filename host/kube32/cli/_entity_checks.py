@@ -1,6 +1,6 @@
 """Names the entities of a driver that Home Assistant will not get as they are declared, or that a limit misses."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 import orjson
 
@@ -13,7 +13,9 @@ from kube32.contract.mqtt import BOUNDS, ENTITIES
 from kube32.formats import _outputs
 from kube32.formats._entities import TYPES, Description, is_valid_member
 from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.rules.model import RuleSet, quoted, unknown
+from kube32.rules.catalog import known
+from kube32.rules.model import RulesError, RuleSet, quoted, unknown
+from kube32.rules.words import Words
 
 _CHOICES: Obj = load("entities.yaml")["choices"]
 _LEAST_STEP, _LONGEST_TEXT = 0.001, 255  # in Home Assistant
@@ -29,6 +31,13 @@ async def warnings(
         description = await RemoteDevice(client, device).description()
     except (ApiError, OSError):
         return []
+    return in_description(device, description, rule_set, devices)
+
+
+def in_description(
+    device: Obj, description: Obj, rule_set: RuleSet | None, devices: Collection[Obj]
+) -> list[str]:
+    """As `warnings`, for a description that the driver has given or will give."""
     config = spec_of(device).get("config", {})
     found = [*problems(Description.of_remote(description)), *unprotected(config, description)]
     found += unguarded(device, description, rule_set)
@@ -116,6 +125,18 @@ def unprotected(config: Obj, description: Obj) -> Iterator[str]:
             f"max-on-s leaves out {', '.join(plain)}, which the driver does not serve as outputs; "
             "use @driver.outputs in Python or OUTPUT_ENTITIES in C, or write on.max-on-s"
         )
+
+
+def missing_output(name: str, descriptions: Mapping[str, Obj]) -> str:
+    """The problem with a name of the form DEVICE.OUTPUT, or "". A Device without a description may have any."""
+    owner, _, output = name.partition(".")
+    if not output or owner not in descriptions:
+        return ""
+    try:
+        Words("", {owner: known({"metadata": {"name": owner}}, descriptions[owner])})._outputs(name)
+    except RulesError as error:
+        return str(error)
+    return ""
 
 
 def missing_peers(device: Obj, names: Collection[str]) -> Iterator[str]:

@@ -11,6 +11,7 @@ from kube32.python import (
     _adapting,
     _compaction,
     _declared,
+    _description,
     _library,
     _memory,
     _mistakes,
@@ -68,6 +69,8 @@ class Program:
     """The members of `set` that the library rounds, except in its basic form."""
     variable_reads: tuple[_variables.Read, ...] = ()
     settings: Settings = field(default_factory=Settings)
+    declarations: _description.Declarations | None = None
+    """Those of a driver, if its source makes them certain."""
 
     @property
     def code_bytes(self) -> int:
@@ -158,6 +161,9 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         declared_outputs=_declared.outputs_in(trees.values()),
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
     )
+    is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
+    if _compaction.DRIVER in library and is_parsed:
+        whole = replace(whole, declarations=_description.declared_in(trees[file], trees.values()))
     added = _optional_modules(whole, references)
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)

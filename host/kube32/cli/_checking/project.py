@@ -11,6 +11,7 @@ from kube32.api.schema import schemas
 from kube32.cli import check as module_checks
 from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
+from kube32.cli._entity_checks import missing_output
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _board_fit, _environment, _folder, _program, capacity, planning
@@ -32,7 +33,7 @@ from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, MANIFEST, Project
 
 _KEY = re.compile(r"([a-z0-9-]+)[\"']?:")
-_OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.* the setting )?([\w.-]*)")
+_OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +73,7 @@ class _Checker:
         foreign = {name_of(device): device for device in others if name_of(device) not in own}
         self._plan = Plan(self._wanted.project, Inventory("default", foreign, {}, {}, None))
         self._plan.program = self._wanted.program
+        self._plan.descriptions = self._wanted.descriptions
         self._valid: list[Obj] = []
         self._faulty: set[str] = set()
 
@@ -139,7 +141,9 @@ class _Checker:
     def _check_rules(self, file: Path) -> None:
         plan = self._plan
         with within(file), tolerated():
-            plan.rules = compile_text(self._wanted.rules_text, file, list(self._devices.values()))
+            plan.rules = compile_text(
+                self._wanted.rules_text, file, list(self._devices.values()), plan.descriptions
+            )
             plan.warnings += [f"{file}:{line}: {text}" for line, text in plan.rules.rule_set.warnings]
             plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
         if plan.rules is None:
@@ -173,6 +177,9 @@ class _Checker:
                 replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
             ):
                 _findings.report(CliError(problem))
+            for step in steps:
+                if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
+                    warn(f"{step.title}: {problem}")
             return test
         return None
 

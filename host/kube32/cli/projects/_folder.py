@@ -12,7 +12,16 @@ from pathlib import Path
 from kube32.cli import _delivery, _release_defaults, _unused_settings, device_file, device_project, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _git, _page_content, _page_settings, _placement, _program, _secrets, _settings
+from kube32.cli.projects import (
+    _git,
+    _output_settings,
+    _page_content,
+    _page_settings,
+    _placement,
+    _program,
+    _secrets,
+    _settings,
+)
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats import _findings
@@ -46,6 +55,7 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted
             _add_program(wanted, project, name, replace(flags, node=node))
     elif name or flags != PodFlags(node=flags.node):
         raise CliError("only --node applies to a project with only Devices and rules")
+    _output_settings.check(wanted, source)
     wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
     with _findings.tolerated():
         _settings.apply(wanted, source)

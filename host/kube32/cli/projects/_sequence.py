@@ -6,6 +6,7 @@ from functools import partial
 from kube32.cli import _entity_checks, rollout, rules_files
 from kube32.cli import _rule_pods as rule_sets
 from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.cli.projects import (
     _objects,
@@ -13,6 +14,7 @@ from kube32.cli.projects import (
     _page_plan,
     _replacing,
     _saved_state,
+    _stale_rules,
     planning,
     removal,
     values,
@@ -171,7 +173,8 @@ async def _wait_for_device(cluster: Cluster, plan: Plan, step: Step, transfer: T
         plan.rules.rule_set if plan.rules else None,
         [each.after for each in plan.steps],
     ):
-        warn(f"device/{step.name}: {warning}")
+        if (line := f"device/{step.name}: {warning}") not in plan.warnings:
+            warn(line)
     if transfer and not (transfer.is_copied or transfer.obstacle):
         await values.put_back(cluster, transfer.value)
 
@@ -188,8 +191,11 @@ def _add_rules(actions: Actions, cluster: Cluster, plan: Plan, rules: Compiled, 
 async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) -> None:
     """Compiles and reports them, now that the Devices have nodes and their drivers can describe themselves."""
     devices = (await cluster.client.list("Device", cluster.namespace)).items
-    compiled = planning.compile_rules(
-        plan, name, devices, await rules_files.describe(cluster, devices, plan.text)
-    )
+    descriptions = await rules_files.describe(cluster, devices, plan.text)
+    try:
+        compiled = planning.compile_rules(plan, name, devices, descriptions)
+    except CliError as error:
+        lines = await _stale_rules.consequences(cluster, plan, devices, descriptions)
+        raise CliError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
     rules_files.warn(compiled, plan.rules_file)
     await rule_sets.run(cluster, compiled, plan.rules_pod, report)

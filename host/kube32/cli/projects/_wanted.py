@@ -86,6 +86,15 @@ class Wanted:
             found.append((self.program.main, self.program.script.program))
         return found
 
+    @property
+    def descriptions(self) -> dict[str, Obj]:
+        """Those of the Python drivers whose source makes them certain, by the Device's name."""
+        return {
+            name_of(obj): code.declarations.description(obj)
+            for obj, code in self.python_programs
+            if obj["kind"] == "Device" and code.declarations
+        }
+
     def variables_of(self, obj: Obj) -> frozenset[str] | None:
         """The environment variables that the code of one of the `objects` reads. None if they are unknown."""
         return next((code.needs.variables for each, code in self.python_programs if each is obj), None)
@@ -97,7 +106,9 @@ class Wanted:
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), "")
         try:
-            compiled = compile_text(self.rules_text, self.rules, list(known.values()), None, self.node, home)
+            compiled = compile_text(
+                self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
+            )
         except RulesError as error:
             raise CliError(str(error)) from None
         return [label(obj, self.project) for obj in compiled.objects]

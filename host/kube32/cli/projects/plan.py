@@ -106,6 +106,8 @@ class Plan:
     prune_hazard: str = ""
     """What --prune would do to them."""
     page: Page | None = None
+    descriptions: dict[str, Obj] = field(default_factory=dict)
+    """What the project's Python drivers will describe, for those whose source makes it certain."""
 
     @property
     def main(self) -> Change | None:

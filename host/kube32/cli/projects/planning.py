@@ -7,7 +7,7 @@ from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli import _delivery, _peer_checks, _unused_settings, manifests, rules_files
+from kube32.cli import _delivery, _entity_checks, _peer_checks, _unused_settings, manifests, rules_files
 from kube32.cli._entity_checks import missing_peers
 from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
@@ -61,6 +61,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         plugs_parts=options.plugs_parts,
         force=options.force,
         program=wanted.program,
+        descriptions=wanted.descriptions,
     )
     await _workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
@@ -131,14 +132,23 @@ def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
     rule_set = plan.rules.rule_set if plan.rules else None
     for step in plan.steps:
         problems = [*missing_peers(step.after, names), *_peer_checks.problems(step.after, devices, rule_set)]
+        if description := plan.descriptions.get(step.name):
+            own = [each.after for each in plan.steps]
+            problems += _entity_checks.in_description(step.after, description, rule_set, own)
         plan.warnings += [f"device/{step.name}: {each}" for each in problems]
     is_complete = is_complete or bool(names)  # no names may mean that the user cannot list Devices
     if is_complete and plan.program and plan.program.script and plan.program.main["kind"] != "Device":
         missing = sorted(plan.program.script.program.needs.devices.difference(names))
-        local = [name for name in missing if "." not in name]  # NAME.NAMESPACE is not in the inventory
-        for name in local:
-            place = _first_mention(name, plan.program.script.program.files)
-            plan.warnings.append(f"{place}the program: {unknown('Device', name, names)}")
+        for name in missing:
+            if "." in name:  # it may also be NAME.NAMESPACE, which is not in the inventory
+                problem = _entity_checks.missing_output(
+                    name.removesuffix(f".{plan.inventory.namespace}"), plan.descriptions
+                )
+            else:
+                problem = str(unknown("Device", name, names))
+            if problem:
+                place = _first_mention(name, plan.program.script.program.files)
+                plan.warnings.append(f"{place}the program: {problem}")
 
 
 def _first_mention(name: str, files: tuple[Path, ...]) -> str:
@@ -274,11 +284,12 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
     changed = {step.name for step in plan.steps if step.restarts}
     described = await rules_files.describe(cluster, list(plan.inventory.devices.values()), plan.text)
     current_ones = {key: description for key, description in described.items() if key not in changed}
-    plan.rules = compile_rules(plan, name, devices, current_ones)
-    if described != current_ones:
+    certain = plan.descriptions | current_ones
+    plan.rules = compile_rules(plan, name, devices, certain)
+    if described.keys() - certain.keys():
         # An edited driver cannot describe itself yet, so only warnings that also hold for the running one count.
         with suppress(CliError):
-            confirmed = compile_rules(plan, name, devices, described).rule_set.warnings
+            confirmed = compile_rules(plan, name, devices, described | certain).rule_set.warnings
             warnings = tuple(each for each in plan.rules.rule_set.warnings if each in confirmed)
             plan.rules = replace(plan.rules, rule_set=replace(plan.rules.rule_set, warnings=warnings))
     for number in plan.rules.numbers:

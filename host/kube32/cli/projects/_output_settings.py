@@ -1,0 +1,78 @@
+"""Finds the values of max-on-s, initial and restore with which a Python driver cannot start."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from kube32.cli import device_settings
+from kube32.cli._checking.lines import Lines
+from kube32.cli.errors import CliError
+from kube32.cli.projects._wanted import Wanted
+from kube32.contract.devices import setting_key
+from kube32.formats import _findings, _outputs
+from kube32.formats._entities import mapping
+from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.rules.model import quoted
+from kube32.sdk.projects import DEVICES, MANIFEST
+
+if TYPE_CHECKING:
+    from kube32.python.program import Program  # slow to import
+
+_LIMIT = "max-on-s"
+_TRUE, _FALSE = ("true", "on", "1"), ("false", "off", "0")
+
+
+def check(wanted: Wanted, folder: Path) -> None:
+    """Raises CliError if a driver is certain to fail. Any other invalid limit gets a note."""
+    for device, program in wanted.python_programs:
+        file = MANIFEST if wanted.program and device is wanted.program.main else DEVICES
+        for key, problem, is_fatal in dict.fromkeys(_problems(_config_of(device), program)):
+            place = Lines(folder / file).place_of(device, f"spec.config[{key}]")
+            message = f"{place}: {name_of(device)}: {problem}"
+            if is_fatal:
+                _findings.report(CliError(message))
+            else:
+                wanted.notes.append(message)
+
+
+def _config_of(device: Obj) -> dict[str, str]:
+    """The settings as the driver gets them, without those that the API server refuses."""
+    return {
+        str(key): str(value).lower() if isinstance(value, bool) else str(value)
+        for key, value in mapping(spec_of(device).get("config")).items()
+        if isinstance(value, str | int | float) and value != "" and str(key).isprintable()
+    }
+
+
+def _problems(config: dict[str, str], program: "Program") -> Iterator[tuple[str, str, bool]]:
+    """Each has the key, a message, and whether the driver is certain to fail."""
+    declared = program.declarations
+    outputs, attached = (declared.outputs, declared.attached) if declared else ([], {})
+    written = {setting_key(key): key for key in config}
+    enforced = set()
+    for name in outputs:
+        keys = _outputs.settings_of(written, name, is_main=name == _outputs.MAIN)
+        if name in attached:  # any other driver may give these settings its own meaning
+            yield from ((key, problem, True) for key, problem in _in_flags(config, keys))
+        if name in attached or name == _outputs.MAIN:  # an entity is not an output in every cluster
+            enforced.add(keys.get(_LIMIT))
+    names_outputs = program.needs.names & {"kube32.driver.output", "kube32.driver.outputs"}
+    if not (outputs or names_outputs or program.declared_outputs):
+        return
+    for key, value in config.items():
+        is_limit = key in enforced or setting_key(key.rpartition(".")[2]) == _LIMIT
+        # The built-in switch has the same parser.
+        if is_limit and (
+            found := device_settings.problem_of({"driver": "switch", "config": {_LIMIT: value}})
+        ):
+            rule = found[1].removeprefix(_LIMIT).partition(", with ")[0]
+            yield key, f"{key} is {quoted(value)}, but{rule}", key in enforced
+
+
+def _in_flags(config: dict[str, str], keys: dict[str, str]) -> Iterator[tuple[str, str]]:
+    """`keys` has the key in `config` of each setting of one output."""
+    for setting, key in keys.items():
+        if setting != _LIMIT and config[key] not in (*_TRUE, *_FALSE):
+            yield key, f"{key} is {quoted(config[key])}; write true or false"
+        elif setting == "initial" and config[key] in _TRUE and _LIMIT in keys:
+            yield key, f"{key} must be false for an output with {keys[_LIMIT]}; remove one of them"
