@@ -208,7 +208,9 @@ def _program_node(plan: Plan) -> str:
     if (main := plan.main) is None:
         steps = [step for step in plan.steps if plan.program and step.manifest is plan.program.main]
         return steps[0].node if steps else ""
-    return main.node or _required_board(plan, {"metadata": {}} | (manifests.pod_of(main.after) or {}))
+    pod = manifests.pod_of(main.after) or {}
+    metadata = {"name": name_of(main.after)} | pod.get("metadata", {})  # a template has no name
+    return main.node or _required_board(plan, pod | {"metadata": metadata})
 
 
 def _as_start(plan: Plan, pod: Obj) -> _Start:
