@@ -6,10 +6,13 @@ import subprocess
 import pytest
 
 from tests.conftest import BIN
+from tests.e2e.support.devkit import devkit_program
 from tests.patience import PATIENCE_S
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
+# In 0.5.0 too, these need the option, because their pins are reserved on the default board.
+FOR_A_DEVKIT = ("rainbow", "spi-display")
 
 
 @pytest.mark.parametrize(("commit", "count"), [("a4a57663", 10), ("bf2ab460", 15)])
@@ -20,6 +23,9 @@ def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
     failures = []
     for folder in folders:
         command = [BIN / "kube32-cli", "test", folder, "--timeout", str(PATIENCE_S)]
+        if folder.name in FOR_A_DEVKIT:
+            devkit_program()
+            command += ["--control-plane", "devkit"]
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             failures.append(f"{folder.name}:\n{done.stdout}{done.stderr}")
