@@ -135,7 +135,8 @@ def test_the_wheel_has_the_python_runtime_and_its_licences(user: Elsewhere, venv
     assert "Damien P. George" in (folder / "LICENSES.txt").read_text()
     user.types("kube32-cli new hello --lang python")
     assert "compiled and packed" in str(user.types("kube32-cli build hello"))
-    assert not list(user.folder.rglob("micropython*")), "nothing was downloaded or built"
+    stub = user.folder / "hello/typings/micropython.pyi"
+    assert list(user.folder.rglob("micropython*")) == [stub], "nothing was downloaded or built"
 
 
 @pytest.fixture
