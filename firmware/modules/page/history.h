@@ -38,7 +38,7 @@ static void clear_history(void) {
     clock_offset_ms = awaits_clock_until_s = 0;
 }
 
-// The pod's clock stands still while it is frozen, so only the wall clock tells where old values belong.
+// The pod's clock pauses while it is frozen, so only the wall clock gives the age of old values.
 static void resume_history(void) {
     awaits_clock_until_s = now_s() + CLOCK_WAIT_S;
     if (!clock_offset_ms)
