@@ -177,8 +177,9 @@ class Admission:
         # An older agent leaves the status field of the machine's previous node in place.
         can_carry = _boot.CARRIES_VARIABLES in self._view.offers(name_of(source))
         loses_disk = has_own_disk(machine) and not (can_carry and _boot.carries_variables(machine))
-        if strategy == "auto" and loses_disk:
-            raise Refused(words("why_own_disk", why=obstacle.removesuffix(".")))
+        accepts_loss = _boot.accepts_loss(migration)
+        if loses_disk and not accepts_loss:
+            raise Refused(words("why_own_disk", why=obstacle.removesuffix(".") or words("why_cold")))
         if spec_of(migration).get("strategy") != "cold" and (edits := pending_edits(machine)):
             raise Refused(words("why_pending_edits", fields=", ".join(edits)))
         if (condition(machine, "Scheduled") or {}).get("reason") == TEXTS["over_quota"].reason and refusal_of(
@@ -188,6 +189,9 @@ class Admission:
         if wanted(machine) == "Paused":
             raise Refused(words("why_paused", machine=name_of(machine)))
         found = await self._target(machine, source, only, live=False)
+        may_discard_variables = accepts_loss and _boot.carries_variables(machine)
+        if isinstance(found, str) and may_discard_variables:
+            found = await self._target(_boot.without_variables(machine), source, only, live=False)
         if isinstance(found, tuple):
             return False, *found
         raise Refused(found)

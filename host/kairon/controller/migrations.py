@@ -91,7 +91,9 @@ class Migrations:
         if wanted(machine) != "Stopped":
             await add_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
             patch: Obj = {"spec": {"powerState": "Stopped"}}
-            if _boot.carries_variables(machine):
+            target_takes_variables = _boot.CARRIES_VARIABLES in self._view.offers(nodes_of(migration)[1])
+            discards_variables = _boot.accepts_loss(migration) and not target_takes_variables
+            if _boot.carries_variables(machine) and not discards_variables:
                 patch["metadata"] = {"annotations": {_boot.KEEP_VARIABLES: "true"}}
             await self._view.written_machines.change(machine, patch)
             return

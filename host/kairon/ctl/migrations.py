@@ -26,10 +26,13 @@ async def migrate(
             "transfer the disk in a live migration, or add --discard-disk to accept its loss",
             status=409,
         )
+    metadata: Obj = {"generateName": f"{machine}-", "namespace": cluster.namespace}
+    if _boot.carries_variables(found) and not discard_disk:
+        metadata["annotations"] = {_boot.KEEP_VARIABLES: "true"}
     body = {
         "apiVersion": MIGRATION.api_version,
         "kind": MIGRATION.kind,
-        "metadata": {"generateName": f"{machine}-", "namespace": cluster.namespace},
+        "metadata": metadata,
         "spec": {"machineName": machine, **{key: value for key, value in spec.items() if value}},
     }
     made = await cluster.client.create(MIGRATION, body, cluster.namespace)

@@ -2,7 +2,7 @@
 
 from kairon.kinds.machine import Impossible, holder_of
 from kairon.kinds.tables import words
-from kube32.client.objects import Obj, spec_of, status_of, to_int
+from kube32.client.objects import Obj, annotation, spec_of, status_of, to_int
 
 # In `features` of a runtime's capabilities.
 UEFI = "uefi"
@@ -13,7 +13,7 @@ VARIABLES = "uefiVariables"
 CARRIES_VARIABLES = "carriesUefiVariables"
 # In a Machine's status, if its node carries variables and it has no other local disk.
 ONLY_VARIABLES = "onlyUefiVariables"
-# An annotation with which a cold migration stops a Machine.
+# An annotation with which a cold migration stops a Machine. On a MachineMigration, it forbids their loss.
 KEEP_VARIABLES = "kairon.zyvor.dev/keep-uefi-variables"
 _MIB = 1 << 20
 
@@ -27,6 +27,16 @@ def carries_variables(machine: Obj) -> bool:
     """Whether a cold migration transfers the machine's UEFI variables, and so loses nothing."""
     status = status_of(machine)
     return bool(status.get(ONLY_VARIABLES) or status.get(VARIABLES))
+
+
+def accepts_loss(migration: Obj) -> bool:
+    """Whether a migration may delete the local data that it cannot transfer."""
+    return spec_of(migration).get("strategy") == "cold" and not annotation(migration, KEEP_VARIABLES)
+
+
+def without_variables(machine: Obj) -> Obj:
+    """The machine as a node sees it after its UEFI variables have been discarded."""
+    return machine | {"status": status_of(machine) | {ONLY_VARIABLES: None, VARIABLES: None}}
 
 
 def disk_size_mib(machine: Obj) -> int:
@@ -50,7 +60,7 @@ def missing_feature(offers: Obj, machine: Obj, *, recreated: bool = False) -> st
     wanted = status_of(machine).get("firmware") if exists else firmware(machine)
     if wanted == UEFI and UEFI not in features:
         return "UEFI, which needs the package ovmf"
-    if not exists and wanted == UEFI and carries_variables(machine) and not offers.get(CARRIES_VARIABLES):
+    if recreated and wanted == UEFI and carries_variables(machine) and not offers.get(CARRIES_VARIABLES):
         return "the transfer of UEFI variables, which needs a newer kairon-node and kairon-runtime"
     if not exists and disk_size_mib(machine) and DISK_SIZE not in features:
         return "spec.image.diskSize, which needs a newer kairon-runtime"

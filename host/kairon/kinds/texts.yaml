@@ -142,6 +142,7 @@ why_pending_edits: {message: "only cold migration is possible, and it would appl
 why_snapshot: {message: "MachineSnapshot {snapshot} is being taken; the migration waits until it has finished"}
 why_stalled: {message: "{why}; the migration waits for that, unless its strategy is cold, which may lose unsynced writes"}
 why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk"}
+why_cold: {message: "the strategy is cold"}
 why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
 why_target_missing: {message: "node {node} not found: see kubectl get nodes"}
 why_target_source: {message: "machine {machine} is already on node {node}"}

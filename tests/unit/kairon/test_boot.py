@@ -5,6 +5,8 @@ import asyncio
 import pytest
 from tests.unit.kairon.world import MemoryRuntime
 
+from kairon.ctl.cluster import Cluster
+from kairon.ctl.migrations import migrate
 from kairon.kinds import disks
 from kairon.node.runtime import RuntimeFault
 from kairon.runtime.errors import BadRequest
@@ -114,10 +116,38 @@ async def test_the_source_keeps_its_vm_until_the_variables_are_stored(world):
     assert target.vms["kairon-default-web"]["request"]["uefi_variables"] == "late"
 
 
-async def test_an_older_target_does_not_get_a_machine_whose_variables_it_would_drop(world):
+async def migrate_by_command(world, strategy="cold", **options):
+    await migrate(Cluster(world.client, "default"), "web", {"strategy": strategy}, 0, **options)
+    migration = await world.until(lambda: next(iter(world.migrations.items.values()), None))
+    return migration["metadata"]["name"]
+
+
+@pytest.mark.parametrize(("strategy", "cause"), [("auto", "live migration"), ("cold", "UEFI variables")])
+async def test_an_older_target_does_not_get_a_machine_whose_variables_it_would_drop(world, strategy, cause):
     await machine_with_only_variables(world, target=CapableRuntime)
-    await world.reach(migration := await world.migrate("web", strategy="cold"), "Blocked")
-    assert "UEFI variables" in world.seen(migration)["status"]["message"]
+    blocked = await world.reach(await migrate_by_command(world, strategy), "Blocked")
+    assert cause in blocked["status"]["message"]
+
+
+@pytest.mark.parametrize("by_command", [False, True])
+async def test_a_migration_that_accepts_the_loss_still_reaches_an_older_target(world, by_command):
+    await machine_with_only_variables(world, target=CapableRuntime)
+    if by_command:
+        migration = await migrate_by_command(world, discard_disk=True)
+    else:
+        migration = await world.migrate("web", strategy="cold")
+    await world.reach(migration, "Succeeded")
+    assert "uefi_variables" not in world.runtimes["b"].vms["kairon-default-web"]["request"]
+
+
+@pytest.mark.parametrize("newer", ["b", "c"])
+async def test_a_migration_that_accepts_the_loss_prefers_a_target_that_avoids_it(world, newer):
+    runtimes = {"b": CapableRuntime, "c": CapableRuntime, newer: CarryingRuntime}
+    await machine_with_only_variables(world, target=runtimes["b"])
+    world.runtimes["c"] = runtimes["c"]()
+    await world.node("c", live=False)
+    await world.reach(await world.migrate("web", strategy="cold"), "Succeeded")
+    assert world.runtimes[newer].vms["kairon-default-web"]["request"]["uefi_variables"] == "saved"
 
 
 async def test_the_warning_about_an_image_is_in_the_status_and_an_event(world):
