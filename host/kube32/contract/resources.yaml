@@ -766,7 +766,9 @@ names:
   ann_former_uids: kube32.io/former-uids         # of a pod that moved, the latest first: objects that it owns may still name them
   ann_pinned_to: kube32.io/pinned-to             # of a Deployment's pod or a rules pod: the node on which it starts
   ann_away: kube32.io/away                       # why such a pod last left that node: "displaced" or "moved"
-  ann_newer_state_on: kube32.io/newer-state-on   # of a pod that started without the newer saved state of this node
+  # Of a pod: the node whose newer saved state it started without. Of a Deployment or Device: NODE=DIGEST, separated by
+  # commas, for each node that was down when deploy moved it away. The digest is of the value that it got instead.
+  ann_newer_state_on: kube32.io/newer-state-on
   saved_state_prefix: kube32.io/state/           # in a Node's volumesInUse, before NAMESPACE/PLURAL/NAME/GENERATION
   ann_blobs: kube32.io/blobs                     # names of the node's blobs that a pod may open
   ann_python_code: kube32.io/python-code         # the compiled program of a Python pod
@@ -847,7 +849,8 @@ names:
   ann_shared_with: kube32.io/shared-with         # the projects that list an object, besides the one in its label
   ann_default_name: kube32.io/default-name       # of a Deployment whose name the user has not chosen
   ann_secret_revision: kube32.io/secret-revision # of a Secret from secrets.yaml, and of the templates that read it
-  ann_stopped_for_deploy: kube32.io/stopped-for-deploy # REPLICAS,NODE of a Deployment that deploy has scaled to zero
+  # REPLICAS,NODE[,DESTINATION] of a Deployment that deploy stops or moves. The first two are empty until it is stopped.
+  ann_stopped_for_deploy: kube32.io/stopped-for-deploy
   ann_uses_devices: kube32.io/uses-devices       # of a workload: the Devices that its Python code names
   ann_made_for: kube32.io/made-for               # of a claim that nobody had created: the pod that named it
   ann_selected_node: volume.kubernetes.io/selected-node
