@@ -1,3 +1,4 @@
+# An alternative to pod.yaml: kube32-cli rules apply examples/thermostat/thermostat.yaml
 numbers:
   setpoint: {min: 5, max: 30, step: 0.5, initial: 20, unit: C}
 rules:

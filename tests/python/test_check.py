@@ -105,7 +105,6 @@ def test_correct_code_gets_no_warning(tmp_path, code):
 @pytest.mark.parametrize("folder", sorted(PROJECTS), ids=lambda folder: folder.name)
 def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
     copy = shutil.copytree(folder, tmp_path / folder.name)
-    (copy / "thermostat.yaml").unlink(missing_ok=True)  # the tutorial's alternative to its program
     assert findings(copy) == []
     assert all("strict: true" in file.read_text() for file in folder.glob("test.yaml"))
 

@@ -32,6 +32,7 @@ from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, LANGUAGES, MANIFEST, MISNAMED, PYTHON_MAIN, RULES, Project
 
 _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
+_APPLIED_SEPARATELY = re.compile(r"^#.*\b(?:kubectl|kube32-cli rules) apply\b", re.MULTILINE)
 
 
 def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted:
@@ -186,7 +187,8 @@ def _cause(project: Project, file: Path) -> str:
         return "a project's files end in .yaml"
     if not project.uses(file.name):
         return "it defines no Devices or rules for Kube32"
-    if file.suffix in (".yaml", ".yml") and _DEPLOYABLE.search(_imports.text_of(file)):
+    text = _imports.text_of(file) if file.suffix in (".yaml", ".yml") else ""
+    if _DEPLOYABLE.search(text) and not _APPLIED_SEPARATELY.search(text):
         return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
     if not (project.is_python or project.has_only_devices):
         language = LANGUAGES[project.language]
