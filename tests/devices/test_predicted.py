@@ -9,7 +9,7 @@ import pytest
 from kube32.python._description import declared_in
 from tests.devices import drivers
 from tests.devices.rig import Board, Driver, remote_for
-from tests.support.checking import assert_marked
+from tests.support.checking import assert_marked, run, write
 
 IMPORT = "from kube32 import driver\n"
 RELAYS = IMPORT + "@driver.outputs('pump', 'lawn')\ndef switch(index, on): pass\n"
@@ -122,3 +122,22 @@ def test_check_refuses_nothing_for_a_computed_driver(tmp_path):
         "relays.py": RELAYS + "for name in 'ab': driver.outputs(name)(print)",
     }
     assert_marked(tmp_path, files)
+
+
+@pytest.mark.parametrize(
+    ("driver", "config", "rule", "code", "message"),
+    [
+        ("output(print)", "max-on-s: 15m", "when: fan.on, then: fan off", 0, "write 900"),
+        ("output(print)", "", "when: fan.hot, then: fan off", 0, "no reading 'hot'"),
+        ("outputs('a')(max)", "", "while: fan.a, then: block fan.b", 2, "no output 'b'"),
+        ("outputs(*list('a'))(max)", "", "while: fan.a, then: block fan.all", 2, "name each of them"),
+    ],
+)
+def test_a_dry_run_prints_what_0_5_printed(tmp_path, driver, config, rule, code, message):
+    files = {
+        "devices.yaml": f"devices: {{fan: {{driver: fan.py, config: {{{config}}}}}}}",
+        "rules.yaml": f"rules: [{{{rule}}}]",
+        "fan.py": f"{IMPORT}driver.{driver}",
+    }
+    done = run("deploy", write(tmp_path, files), "--dry-run", "--node", "shed")
+    assert (done.exit_code, "kind: Pod" in done.stdout) == (code, not code) and message in done.stderr

@@ -33,7 +33,7 @@ class DeviceProject:
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
-        return self._wanted().rule_objects(others)
+        return self._wanted().printed_rule_objects(others)
 
     def _wanted(self) -> Wanted:
         return Wanted(

@@ -298,7 +298,7 @@ def deploy(
             is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
             if is_given and Project(source).has_only_devices:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
-        return _folder.read(source, plain_name("Pod", name), flags())
+        return _folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
 
     def show() -> int:
         wanted = read()

@@ -35,7 +35,7 @@ _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
 _APPLIED_SEPARATELY = re.compile(r"^#.*\b(?:kubectl|kube32-cli rules) apply\b", re.MULTILINE)
 
 
-def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted:
+def read(source: Path, name: str, flags: PodFlags, defaults: str = "", *, is_dry_run: bool = False) -> Wanted:
     """`name` is "" or the user's name for the program. `defaults` overrides the files' choice. Raises CliError."""
     if not source.is_dir():
         return Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
@@ -56,7 +56,7 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "") -> Wanted
             _add_program(wanted, project, name, replace(flags, node=node))
     elif name or flags != PodFlags(node=flags.node):
         raise CliError("only --node applies to a project with only Devices and rules")
-    _output_settings.check(wanted, source)
+    _output_settings.check(wanted, source, is_dry_run=is_dry_run)
     wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
     with _findings.tolerated():
         _settings.apply(wanted, source)
@@ -226,6 +226,6 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
     for obj in wanted.objects:
         _delivery.wrap(obj, ())
     objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
-    rules = wanted.rule_objects()
+    rules = wanted.printed_rule_objects()
     wanted.notes += _page_content.manifest_notes(wanted)
     return [*objects[:count], *rules, *objects[count:], *_page_content.manifests_of(wanted, rules)]

@@ -22,14 +22,14 @@ _LIMIT = "max-on-s"
 _TRUE, _FALSE = ("true", "on", "1"), ("false", "off", "0")
 
 
-def check(wanted: Wanted, folder: Path) -> None:
-    """Raises CliError if a driver is certain to fail. Any other invalid limit gets a note."""
+def check(wanted: Wanted, folder: Path, *, is_dry_run: bool) -> None:
+    """Raises CliError if a driver is certain to fail, except in a dry run. Any other problem gets a note."""
     for device, program in wanted.python_programs:
         file = MANIFEST if wanted.program and device is wanted.program.main else DEVICES
         for key, problem, is_fatal in dict.fromkeys(_problems(_config_of(device), program)):
             place = Lines(folder / file).place_of(device, f"spec.config[{key}]")
             message = f"{place}: {name_of(device)}: {problem}"
-            if is_fatal:
+            if is_fatal and not is_dry_run:
                 _findings.report(CliError(message))
             else:
                 wanted.notes.append(message)

@@ -101,14 +101,39 @@ class Wanted:
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
+        return self._rule_objects(others, self.descriptions)
+
+    def printed_rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
+        """As `rule_objects`, for kubectl. Rules that 0.5.0 printed get only a note if they do not fit a driver."""
+        try:
+            objects = self.rule_objects(others)
+        except CliError as mismatch:
+            objects = self._rule_objects(others, {})
+            if _named_outputs(objects):
+                raise
+            self.notes.append(str(mismatch))
+        for name in _named_outputs(objects):
+            if name.endswith(".all"):
+                raise CliError(
+                    f"{self.rules}: only its running driver can tell the outputs in {name}; name each of them instead"
+                )
+        return objects
+
+    def _rule_objects(self, others: list[Obj] | None, descriptions: dict[str, Obj]) -> list[Obj]:
         if not self.rules:
             return []
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), "")
         try:
             compiled = compile_text(
-                self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
+                self.rules_text, self.rules, list(known.values()), descriptions, self.node, home
             )
         except RulesError as error:
             raise CliError(str(error)) from None
         return [label(obj, self.project) for obj in compiled.objects]
+
+
+def _named_outputs(rule_objects: list[Obj]) -> list[str]:
+    """Each DEVICE.OUTPUT that the rules operate."""
+    lists = [obj.get("data", {}).get("endpoints", "") for obj in rule_objects]
+    return [name for names in lists for name in names.split(",") if "." in name]
