@@ -25,7 +25,9 @@ def timer():
     if "raise" in jobs:
         jobs[:] = ["ding"]
         raise ValueError("in a timer")
-print("started")
+from kube32 import state
+state.save(starts := state.load(0) + 1)
+print("started", starts)
 while True:
     time.sleep(0.05)
     job = jobs.pop() if jobs and "raise" not in jobs else ""
@@ -97,3 +99,8 @@ def test_expected_failures_and_disruptions_pass(tmp_path):
     steps = [do("raise"), "wait: {exception: ValueError}", "migrate", "migrate", "restart", do("reset")]
     done, _ = run(tmp_path, [*steps, "wait: {exit: 1}", "power-cut"], "--board=devkit", "--strict")
     assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped\n")
+
+
+def test_a_deliberate_restart_is_a_warning(tmp_path):
+    done, _ = run(tmp_path, [do("reset"), "wait: {log: started 2}"])
+    assert done.returncode == 0 and "warning: pod " in done.stdout and "exited with code 1" in done.stdout

@@ -78,3 +78,19 @@ def test_equal_lines_of_one_instant_are_distinct_and_a_text_may_span_lines():
 def test_a_wait_for_a_mock_checks_each_field(step, matches):
     _, expected = _mock_calls.read(yaml_io.compose(step))
     assert expected.matches(Call("POST", "https://a.example/x?q", {"title": "Leak"}, "wet floor")) == matches
+
+
+@pytest.mark.parametrize(
+    ("code", "lines", "is_deliberate"),
+    [
+        (0, (), True),
+        (1, ("bye",), True),
+        (1, (*TRACEBACK, "line 2"), False),
+        (134, TRAP, False),
+        (137, (), False),
+    ],
+)
+def test_a_crash_is_not_a_deliberate_restart(code, lines, is_deliberate):
+    incidents = Incidents()
+    incidents.add_exit(POD, "run", {"exitCode": code, "finishedAt": TIME}, log(*lines))
+    assert incidents.unexpected()[0].is_deliberate == is_deliberate

@@ -13,6 +13,7 @@ from kube32.contract import LIMITS, NAMES, text
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.times import unix_ns
 
+_RESET_CODE = 1  # of machine.reset()
 _SUMMARY = re.compile(re.escape(NAMES.handler_failed_prefix) + r"(.+?):(\d+): (\w+)")
 
 
@@ -37,6 +38,8 @@ class Incident:
     lines: list[Line]
     terminated: Obj | None = None
     is_awaited: bool = False
+    is_deliberate: bool = False
+    """Whether the program has ended itself, as with machine.reset(), without a sign of a crash in its log."""
 
     @property
     def is_exit(self) -> bool:
@@ -121,6 +124,8 @@ class Incidents:
         self.add_log(pod, log)
         incident = self._exits.setdefault(run, Incident(pod, self.step, 0, _logs.cause_of_exit(log)))
         incident.terminated = terminated
+        has_crashed = bool(incident.lines) or any(_logs.tracebacks(log))
+        incident.is_deliberate = incident.exit_code in (0, _RESET_CODE) and not has_crashed
         incident.unix_s = (unix_ns(terminated.get("finishedAt") or "") or 0) / 1e9
 
     def expect_exception(self, wanted: str) -> bool:

@@ -165,7 +165,7 @@ class Run:
         messages.extend(steps.monitor.incidents.take_exceeded_limits())
 
     async def _add_incidents(self, steps: Steps, result: Result) -> None:
-        """An unexpected exit is a failure. An unexpected exception is one only in a strict test."""
+        """An unexpected crash is a failure. An exception or a deliberate restart is one only in a strict test."""
         try:
             await steps.monitor.settle()
         except _FAILURES as error:
@@ -176,7 +176,7 @@ class Run:
             message = self.lines.translate(str(incident), incident.pod)
             if incident.is_within(incidents.without_parts):
                 result.warnings.append(f"before the simulated parts were connected again, {message}")
-            elif incident.is_exit or self.plan.strict:
+            elif self.plan.strict or (incident.is_exit and not incident.is_deliberate):
                 result.problems.append(message)
             else:
                 result.warnings.append(message)
