@@ -114,3 +114,19 @@ def test_topics_and_pins_may_be_defined_in_the_boot_file(build):
     main = "import kube32, machine\ndef send():\n    kube32.mqtt.publish(TOPIC)\nsend(), machine.PWM(LED)"
     needs = build(main, boot="TOPIC, LED = 'a/b', 4").needs
     assert (needs.mqtt_topics, needs.outputs, needs.unknown) == ({"a/b"}, {4}, {})
+
+
+@pytest.mark.parametrize(
+    ("imports", "main", "runs"),
+    [
+        ("import esp", "print(1)", False),
+        ("from machine import *", "print(1)", False),
+        ("import esp", "print(led)", True),
+        ("import esp", "import boot", True),
+        ("try: import esp\nexcept ImportError: pass", "print(1)", True),
+    ],
+)
+def test_a_boot_file_that_0_5_left_out_runs_only_if_it_is_needed(build, imports, main, runs):
+    built = build(main, boot=f"{imports}\nfrom machine import Pin\nled = Pin(4, Pin.OUT)")
+    assert built.needs.outputs == ({4} if runs else set())
+    assert ['with "import boot"' in warning for warning in built.warnings] == [True] * (not runs)

@@ -9,6 +9,7 @@ from pathlib import Path
 from kube32.formats import _findings
 from kube32.python import (
     _adapting,
+    _boot,
     _compaction,
     _declared,
     _description,
@@ -112,6 +113,8 @@ def read(file: Path, *, is_of_0_4: bool = False, settings: Settings | None = Non
         return found
     cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
     if not is_of_0_4:
+        cause = _boot.why_left_out(boot, file)
+    if not cause:
         try:
             with _findings.on_trial():
                 return _read(file, boot, settings)

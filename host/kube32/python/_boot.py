@@ -1,0 +1,42 @@
+"""Keeps leaving out a board's boot.py that 0.5.0 could not build, if the program works without it.
+
+Such a file is often a leftover, which may claim the pin of a Device.
+"""
+
+import ast
+from pathlib import Path
+
+from kube32.python import _undefined
+from kube32.sdk import _loader
+
+
+def why_left_out(boot: Path, main: Path) -> str:
+    """The cause with its remedy, or "" if the file runs."""
+    of_boot, of_main = _loader.load(boot), _loader.load(main)
+    statement = _newly_supported_import(of_boot)
+    if not statement or _newly_supported_import(of_main):
+        return ""
+    tree = of_main[_loader.MAIN_PATH].tree
+    used = {node.id for node in _undefined._evaluated_names(tree, is_main=True)}
+    missing = used - _defined_in(tree) - _undefined._PREDEFINED
+    offered = _defined_in(of_boot[_loader.MAIN_PATH].tree)
+    if any(name in offered or "*" in offered for name in missing):
+        return ""
+    return (
+        f'it has "{statement}", as on a board, and {main.name} needs none of its variables; '
+        f'to run it, start {main.name} with "import boot"'
+    )
+
+
+def _newly_supported_import(sources: dict[str, _loader.Source]) -> str:
+    for source in sources.values():
+        if "esp" in source.required:
+            return "import esp"
+        for package in ("machine", "kube32"):
+            if f"{package}.*" in source.imports:
+                return f"from {package} import *"
+    return ""
+
+
+def _defined_in(tree: ast.Module) -> set[str]:
+    return {name for node in ast.walk(tree) for name in _undefined._defined_by(node)}
