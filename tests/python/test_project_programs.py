@@ -211,6 +211,14 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
     assert "deployment/safe is kept, because" in said and " deleted" not in said and uids(house) == pods
 
 
+def test_a_secret_is_adopted_if_the_file_has_all_its_values(house, tmp_path):
+    folder = project(tmp_path / "box", "node: control")
+    house.cluster.kubectl("create", "secret", "generic", "box-secrets", "--from-literal=B=b")
+    house.cluster.cli("deploy", write(tmp_path / "box", {"secrets.yaml": "B: b\nTOKEN: new"}))
+    assert ask(house.cluster, "box")[1] == "new"
+    assert "secret/box-secrets deleted" in house.cluster.cli("remove", folder, "--yes")
+
+
 def test_a_program_that_gets_devices_and_a_name_keeps_its_state(house, tmp_path):
     cli = house.cluster.cli
     cli(

@@ -73,7 +73,8 @@ async def _add_from_file(
     data = _secrets.encoded(values)
     before = await cluster.found("Secret", name) or {}
     is_foreign = bool(before) and not (owners_of(before) or annotation(before, _secrets.REVISION))
-    if is_foreign and not plan.force:
+    needs_force = is_foreign and not before.get("data", {}).items() <= data.items()  # a value could be lost
+    if needs_force and not plan.force:
         if not data.items() <= before.get("data", {}).items():
             plan.warnings.append(
                 f"{_secrets.FILE} is left out, and secret/{name} is used as it is, because deploy did not create "
@@ -81,7 +82,7 @@ async def _add_from_file(
             )
         _secrets.attach(wanted, before)
         return
-    if is_foreign:
+    if needs_force:
         plan.warnings.append(
             f"--force takes over secret/{name}: {_secrets.FILE} overwrites its values, "
             "and removing the project deletes all its keys"
