@@ -23,11 +23,14 @@ def test_it_changes_nothing_or_names_the_blocks_that_are_lost(tmp_path):
         said = cluster.cli("deploy", project(computed), code=2)
         assert "are new, but rules/rules is not running" in said
         assert "not in effect: relays.lawn, relays.pump\n" in said
+        assert "the deployment is unfinished" in cluster.cli("projects")
 
         said = cluster.cli("deploy", project("'pump', 'lawn'"), code=None)
         assert "rules/rules created" in said and said.count("lwan.max-on-s has no effect") == 1
+        assert "unfinished" not in cluster.cli("projects")
         for options in (["--plan"], []):
             assert "relays has no output 'pump'" in house.refusal("deploy", project(literal), *options)
         said = cluster.cli("deploy", project(computed), code=2)
         assert "the drivers of relays are new, but rules/rules still runs its previous version" in said
         assert "not in effect: relays.pump\n" in said
+        assert "the deployment is unfinished" in cluster.cli("projects")

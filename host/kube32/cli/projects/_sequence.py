@@ -28,6 +28,7 @@ from kube32.client import simulated_parts
 from kube32.formats._projects import WORKLOADS
 from kube32.formats.objects import is_true, node_of
 from kube32.rules import Compiled
+from kube32.rules.objects import _unresolved
 
 # These are applied after the Devices and rules. All other kinds come first, because pods refer to them.
 _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
@@ -69,6 +70,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         removal._add_rules(actions, cluster, plan.deleted_rules)
     if plan.rules:
         _add_rules(actions, cluster, plan, plan.rules, report)
+    actions.add(partial(_stale_rules.unmark, cluster, plan))
     if not plan.deletes_first:
         await removal._add_devices(actions, cluster, found, plan.deleted)
     for change in last:
@@ -194,7 +196,10 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
     descriptions = await rules_files.describe(cluster, devices, plan.text)
     try:
         compiled = planning.compile_rules(plan, name, devices, descriptions)
+        if problem := _unresolved(compiled.rule_set):
+            raise CliError(f"rules/{name}: {problem}", 1)
     except CliError as error:
+        await _stale_rules.mark(cluster, plan)
         lines = await _stale_rules.consequences(cluster, plan, devices, descriptions)
         raise CliError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
     rules_files.warn(compiled, plan.rules_file)

@@ -1,18 +1,43 @@
-"""Describes what is left when the rules are refused after their Devices have changed."""
+"""Records and describes what is left when the rules are refused after their Devices have changed."""
 
 import re
 from collections.abc import Mapping
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.projects.plan import Plan
-from kube32.formats.objects import Obj, is_deleting, name_of
+from kube32.formats.objects import Obj, annotation, is_deleting, name_of
 from kube32.rules import RulesError, pod_name
 from kube32.rules import format as fmt
 from kube32.rules.catalog import known
 from kube32.rules.objects import SUMMARY_KEY
 from kube32.rules.words import Words
 
+_UNFINISHED = "kube32.io/unfinished-deploy"  # of a Device; its value is the project
 _BLOCK = re.compile(r'(?:"then": "|, ?)block ([\w.-]+)')  # in the JSON of a summary
+
+
+def is_marked(device: Obj, project: str) -> bool:
+    """Whether a deployment of the project has applied this Device, but not the rules."""
+    return annotation(device, _UNFINISHED) == project
+
+
+async def mark(cluster: Cluster, plan: Plan) -> None:
+    """Marks the Devices that the deployment has changed."""
+    for step in plan.steps:
+        if plan.project and step.restarts:
+            await _annotate(cluster, step.name, plan.project)
+
+
+async def unmark(cluster: Cluster, plan: Plan) -> None:
+    """Call it when the plan's Devices and rules run."""
+    for name, device in plan.inventory.devices.items():
+        if is_marked(device, plan.project) and await cluster.found("Device", name):
+            await _annotate(cluster, name, None)
+
+
+async def _annotate(cluster: Cluster, device: str, project: str | None) -> None:
+    patch = {"metadata": {"annotations": {_UNFINISHED: project}}}
+    await cluster.client.patch("Device", device, patch, cluster.namespace)
 
 
 async def consequences(

@@ -5,7 +5,7 @@ import sys
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import _files, _homing, _page_address, inventory
+from kube32.cli.projects import _files, _homing, _page_address, _stale_rules, inventory
 from kube32.cli.projects._change import destination_of, stop_of
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects.inventory import Inventory, home_of
@@ -120,6 +120,10 @@ def _item(
     ]
     problems += [f"{short_title(obj)} is {state}" for obj in programs if (state := _state(found, obj))]
     problems += [problem for obj in programs for problem in _placement_problems(found, obj, claims, stale)]
+    if any(_stale_rules.is_marked(device, project) for device in devices.values()):
+        problems.append(
+            "the deployment is unfinished: its rules were refused (correct them, and deploy again)"
+        )
     if not (devices or rules or programs):
         problems.append(f"nothing runs: it has only {', '.join(map(short_title, found.objects_of(project)))}")
     elif not programs:
