@@ -1,5 +1,6 @@
 """`check DIR` on Python projects, and on every example and template."""
 
+import json
 import shutil
 
 import pytest
@@ -188,3 +189,25 @@ def test_a_built_module_takes_precedence_over_the_one_beside_the_source(tmp_path
     assert run("deploy", folder, "--dry-run").exit_code == 0
     write(folder, {"build/counter.wasm": "damaged"})
     assert [each["file"] for each in findings(folder)] == [str(Project(folder).module)]
+
+
+@pytest.mark.parametrize(
+    ("name", "code", "rules", "service"),
+    [
+        ("pump", "Device('pump').read()", "flags: [dry]", "pump-program"),
+        ("pump", "", "flags: [dry]\nrules: [{while: dry, then: block pump}]", "pump-program"),
+        ("dry", "", "flags: [dry]", "dry-program"),
+        ("pump", "", "name: pump\nflags: [dry]  # for the pump", "pump"),
+    ],
+)
+def test_a_device_that_is_in_use_keeps_its_service(tmp_path, name, code, rules, service):
+    files = {
+        "devices.yaml": "node: shed\ndevices: {pump: {driver: switch, pins: {pin: 4}}}",
+        "main.py": f"from kube32 import Device, route\nroute('/')(str)\n{code}",
+        "rules.yaml": rules,
+    }
+    folder = write(tmp_path / name, files)
+    done = run("deploy", folder, "--dry-run", "-o", "json")
+    services = [obj for obj in json.loads(done.stdout)["items"] if obj["kind"] == "Service"]
+    assert [obj["metadata"]["name"] for obj in services] == [service]
+    assert len(findings(folder)) == done.stderr.count("cannot reach") == (service == name)

@@ -166,6 +166,23 @@ def test_the_same_files_from_another_folder_share_their_objects(house, tmp_path)
     assert ask(house.cluster, "v1") == [2, "a", 2] and listed(house).keys() == {"v2"}
 
 
+def test_rules_reach_a_device_that_has_the_name_of_the_program(house, tmp_path):
+    def node_port(service):
+        return house.items(f"{CORE}/services")[service]["spec"]["ports"][0].get("nodePort")
+
+    cli, folder = house.cluster.cli, project(tmp_path / "fan", "node: control")
+    assert "cannot reach fan" in cli("deploy", folder, code=None)
+    port = node_port("fan")
+    cli("deploy", write(tmp_path / "fan", {"rules.yaml": RULES}))
+    assert node_port("fan-program") == port and ask(house.cluster, "fan-program") == [1, None, 1]
+    house.act("level", action="set", value=9)
+    house.turns("control", 4, True)
+    (tmp_path / "fan/rules.yaml").unlink()
+    cli("deploy", folder, "--prune")
+    assert "would" not in cli("deploy", folder, "--plan")
+    assert (node_port("fan-program"), node_port("fan")) == (port, None)
+
+
 def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
     cli, folder = house.cluster.cli, project(tmp_path / "vault", "node: control", "part: {driver: part.py}")
     for token in ("hunter2", "https://hunter2/$(A)"):

@@ -14,7 +14,7 @@ from kube32.cli._checking.lines import Lines
 from kube32.cli._entity_checks import missing_output
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _board_fit, _environment, _folder, _program, capacity, planning
+from kube32.cli.projects import _board_fit, _environment, _folder, _program, _service_name, capacity, planning
 from kube32.cli.projects._objects import resource_for, warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
@@ -79,6 +79,7 @@ class _Checker:
 
     def check_deployment(self) -> None:
         wanted, plan = self._wanted, self._plan
+        plan.warnings += _service_name.choose(wanted)
         self._check_objects()
         capacity._check_shared_pins(replace(plan, inventory=replace(plan.inventory, devices={})), "")
         self._add_faulty_devices(DEVICES)

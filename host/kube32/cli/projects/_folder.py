@@ -20,6 +20,7 @@ from kube32.cli.projects import (
     _placement,
     _program,
     _secrets,
+    _service_name,
     _settings,
 )
 from kube32.cli.projects._ownership import label
@@ -94,13 +95,6 @@ def _add_program(wanted: Wanted, project: Project, name: str, flags: PodFlags) -
     # A Device has a Service of its own name.
     if is_dns_label(program.folder_name) and program.name in map(name_of, wanted.devices):
         _program.use_default_objects(program, program.folder_name)
-    services = {name_of(obj) for obj in program.objects if obj["kind"] == "Service"}
-    wanted.notes += [
-        f"{entry.place}: rules and programs cannot reach {program.name}, because the program's Service has "
-        "the same name; rename the Device"
-        for entry in wanted.entries
-        if name_of(entry.device) == program.name and program.name in services
-    ]
     in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
         wanted.notes.append(f"{entry.place}: {name_of(entry.device)} is left out: {MANIFEST} also lists it")
@@ -216,6 +210,7 @@ def _uses_https(wanted: Wanted, sources: list[Path]) -> bool:
 
 def manifests_of(wanted: Wanted) -> list[Obj]:
     """The objects for kubectl apply, without the Secret. Raises CliError."""
+    wanted.notes += _service_name.choose(wanted)
     if wanted.program:
         _program.settle_memory(wanted.program, wanted.program.main)
         _placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])

@@ -8,7 +8,7 @@ from http import HTTPStatus
 from kube32.cli import _delivery, earlier, manifests, memory
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _alias, _deletions, _objects, _placement, _program
+from kube32.cli.projects import _alias, _deletions, _objects, _placement, _program, _service_name
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._ownership import claim, other_owners
 from kube32.cli.projects._program import Program
@@ -33,6 +33,7 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             _reuse_options(program, before)
             _placement.record_folder(program, before)
             _record_devices(program)
+        await _service_name.add(cluster, plan, wanted)
         _program.settle_memory(program, program.main)
         plan.warnings += program.script.warnings(program) if program.script else []
     if wanted.uses_https:
