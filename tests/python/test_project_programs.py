@@ -1,5 +1,6 @@
 """A program is part of its project: its place, saved state, secrets, status, logs and removal."""
 
+import asyncio
 import json
 import re
 import shutil
@@ -7,13 +8,17 @@ import signal
 import subprocess
 from contextlib import closing
 from datetime import datetime
+from pathlib import Path
 from zoneinfo import ZoneInfo
 
 import pytest
 from click.testing import CliRunner
 
+from kube32.cli.cluster import Target, connected
 from kube32.cli.command import app
 from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags
+from kube32.cli.python import dev
 from kube32.formats.objects import is_true
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
@@ -181,6 +186,22 @@ def test_rules_reach_a_device_that_has_the_name_of_the_program(house, tmp_path):
     cli("deploy", folder, "--prune")
     assert "would" not in cli("deploy", folder, "--plan")
     assert (node_port("fan-program"), node_port("fan")) == (port, None)
+
+
+def test_dev_does_not_load_the_program_into_a_driver_of_its_name(house, tmp_path):
+    def version(number):
+        project(tmp_path / "part", "node: control", "part: {driver: part.py}", number)
+        return Path(write(tmp_path / "part", {"part.py": DRIVER}))
+
+    async def edit(cluster):
+        loop = dev.Loop(cluster, version(1), asyncio.Event(), "", PodFlags())
+        async with loop._logs:
+            await loop._attempt()
+            version(2)
+            await loop._attempt()
+
+    asyncio.run(connected(Target(house.cluster.kubeconfig, "", ""), edit))
+    assert ask(house.cluster, "part")[2] == 2 and house.readings("part") == {"n": 0}
 
 
 def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):

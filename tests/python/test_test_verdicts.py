@@ -8,6 +8,7 @@ import pytest
 
 from tests.conftest import BIN, node_program
 from tests.patience import PATIENCE_S
+from tests.support.checking import write
 
 PROGRAM = """\
 import machine, requests, time
@@ -104,3 +105,14 @@ def test_expected_failures_and_disruptions_pass(tmp_path):
 def test_a_deliberate_restart_is_a_warning(tmp_path):
     done, _ = run(tmp_path, [do("reset"), "wait: {log: started 2}"])
     assert done.returncode == 0 and "warning: pod " in done.stdout and "exited with code 1" in done.stdout
+
+
+def test_a_device_may_have_the_name_of_the_program(tmp_path):
+    files = {
+        "devices.yaml": "devices: {pump: {driver: pump.py}}",
+        "pump.py": "from kube32 import driver\ndriver.output(lambda on: print('pump is', on))",
+        "rules.yaml": "flags: [dry]\nrules: [{while: dry, then: pump on}]",
+    }
+    steps = [do("ding"), "wait: {log: ding}", "device: dry on", "wait: {log: pump is True}"]
+    done, _ = run(write(tmp_path / "pump", files), steps)
+    assert done.returncode == 0

@@ -39,6 +39,11 @@ class _Version:
     rest: list[Obj]
 
 
+def _reloadable(objects: list[Obj]) -> dict[str, Obj]:
+    """Those that run Python, by name. A driver that has the program's name is deployed instead."""
+    return {name_of(obj): obj for obj in objects if installing.program_of(obj)}
+
+
 class Loop:
     """Deploys, then reloads or deploys again after each save."""
 
@@ -134,8 +139,9 @@ class Loop:
                 await _placement.name_program(self._cluster, wanted, found)
             _program.use_default_objects(program, self._names.setdefault(wanted.project, program.name))
         objects = copy.deepcopy(wanted.objects)
-        programs = {name_of(obj): code for obj in objects if (code := installing.program_of(obj))}
-        for obj in (obj for obj in objects if installing.program_of(obj)):
+        reloadable = _reloadable(objects)
+        programs = {name: installing.program_of(obj) for name, obj in reloadable.items()}
+        for obj in reloadable.values():
             if pod := manifests.pod_of(obj):
                 del pod["metadata"]["annotations"][NAMES.ann_python_code]
             else:
@@ -175,7 +181,8 @@ class Loop:
         changed = {name: code for name, code in version.programs.items() if code != before.programs[name]}
         awaited = set()
         for name, code in changed.items():
-            pods = [pod for pod in await installing.pods_of(self._cluster, name) if not is_deleting(pod)]
+            obj = _reloadable(version.wanted.objects)[name]
+            pods = [pod for pod in await installing._pods_running(self._cluster, obj) if not is_deleting(pod)]
             if not pods or not all(is_true(pod, "Ready") for pod in pods):
                 return False
             fitting = _sizing.code_for_reload(version.wanted, name, code, pods[0])

@@ -124,6 +124,12 @@ async def pods_of(cluster: Cluster, name: str) -> list[Obj]:
     return [pod for pod in named if annotation(pod, NAMES.ann_python_code)]
 
 
+async def _pods_running(cluster: Cluster, obj: Obj) -> list[Obj]:
+    """As `pods_of`, for a Device or a workload, which may have the same name."""
+    pods, is_device = await pods_of(cluster, name_of(obj)), obj["kind"] == "Device"
+    return [pod for pod in pods if ((controller_of(pod) or {}).get("kind") == "Device") == is_device]
+
+
 async def annotate(cluster: Cluster, pod: Obj, key: str, value: str | None) -> None:
     """The only way in which code reaches a running pod. It needs the permission to patch the pod."""
     await cluster.client.patch(
@@ -278,7 +284,7 @@ async def _undo_reload(cluster: Cluster, obj: Obj) -> None:
     wanted = as_reference(program_of(obj))
     if current is None or as_reference(program_of(current | {"kind": obj["kind"]})) != wanted:
         return
-    for pod in await pods_of(cluster, name_of(obj)):
+    for pod in await _pods_running(cluster, obj):
         running = annotation(pod, NAMES.ann_python_code) or ""
         if as_reference(running) == wanted:
             continue

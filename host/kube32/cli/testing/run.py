@@ -108,6 +108,7 @@ class Run:
             has_rules=bool(subject.name) and not subject.has_code,
             zone=subject.zone,
             strict=self.plan.strict,
+            _shares_name=subject._shares_name,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:

@@ -118,6 +118,8 @@ class Steps:
     strict: bool = False
     warnings: list[str] = field(default_factory=list)
     """Those of the current step."""
+    _shares_name: bool = False
+    """Whether a Device has the name of the workload."""
 
     def __post_init__(self) -> None:
         self._bypass = Bypass(self.cluster.client.transport)
@@ -249,6 +251,8 @@ class Steps:
             for pod in pods
             if self.name in (name_of(pod), (controller_of(pod) or {}).get("name")) and not is_deleting(pod)
         ]
+        if self._shares_name:
+            ours = [pod for pod in ours if name_of(pod) != f"{self.name}-driver"]
         if not ours:
             raise NotYet(f"{self.name} has no pod")
         return min(ours, key=lambda pod: (status_of(pod).get("phase") == "Failed", name_of(pod)))
@@ -329,7 +333,7 @@ class Steps:
 
     async def _logging_pods(self) -> list[Obj]:
         """The workload's pod or that of the rules, and the drivers that are written in Python."""
-        names = [name for name in self._python_devices() if name != self.name]
+        names = [name for name in self._python_devices() if name != self.name or self._shares_name]
         drivers = [{"metadata": {"name": f"{name}-driver"}} for name in names]
         return [await self._pod(), *drivers] if self.name else drivers
 

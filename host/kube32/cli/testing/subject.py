@@ -31,6 +31,7 @@ class Subject:
     python_bytes: int = 0
     warnings: list[str] = field(default_factory=list)
     """The limits of the board that `send` has found exceeded."""
+    _shares_name: bool = False
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
@@ -88,6 +89,7 @@ def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = Fa
         wanted.zone or UTC,
         _board_fit.least_python_bytes(wanted),
         warnings,
+        _shares_name=main.get("kind") != "Device" and name_of(main) in _devices_in(objects + rules),
     )
 
 
