@@ -127,6 +127,7 @@ async def _pods_left(session: Session, node: str) -> list[str] | str:
 
 async def run_steps(scenario: Scenario, session: Session, result: Result) -> None:
     """Runs the scenario on one cluster, without its cleanup."""
+    session.compares_headers = scenario.folder is None  # a user's scenario chooses its own
     try:
         session.folder.mkdir(parents=True)
         session.cleanup.push_async_exit(partial(_await_release, session))

@@ -17,7 +17,7 @@ from kube32.conformance import timestamps
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import Normalizer, without
 from kube32.conformance.side import Side
-from kube32.contract import resource_of
+from kube32.contract import NAMES, resource_of
 from kube32.formats.objects import Obj
 
 T = TypeVar("T")
@@ -27,6 +27,11 @@ MERGE = {"Content-Type": "application/merge-patch+json"}
 STRATEGIC = {"Content-Type": "application/strategic-merge-patch+json"}
 OCTETS = {"Content-Type": "application/octet-stream"}
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}
+# They tell a client whether to repeat, redirect or cache a request, and how to treat the response.
+_COMPARED_HEADERS = (
+    *("Allow", "Cache-Control", "Content-Security-Policy", "Location", "Set-Cookie", "WWW-Authenticate"),
+    *("X-Content-Type-Options", NAMES.header_frozen, NAMES.header_not_delivered, NAMES.header_not_here),
+)
 
 
 @dataclass(frozen=True)
@@ -77,6 +82,7 @@ class Session:
         self.failures: list[str] = []
         self.cleanup = AsyncExitStack()
         self.started_s = time.time()
+        self.compares_headers = False
 
     def observe(self, step: str, value: Any, *, optional: bool = False) -> None:
         """Records a JSON value for the comparison. An optional one is compared if both clusters record it."""
@@ -163,6 +169,8 @@ class Session:
             "body": response.body,
         }
         self.observe(step, without(seen, *ignore) if ignore else seen)
+        if self.compares_headers:
+            self.observe(f"{step}: headers", {name: name in response.headers for name in _COMPARED_HEADERS})
 
     async def create(self, kind: str, name: str, **fields: Any) -> Any:
         """Creates an object. One that is not in the namespace is deleted after the scenario."""

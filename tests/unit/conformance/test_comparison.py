@@ -12,7 +12,7 @@ from kube32.conformance.runner import Result, compare_sessions
 from kube32.conformance.samples import SAMPLES, variations
 from kube32.conformance.scenario import all_scenarios
 from kube32.conformance.scenarios.kubectl import DOCUMENTED
-from kube32.conformance.session import DATA, Session, Settings, manifest
+from kube32.conformance.session import DATA, Response, Session, Settings, manifest
 from kube32.conformance.side import Side
 from kube32.contract import RESOURCES, STORED, paths
 
@@ -105,3 +105,14 @@ def test_only_an_optional_observation_may_be_missing(tmp_path, optional, values,
         session.observe("step", value, optional=optional)
     compare_sessions(*sessions, result)
     assert len(result.problems) == problems
+
+
+@pytest.mark.parametrize("is_built_in", [True, False])
+def test_a_missing_header_differs_only_in_a_built_in_scenario(tmp_path, is_built_in):
+    settings, result = Settings("run-1", tmp_path, 1, False), Result("a/b")
+    sessions = [Session(Side(label, None, None, None), settings, "n") for label in "ab"]
+    for session, headers in zip(sessions, ({"X-Kube32-Not-Delivered": "true"}, {}), strict=True):
+        session.compares_headers = is_built_in
+        session.observe_response("step", 503, Response(503, headers, [], b""))
+    compare_sessions(*sessions, result)
+    assert bool(result.problems) == is_built_in
