@@ -9,9 +9,10 @@ from kube32.conformance.scenarios._python_devices import _packed, _runtime_image
 from kube32.conformance.scenarios.drain import _eviction
 from kube32.conformance.scenarios.saved_state import _pod_of, _state
 from kube32.conformance.session import Session
-from kube32.contract import NAMES
-from kube32.formats import python_pods
-from kube32.formats.objects import Obj, annotation, node_of, uid_of
+from kube32.contract import NAMES, text
+from kube32.formats import k32s, python_pods
+from kube32.formats.footprint import ANY_NODE
+from kube32.formats.objects import Obj, annotation, name_of, node_of, uid_of
 
 _COUNTER = """
 import time
@@ -164,3 +165,26 @@ async def python_migrates_during_a_slow_call(s: Session) -> None:
     await _run_python(s, "caller", _CALLER, image, smaller.name)
     for number, node in enumerate((larger, smaller)):
         await _migrate_during_call(s, node.name, number)
+
+
+@scenario(pods=1, disruptive=True, may_skip=True)
+async def last_checkpoint(s: Session) -> None:
+    """A stopping home takes one more periodic checkpoint, or logs that the control plane was too slow for it."""
+    worker = await workers.join(s)
+    pod = await pods.template(s, "probe", nodeName=worker.name)
+    pod["metadata"]["labels"][NAMES.label_project] = "probe"
+    pod["metadata"]["annotations"] = {NAMES.ann_pinned_to: worker.name, NAMES.ann_checkpoint_interval: "1h"}
+    await s.create("Pod", "probe", **pod)
+    await pods.triggered(s, "periodic", "Saved")
+    count = await workers.count(s, "probe")
+    await worker.shut_down()
+
+    async def saved_counts() -> list[int]:
+        paths = [s.path("Checkpoint", name_of(one), "data") for one in await s.items("Checkpoint")]
+        found = [await s.send("GET", path) for path in paths]
+        return [
+            pods.state_in(k32s.decode(one.data, limits=ANY_NODE)).counter for one in found if one.code == 200
+        ]
+
+    if text.statuses.no_last_checkpoint(pod=f"{s.namespace}/probe") not in worker.log:
+        await s.until("a checkpoint with the last request", saved_counts, lambda counts: count in counts)

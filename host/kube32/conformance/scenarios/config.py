@@ -232,3 +232,11 @@ async def projected_token(s: Session) -> None:
     spec = {"token": found.decode() if isinstance(found, bytes) else "", "audiences": ["vault"]}
     user = (await s.call("POST", s.path("TokenReview"), {"spec": spec}))["status"]["user"]
     s.expect("user", user["username"], f"system:serviceaccount:{s.namespace}:default")
+
+
+@scenario(on_node=True, pods=1)
+async def service_variables(s: Session) -> None:
+    """A pod's own variables can refer to those of a Service, and replace them."""
+    own = agent.environment(PORT="$(KUBERNETES_SERVICE_PORT)", KUBERNETES_PORT="own")
+    pod = await agent.start(s, "agent", own)
+    s.expect("variables", [await pod.variable(name) for name in ("PORT", "KUBERNETES_PORT")], ["443", "own"])

@@ -10,16 +10,20 @@ from collections.abc import Awaitable, Callable
 from contextlib import closing, suppress
 from functools import wraps
 from pathlib import Path
+from socket import create_server
 from typing import Any
 
 from kube32.conformance import agent, containers, pods, raw, workers
 from kube32.conformance.agent import Errors
+from kube32.conformance.board import Bench
 from kube32.conformance.errors import Skipped
 from kube32.conformance.listeners import Listener
+from kube32.conformance.remote_calls import BUFFER
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
+from kube32.conformance.side import Node
 from kube32.conformance.simulator import SIMULATOR
-from kube32.contract import NAMES
+from kube32.contract import NAMES, limits_for
 from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import annotation, condition
 from kube32.system.loop import open_unix_connection
@@ -34,6 +38,7 @@ def _tested_only(steps: Callable[[Session], Awaitable[None]]) -> Callable[[Sessi
             if tuple(s.side.worker_program) == SIMULATOR:
                 raise Skipped("needs KUBE32_K32NODE, the path of a k32node")
             await steps(s)
+            s.observations.clear()  # shared steps record some, which the reference lacks
 
     return run
 
@@ -300,3 +305,74 @@ async def plaintext_node(s: Session) -> None:
     await deliver(event, least + 3)
     delivered = (await containers.logged(s, "agent", f"news{least + 3}"))[-3:]
     s.expect("delivered events", delivered, [f"news{least + more}" for more in (0, 2, 3)])
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def crash_report(s: Session) -> None:
+    """A stored crash becomes an Event, and is then marked as reported."""
+    settings = s.folder / s.namespace / "settings"
+    settings.mkdir(parents=True)
+    (settings / "crash").write_text("LoadProhibited")
+    (settings / "crash_is_new").write_text("true")
+    worker = await workers.join(s)
+    await s.until(
+        "the report", lambda: asyncio.to_thread((settings / "crash_is_new").exists), lambda is_new: not is_new
+    )
+    query = f"/api/v1/events?fieldSelector=involvedObject.name={worker.name},reason=FirmwareCrashed"
+    messages = {event["message"] for event in (await s.call("GET", query))["items"]}
+    s.expect("Events", messages, {"The firmware crashed: LoadProhibited"})
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def outputs_after_a_power_cut(s: Session) -> None:
+    """A save beyond the burst reaches the flash later, and a strip that was lit is turned off at the boot."""
+    worker = await workers.join(s, "--hardware", "devkit")
+    b = Bench(s, Node(await s.get("Node", worker.name), {}))
+    await b.start("a", "esp32.io/gpio-1 esp32.io/gpio-2 esp32.io/strip")
+    await b.expect(3, "a", "k32_strip_write", 2, BUFFER, 3, 0, data=b"abc")
+    for value in range(1, 25):
+        await b.expect(0, "a", "k32_gpio_save", 1, value)
+    await b.expect(24, "a", "k32_gpio_load", 1)
+    saved = worker.process.folder / "outputs/1"
+    await s.until("the write", lambda: asyncio.to_thread(saved.read_text), lambda text: text.endswith(" 24"))
+    await worker.cut_power()
+    await worker.start()
+    await containers.restarted(s, "a")
+    await s.until(
+        "the strip to be turned off",
+        lambda: s.send("GET", s.path("Node", worker.name, "proxy/hardware")),
+        lambda got: got.code == 200 and set(got.body["strips"]["2"]["colors"]) == {"0"},
+    )
+    await b.expect(24, "a", "k32_gpio_load", 1)
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def node_without_storage(s: Session) -> None:
+    """It refuses files, and reports a NodePort that it cannot open."""
+    worker = await workers.join(s, "--ephemeral")
+    kubelet = s.path("Node", worker.name, "proxy")
+    s.expect("HTTP status of its storage", (await s.send("GET", f"{kubelet}/storage")).code, 503)
+    address = (await s.get("Node", worker.name))["status"]["addresses"][0]["address"]
+    with create_server((address, 0)) as taken:
+        number = taken.getsockname()[1]
+        ports = [{"port": 80, "nodePort": number, "endpoints": []}]
+        table = {"services": [{"namespace": s.namespace, "name": "web", "ports": ports}]}
+        reply = await s.call("PUT", f"{kubelet}/routes", table)
+    s.expect("ports that are taken", list(reply["nodePorts"]["taken"]), [str(number)])
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def oversized_module_on_the_card(s: Session) -> None:
+    worker = await workers.join(s, "--hardware", "cardputer", profile="board")
+    limit = limits_for("board").module_bytes
+    images = worker.process.folder / "card/kube32/images"
+    images.mkdir(parents=True, exist_ok=True)
+    (images / "large-v1.wasm").write_bytes(bytes(limit + 1))
+    await pods.create_pod(
+        s, "large", container={"image": f"{NAMES.image_stored}large:v1"}, nodeName=worker.name
+    )
+    await containers.waiting(s, "large", "CreateContainerConfigError", f"the limit is {limit}")

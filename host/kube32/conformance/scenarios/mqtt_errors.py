@@ -16,6 +16,7 @@ from kube32.conformance.session import OCTETS
 from kube32.contract.mqtt import BOUNDS, ENTITIES
 
 _ACCEPTED = b"\x20\x02\x00\x00"
+_PINGREQ = 0xC0
 
 
 @with_broker()
@@ -86,22 +87,45 @@ async def protocol(site: Site) -> None:
             writer.transport.abort()
 
 
-@with_broker()
-async def refused_subscription(site: Site) -> None:
+async def _refusing_broker(site: Site, **settings: str) -> list[list[int]]:
+    """Connects to a broker that refuses subscriptions. Returns a growing list of each connection's packet types."""
+    connections: list[list[int]] = []
+
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         site.s.cleanup.callback(writer.transport.abort)
+        kinds: list[int] = []
+        connections.append(kinds)
         with suppress(asyncio.IncompleteReadError, OSError):
             while True:
                 kind, size = await reader.readexactly(2)
                 if size > 0x7F:
                     size = size & 0x7F | (await reader.readexactly(1))[0] << 7
                 content = await reader.readexactly(size)
-                writer.write({0x10: _ACCEPTED, 0x82: b"\x90\x03" + content[:2] + b"\x80"}.get(kind, b""))
+                kinds.append(kind)
+                replies = {0x10: _ACCEPTED, 0x82: b"\x90\x03" + content[:2] + b"\x80", _PINGREQ: b"\xd0\x00"}
+                writer.write(replies.get(kind, b""))
 
     server = await asyncio.start_server(serve, HOST, 0)
     site.s.cleanup.callback(server.close)
-    await site.configure(url=f"mqtt://{HOST}:{server.sockets[0].getsockname()[1]}")
+    await site.configure(url=f"mqtt://{HOST}:{server.sockets[0].getsockname()[1]}", **settings)
+    return connections
+
+
+@with_broker()
+async def refused_subscription(site: Site) -> None:
+    await _refusing_broker(site)
     await site.status("the refusal", lambda status: status["lastWarning"]["reason"] == "SubscriptionRefused")
+
+
+@with_broker()
+async def keepalive(site: Site) -> None:
+    """A connection whose ping is answered lasts until the next one."""
+    connections = await _refusing_broker(site, keepalive="2")
+
+    async def pings() -> list[int]:
+        return [kinds.count(_PINGREQ) for kinds in connections]
+
+    await site.s.until("two pings on one connection", pings, lambda counts: max(counts, default=0) >= 2)
 
 
 def _driver(description: Any, report: Any) -> bytes:

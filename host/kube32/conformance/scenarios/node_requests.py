@@ -171,6 +171,7 @@ async def node_ports(s: Session, node: ScriptedKubelet) -> None:
         found = await stand_ins.has_condition(s, "Service", "web", "NodePortsOpen", reason)
         own = [part.replace(str(port), "PORT") for part in found["message"].split("; ") if str(port) in part]
         s.observe(reason, [found["status"], own])
+        s.observe(f"Event after {reason}", (await s.event("web", f"Node{reason}"))["type"])
 
 
 @with_kubelets("a", "b")

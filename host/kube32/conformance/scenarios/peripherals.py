@@ -59,6 +59,9 @@ async def invalid_settings(s: Session) -> None:
         pod = await pods.template(s, "a")
         pod["metadata"] = {"name": "a", "annotations": {"kube32.io/i2c-device": setting}}
         await s.compare(setting, 422, "POST", f"{s.path('Pod')}?dryRun=All", pod)
+    pod = await pods.template(s, "a", container={"resources": {"limits": {"esp32.io/uart-1": "1"}}})
+    pod["metadata"] = {"name": "a", "annotations": {"kube32.io/uart-1": "wired=0,,tx=1,rx=2"}}
+    await s.compare("pins of an unwired bus", 422, "POST", f"{s.path('Pod')}?dryRun=All", pod)
 
 
 @on_each_board()

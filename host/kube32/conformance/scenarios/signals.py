@@ -187,3 +187,18 @@ async def edges(b: Bench) -> None:
     for _ in range(2):
         await _fall(b, 2)
         b.s.expect("an echo", await _take(b, 2), ([5800], [(1, 0b011), (1, 0b001)]))
+
+
+@on_each_board()
+async def edge_limits(b: Bench) -> None:
+    """A container watches at most 16 pins. Its queue lasts from the first watch to the last."""
+    pins = b.layout.free[:17]
+    await b.start("a", " ".join(["esp32.io/edges", *(f"esp32.io/gpio-{pin}" for pin in pins)]))
+    await b.expect(0, "a", "k32_edges_watch", 1, 0, 0)
+    await b.put("pins/1", b"high", undo=b"open")
+    await b.expect(0, "a", "k32_edges_watch", 1, _BOTH, 0)
+    await b.put("pins/1", b"low")
+    await b.expect(0, "a", "k32_edges_watch", 1, 0, 0)
+    await b.expect(0, "a", "k32_edges_read", BUFFER, 12, 0)
+    for count, pin in enumerate(pins):
+        await b.expect(0 if count < 16 else ABI.errors["K32_ERR_BUSY"], "a", "k32_edges_watch", pin, _BOTH, 0)

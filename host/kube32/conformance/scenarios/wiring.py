@@ -97,3 +97,15 @@ async def entities(site: Site) -> None:
     )
     await s.delete("Device", "gate")
     await s.gone("Pod", "gate-driver")
+
+
+@scenario("Device")
+async def own_hardware_and_secret(s: Session) -> None:
+    """They become the resources, annotations and variables of the driver's pod."""
+    hardware = {"rmt-tx": "pin=2", "spi": ""}
+    await _create(
+        s, "own", "own", "nowhere", image="wasm://absent", hardware=hardware, secret={"name": "key"}
+    )
+    pod = await s.wait("Pod", "own-driver", "to exist", bool)
+    s.expect("the wiring", pod["metadata"]["annotations"].get("kube32.io/rmt-tx"), "pin=2")
+    s.observe("containers", pod["spec"]["containers"])
