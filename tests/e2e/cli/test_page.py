@@ -318,3 +318,13 @@ def test_a_full_cardputer_serves_four_pages_also_without_its_control_plane(house
     cluster.start("card", *board.popen.args[7:], program=cardputer(), keeps=True, wait=False)
     phone.wait(cluster)
     check()
+
+
+def test_the_page_is_unchanged_although_a_driver_gets_less_memory(house, tmp_path):
+    house.cluster.control_plane("control", "--hardware", "devkit")
+    devices = {name: {"driver": "dryer.py"} for name in ("one", "two", "three")}
+    files = {"devices.yaml": json.dumps({"page": "public", "devices": devices}), "dryer.py": APPLIANCE}
+    folder = write(tmp_path / "laundry", files)
+    house.cluster.cli("deploy", folder, "--strict")
+    assert house.cluster.kubectl("get", "device", "one", "-o=jsonpath={.spec.memory}") == "64Ki"
+    assert "deployment.apps/laundry-page unchanged" in house.cluster.cli("deploy", folder, "--strict")

@@ -31,8 +31,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         raise CliError(wanted.secrets_error or settings.missing_password)
     if settings.node:
         await cluster.check_node(settings.node)
-    devices = [step.after | {"status": {"nodeName": step.node}} for step in plan.steps]
-    page = Page(plan.project, settings, devices, plan.rules.summary if plan.rules else {})
+    page = Page(plan.project, settings, _devices_of(plan), plan.rules.summary if plan.rules else {})
     deployed = [obj for obj in plan.inventory.objects_of(plan.project) if is_of_page(obj)]
     if deployed and plan.inventory.is_down(page.node):
         plan.kept.update(map(_objects.short_title, deployed))
@@ -53,6 +52,21 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
                 raise
             raise CliError(f"{settings.place}: {error.message}", 1) from None
     plan.page = page
+
+
+async def refresh(cluster: Cluster, plan: Plan) -> None:
+    """Plans the page's Deployment again, after the planner has changed a Device."""
+    if (page := plan.page) is None or page.devices == _devices_of(plan):
+        return
+    page.devices = _devices_of(plan)
+    await _describe(cluster, plan, page, [step for step in plan.steps if not step.restarts])
+    for index, change in enumerate(plan.changes):
+        if change.is_page:
+            plan.changes[index] = await _workloads.change_for(cluster, plan, page.deployment(), change.before)
+
+
+def _devices_of(plan: Plan) -> list[Obj]:
+    return [step.after | {"status": {"nodeName": step.node}} for step in plan.steps]
 
 
 def _delete_overtaken_pages(plan: Plan) -> None:

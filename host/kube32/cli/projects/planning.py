@@ -123,6 +123,7 @@ async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> Non
             )
     if (main := plan.main) and main.manifest in edited:
         main.after = (await _workloads.change_for(cluster, plan, main.manifest, main.before)).after
+    await _page_plan.refresh(cluster, plan)
 
 
 def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
