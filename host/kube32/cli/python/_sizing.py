@@ -92,9 +92,9 @@ def use_flat_runtime(pod: PythonPod) -> None:
 
 def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str | None:
     """The program `code` of the object `name`, in the form for a running pod. None if the pod needs more memory."""
-    pod = {name_of(pod.obj): pod for pod in pods_of(wanted)}.get(
-        name
-    )  # the program, if a Device shares its name
+    # The program comes last, so it wins over a Device of the same name.
+    by_name = {name_of(pod.obj): pod for pod in pods_of(wanted)}
+    pod = by_name.get(name)
     if pod is None or not pod.is_device:
         return code
     container = spec_of(running)["containers"][0]
