@@ -80,6 +80,7 @@ def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = Fa
     namespace, rules = wanted.namespace or "default", wanted.rule_objects()
     objects = [obj for obj in wanted.objects if obj["metadata"].get("namespace", namespace) == namespace]
     main = program.main if program else next((obj for obj in rules if obj["kind"] == "Pod"), {})
+    has_workload = bool(main) and main["kind"] != "Device"
     return Subject(
         name_of(main) if main else "",
         namespace,
@@ -89,7 +90,7 @@ def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = Fa
         wanted.zone or UTC,
         _board_fit.least_python_bytes(wanted),
         warnings,
-        _shares_name=main.get("kind") != "Device" and name_of(main) in _devices_in(objects + rules),
+        _shares_name=has_workload and name_of(main) in _devices_in(objects + rules),
     )
 
 
