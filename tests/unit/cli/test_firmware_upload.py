@@ -26,6 +26,9 @@ class Client:
         self.uploads.append(body)
         return nullcontext()
 
+    async def list(self, kind, **options):
+        raise ApiError(403, "Forbidden", "an update must not need the right to list pods")
+
     async def check(self, response):
         if self.refusals:
             raise self.refusals.pop(0)
