@@ -26,8 +26,9 @@ from tests.fuzz.api_seeds import PARSERS
 from tests.fuzz.mqtt_seeds import streams
 from tests.fuzz.tls_seeds import records
 
-pytestmark = pytest.mark.nightly
 SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "5"))
+# The first test compiles the whole node with sanitizers.
+pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600 + SECONDS)]
 # It needs the whole node compiled, which takes longer than all others together.
 LARGE = "fuzz_kubelet"
 CORPUS = ROOT / "build" / "fuzz"
