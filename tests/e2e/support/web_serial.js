@@ -1,5 +1,10 @@
 // A stand-in for Web Serial: navigator.serial with one USB bridge, whose bytes and control lines go over a WebSocket.
 (() => {
+  // esptool-js measures its timeouts with Date.now(). They suit a chip, but the emulated one competes for the CPU.
+  const SLOWDOWN = 50;
+  const startedMs = Date.now();
+  Date.now = () => startedMs + Math.floor(performance.now() / SLOWDOWN);
+
   const socket = new WebSocket(`ws://${location.host}/serial`);
   socket.binaryType = "arraybuffer";
   const connected = new Promise((resolve) => (socket.onopen = resolve));

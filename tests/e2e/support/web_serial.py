@@ -8,6 +8,8 @@ from aiohttp import WSMsgType, web
 from aiohttp.test_utils import TestServer
 
 SCRIPT = Path(__file__).with_suffix(".js").read_text()
+# esptool-js waits 200 ms for this response, and does not retry. It is always delayed, as it is on a busy host.
+_STUB_LOADED, _BUSY_HOST_S = b"\xc0\x01\x06", 0.5
 
 
 @asynccontextmanager
@@ -23,7 +25,10 @@ async def site(folder, chip):
 
         async def forward():
             while True:
-                await socket.send_bytes(await output.get())
+                data = await output.get()
+                if data.startswith(_STUB_LOADED):
+                    await asyncio.sleep(_BUSY_HOST_S)
+                await socket.send_bytes(data)
 
         forwarding = asyncio.create_task(forward())
         lines = {"dataTerminalReady": False, "requestToSend": False}
