@@ -30,7 +30,14 @@ def _flat_default_of(form: Program, *, is_device: bool) -> int:
 
 
 def default(program: Program, *, is_device: bool) -> int:
-    """It never has less heap than the flat runtime's default. An app gets the saved memory as heap."""
+    """It never has less heap, or a higher limit, than the flat runtime's default."""
+    flat = flat_default(program, is_device=is_device)
+    wanted = max(_default_for_code(program, is_device=is_device), for_readings(program))
+    return min(wanted, flat)
+
+
+def _default_for_code(program: Program, *, is_device: bool) -> int:
+    """An app gets the saved memory as heap."""
     flat = flat_default(program, is_device=is_device)
     return SMALL_BYTES if is_device and flat <= K32S.page_bytes else flat
 
@@ -39,20 +46,33 @@ def least(program: Program, *, is_device: bool) -> int:
     """The smallest limit to recommend: it holds the code and its library with a margin."""
     form = program.compact if is_device and program.compact else program
     wanted = max(_loaded_bytes(form) + _MARGIN_BYTES, SMALL_BYTES)
-    step = 1024 if wanted <= K32S.page_bytes else K32S.page_bytes
-    return min(-(-wanted // step) * step, default(program, is_device=is_device))
+    return min(_rounded_up(wanted), _default_for_code(program, is_device=is_device))
+
+
+def for_readings(driver: Program, *, is_flat: bool = False) -> int:
+    """The limit that a driver with many readings needs, or 0. It is too rough an estimate to raise `least`."""
+    if not driver.reading_heap_bytes:
+        return 0
+    loaded = _loaded_bytes(driver.compact or driver) + SAVED_BYTES * is_flat
+    return _rounded_up(loaded + driver.reading_heap_bytes)
 
 
 def holds_whole_library(driver: Program, limit: int, *, is_flat: bool) -> bool:
     """Whether a driver with this limit can do without the compact library."""
     if is_flat:
         return limit >= _flat_default_of(driver, is_device=True)
-    return usable_bytes(limit) >= _loaded_bytes(driver) + _WHOLE_LIBRARY_MARGIN_BYTES
+    margin = max(_WHOLE_LIBRARY_MARGIN_BYTES, driver.reading_heap_bytes)
+    return usable_bytes(limit) >= _loaded_bytes(driver) + margin
 
 
 def usable_bytes(limit: int) -> int:
     """Above one page, a node gives memory only in whole pages."""
     return limit - limit % K32S.page_bytes or limit
+
+
+def _rounded_up(size: int) -> int:
+    step = 1024 if size <= K32S.page_bytes else K32S.page_bytes
+    return -(-size // step) * step
 
 
 def _loaded_bytes(form: Program) -> int:

@@ -18,6 +18,7 @@ from kube32.python import (
     _mistakes,
     _mpy,
     _optional,
+    _reading_heap,
     _undefined,
     _variables,
     archive,
@@ -72,6 +73,8 @@ class Program:
     settings: Settings = field(default_factory=Settings)
     declarations: _description.Declarations | None = None
     """Those of a driver, if its source makes them certain."""
+    reading_heap_bytes: int = 0
+    """The free heap that a driver with many readings needs for them, or 0."""
 
     @property
     def code_bytes(self) -> int:
@@ -167,6 +170,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
     if _compaction.DRIVER in library and is_parsed:
         whole = replace(whole, declarations=_description.declared_in(trees[file], trees.values()))
+        whole = replace(whole, reading_heap_bytes=_reading_heap.bytes_for(trees.values()))
     added = _optional_modules(whole, references)
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)

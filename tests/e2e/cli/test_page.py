@@ -325,6 +325,8 @@ def test_the_page_is_unchanged_although_a_driver_gets_less_memory(house, tmp_pat
     devices = {name: {"driver": "dryer.py"} for name in ("one", "two", "three")}
     files = {"devices.yaml": json.dumps({"page": "public", "devices": devices}), "dryer.py": APPLIANCE}
     folder = write(tmp_path / "laundry", files)
+    assert "its readings need about 128Ki" in house.cluster.cli("deploy", folder, "--strict", code=1)
+    write(tmp_path / "laundry", {"dryer.py": APPLIANCE.replace("range(45)", "range(1)")})
     house.cluster.cli("deploy", folder, "--strict")
     assert house.cluster.kubectl("get", "device", "one", "-o=jsonpath={.spec.memory}") == "64Ki"
     assert "deployment.apps/laundry-page unchanged" in house.cluster.cli("deploy", folder, "--strict")

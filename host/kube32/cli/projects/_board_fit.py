@@ -90,7 +90,10 @@ def check(
     plan = _plan_without_cluster(wanted, board, others)
     pods = [replace(start, node=board) for start in capacity._turnover(plan)[0]]
     occupancy = _Occupancy(board, limits, pods, _python_pods(plan, wanted, {board, ""}))
-    return [*_missing_hardware(occupancy), *_problems(plan, occupancy, has_program=True)]
+    found = [*_missing_hardware(occupancy), *_problems(plan, occupancy, has_program=True)]
+    for pod, size in occupancy.lowered():
+        pod.resize(size)
+    return found + _reading_problems(wanted)
 
 
 def least_python_bytes(wanted: Wanted) -> int:
@@ -119,7 +122,7 @@ def lower_defaults(plan: Plan, wanted: Wanted) -> list[Obj]:
 
 def problems(plan: Plan, wanted: Wanted) -> list[str]:
     """What may keep a plan that has passed the capacity check from working on its boards, simulated or not."""
-    found = list(_storage.warnings(plan))
+    found = [*_storage.warnings(plan), *_reading_problems(wanted)]
     for occupancy in _occupancies(plan, wanted):
         found += _problems(plan, occupancy, has_program=_program_node(plan) == occupancy.node)
         found += [
@@ -142,6 +145,14 @@ def _problems(plan: Plan, occupancy: _Occupancy, *, has_program: bool) -> list[s
     if plan.program and has_program:
         found += _board_needs.of_module(plan.program, board)
     return list(dict.fromkeys(filter(None, found)))
+
+
+def _reading_problems(wanted: Wanted) -> list[str]:
+    if not wanted.python_programs:
+        return []
+    from kube32.cli.python import _sizing  # slow to import
+
+    return list(_sizing.reading_problems(_sizing.pods_of(wanted)))
 
 
 def _memory_shortage(plan: Plan, occupancy: _Occupancy) -> str:

@@ -1,5 +1,6 @@
 """Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
 
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from kube32.cli import memory
@@ -62,6 +63,20 @@ def ceiling_for(pods: list[PythonPod], lacking: int) -> int | None:
         if 0 < lacking <= sum(pod.limit - pod.within(ceiling) for pod in pods):
             return ceiling
     return None
+
+
+def reading_problems(pods: list[PythonPod]) -> Iterator[str]:
+    """Names the drivers whose default limit, or lowered one, may be too small for their readings."""
+    for pod in pods:
+        if not (pod.is_device and pod.is_default):
+            continue
+        is_flat = not is_constants_runtime(spec_of(pod.obj)["image"])
+        needed = _limits.for_readings(pod.program, is_flat=is_flat)
+        if pod.limit < needed:
+            yield (
+                f"device/{name_of(pod.obj)} gets {memory.quantity(pod.limit)} of memory, but its readings need "
+                f"about {memory.quantity(needed)}; set the Device's memory, or declare fewer readings"
+            )
 
 
 def _for_flat_runtime(program: Program, limit: int) -> Program:
