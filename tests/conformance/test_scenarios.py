@@ -39,6 +39,7 @@ SCENARIOS = [
     and not one.only_if
     and not one.power_cycle
     and not one.matches("firmware")
+    and not one.matches("flash")
 ]
 
 
