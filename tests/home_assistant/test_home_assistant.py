@@ -161,7 +161,9 @@ async def house(tmp_path, control_plane_kind, python):
         cluster.control_plane("control", "--hardware", "devkit")
         cluster.board("card", "--hardware", "devkit", "--sim-i2c", "bme688,miniscale,rfid,scd4x,bh1750")
         cluster.cli("mqtt", "connect", broker.url, "-u", USERNAME, "--password-stdin", stdin=broker.password)
-        yield cluster, HomeAssistant(process)
+        hass = HomeAssistant(process)
+        await hass.call()  # waits for its start, which is slow in a new installation
+        yield cluster, hass
 
 
 def create(cluster, specs):
