@@ -117,12 +117,12 @@ class QemuGuest:
             with suppress(OSError):
                 if socket.exists():
                     await self._greet(socket, limit_s)
+                    await self._storage.recall()
+                    await self.look()
                     self._watcher = asyncio.get_running_loop().create_task(self._watch())
                     self._storage_watcher = self._storage_watcher or asyncio.create_task(
                         self._storage.watch()
                     )
-                    await self._storage.recall()
-                    await self.look()
                     return
             with suppress(TimeoutError):
                 await asyncio.wait_for(self.process.gone.wait(), 0.02)

@@ -27,6 +27,8 @@ class Monitor:
 
     async def connect(self, socket: Path, limit_s: float) -> None:
         """QEMU answers once it has loaded all that it starts with. Raises OSError or VmmFault."""
+        if self._listener is not None:
+            await self.close()  # QEMU serves only one connection at a time
         self._client = QMPClient(self._name)
         try:
             async with asyncio.timeout(limit_s):
