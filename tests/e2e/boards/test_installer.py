@@ -17,6 +17,8 @@ from tests.unit.device.scripted_board import holds
 
 MARKUP = '<img src=x onerror="alert(1)"> & </h3><script>alert(2)</script>'
 DIALOG = "document.querySelector('ewt-install-dialog')?.shadowRoot"
+# ESP Web Tools abandons its Improv request to the blank board, which then fails uncaught after 30 s.
+UNANSWERED_PROBE = "Error fetching current state: TIMEOUT"
 SETTINGS, JOURNAL = slice(0x9000, 0x9010), slice(0x6A0000, 0x6A0010)
 
 
@@ -92,4 +94,4 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
 
             loaded = await page.run("performance.getEntriesByType('resource').map(entry => entry.name)")
             assert loaded and all(name.startswith(url) for name in loaded)
-            assert not page.errors
+            assert len(page.errors) <= 1 and all(UNANSWERED_PROBE in error for error in page.errors)
