@@ -160,7 +160,8 @@ def test_a_machine_without_enough_huge_pages_says_so(kairon):
         "install -d -o kairon /var/lib/kairon/images; truncate -s 1M /var/lib/kairon/images/empty"
     )
     kairon.create("Machine", "second", resources=resources, image={"path": "empty"})
-    assert "huge pages" in kairon.reach("second", "Error")["message"]
+    kairon.until("its error", lambda: kairon.status("second").get("phase") == "Error", SLOW_S)
+    assert "huge pages" in kairon.status("second")["message"]
     kairon.api(f"{KAIRON}/machines/second", "DELETE")
 
 
