@@ -92,6 +92,9 @@ Error set_time(Machine &machine, std::string_view digits) {
 
 } // namespace
 
+Commands::Commands(Machine &machine)
+    : machine_(machine), improv_(machine, *this), state_(text::board::starting.text) {}
+
 std::string Commands::state() const {
     const Network *network = machine_.network();
     const bool is_offline = network != nullptr && network->has_failed();

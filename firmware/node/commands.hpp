@@ -14,7 +14,7 @@ namespace kube32::node {
 
 class Commands {
   public:
-    explicit Commands(Machine &machine) : machine_(machine), improv_(machine, *this) {}
+    explicit Commands(Machine &machine);
 
     // The answer to a line, without the end of its last line; empty for an empty line.
     std::string answer(std::string_view line);

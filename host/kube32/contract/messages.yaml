@@ -950,6 +950,7 @@ console:
 
 # What a board waits for, told on its console.
 board:
+  starting:  "starting"
   no_server: "no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"
   control_plane: "the role is control-plane, which this image or board does not support; send K32_CMD:ROLE:worker"
   no_network: "the network is not connected yet"

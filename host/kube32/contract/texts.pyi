@@ -2524,6 +2524,8 @@ class Console:
         """expected <ip>:<port>, such as 192.168.1.5:7000"""
 
 class Board:
+    def starting(self) -> str:
+        """starting"""
     def no_server(self) -> str:
         """no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"""
     def control_plane(self) -> str:

@@ -264,7 +264,7 @@ def test_a_new_board_is_told_its_place_on_its_console(cluster: SimCluster) -> No
     program = Path(cluster.processes["board"].popen.args[0])
     console = cluster.folder / "desk-console"
     board = cluster.start("new", "--console", str(console), wait=False, program=program, keeps=True)
-    cluster.until("its console is there", console.exists)
+    cluster.until("it has read its settings", lambda: "no control plane is set" in board.log)
     status = command(cluster, "K32_CMD:STATUS", console.name)
     assert status[0] == "K32_STATUS:node=new"
     assert any(line.startswith("K32_STATUS:state=no control plane is set") for line in status)

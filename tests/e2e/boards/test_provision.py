@@ -2,9 +2,12 @@
 
 import hashlib
 import json
+import os
+import re
 import ssl
 import subprocess
 import sys
+import tty
 from base64 import b64decode
 from pathlib import Path
 
@@ -22,6 +25,23 @@ def new_board(cluster: SimCluster, port: str) -> Process:
     return cluster.start("new", "--node-ip", "127.0.0.1", "--console", port, wait=False, program=program)
 
 
+def test_a_board_reports_a_state_while_it_boots(own_cluster):
+    ours, theirs = os.openpty()
+    with open(ours, "r+b", buffering=0) as terminal, open(theirs, "rb"):
+        tty.setraw(theirs)
+        os.set_blocking(ours, False)
+        terminal.write(b"K32_CMD:STATUS\n")
+        new_board(own_cluster, os.ttyname(theirs))
+        received = bytearray()
+
+        def has_responded():
+            received.extend(terminal.read() or b"")
+            return b"K32_OK:STATUS" in received
+
+        own_cluster.until("the board responds", has_responded)
+    assert re.search("K32_STATUS:state=(starting|no control plane is set)", received.decode())
+
+
 def test_a_new_board_joins_by_one_command_and_then_another_cluster(
     own_cluster: SimCluster, cable: tuple[str, str]
 ) -> None:
@@ -35,6 +55,7 @@ def test_a_new_board_joins_by_one_command_and_then_another_cluster(
             "STATUS"
         ]
 
+    own_cluster.until("the board has started", lambda: status()["state"] != "starting")
     assert status()["state"].startswith("no control plane is set")
     printed = own_cluster.cli("node", "add", "tiny")
     said = own_cluster.run(build_command, "provision", "-", "--port", ours, stdin=printed)
