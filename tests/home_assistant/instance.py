@@ -5,6 +5,7 @@ It runs under Home Assistant's own Python, with the arguments FOLDER PORT USERNA
 """
 
 import asyncio
+import importlib
 import json
 import logging
 import sys
@@ -12,8 +13,20 @@ import sys
 from homeassistant import bootstrap, config_entries, core, loader
 from homeassistant.setup import async_setup_component
 
+PLATFORMS = "binary_sensor button climate cover fan light number select sensor switch text valve"
+
+
+def import_platforms():
+    """Avoids a race in Home Assistant, which otherwise imports each platform in a thread at its first entity.
+
+    An import recompiles shared validators, so a discovery message that is validated meanwhile can lose its defaults.
+    """
+    for platform in PLATFORMS.split():
+        importlib.import_module(f"homeassistant.components.mqtt.{platform}")
+
 
 async def main(folder, port, username, password):
+    import_platforms()
     hass = core.HomeAssistant(folder)
     hass.config.skip_pip = True
     loader.async_setup(hass)
