@@ -27,7 +27,7 @@ def new_board(cluster: SimCluster, port: str) -> Process:
 
 def test_a_board_reports_a_state_while_it_boots(own_cluster):
     ours, theirs = os.openpty()
-    with open(ours, "r+b", buffering=0) as terminal, open(theirs, "rb"):
+    with os.fdopen(ours, "r+b", buffering=0) as terminal, os.fdopen(theirs, "rb"):
         tty.setraw(theirs)
         os.set_blocking(ours, False)
         terminal.write(b"K32_CMD:STATUS\n")
