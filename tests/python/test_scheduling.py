@@ -162,3 +162,27 @@ def test_a_damaged_program_is_an_error(damage):
     pod = Pod("")
     pod.files["/python/code"] = damage(packed(COUNTER))
     assert pod.run(100).exit_code == 1 and "Error" in pod.log[-1]
+
+
+class FineClockPod(Pod):
+    def k32_time_ms(self):
+        return int(self.now_ms)
+
+
+@pytest.mark.parametrize(
+    ("sleep", "us"), [("sleep_ms(14)", 14000), ("sleep(0.0014)", 1400), ("sleep(0.0102)", 10200)]
+)
+def test_a_sleep_never_ends_early(sleep, us):
+    source = f"""
+        import time
+        time.sleep_ms(20)
+        start = time.ticks_us()
+        time.{sleep}
+        print(time.ticks_diff(time.ticks_us(), start))
+    """
+    pod = FineClockPod(source)
+    pod.now_ms = 20.875
+    while not pod.log:
+        pod.call("k32_tick", 0)
+        pod.now_ms += 0.125
+    assert us <= int(pod.log[0]) < us + 1200

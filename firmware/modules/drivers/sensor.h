@@ -35,6 +35,9 @@ static uint32_t failed_attempts;
 
 // Has measure() called again after this time. Meanwhile, the driver serves its previous reading.
 NOINLINE static const char *resume_in(uint32_t ms) {
+#ifndef CONTRACT_ACTIONS
+    ms++; // the clock omits the fraction of a millisecond, which the built-in drivers' own waits allow for
+#endif
     resume_at_ms = k32_time_ms() + ms;
     return 0;
 }

@@ -59,10 +59,11 @@ async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string 
         const bool resumes = co_await wait_for_device(outcome);
         co_return resumes;
     }
-    const uint64_t until =
-        loop_.now_ms() + (wish.kind == Wish::Kind::room ? limits::stream_write_stall_ms : wish.ms);
+    // In microseconds, because a deadline in whole milliseconds would end a sleep up to 1 ms early.
+    const uint64_t wait_ms = wish.kind == Wish::Kind::room ? limits::stream_write_stall_ms : wish.ms;
+    const uint64_t until = now_us() + wait_ms * 1000;
     while (!interrupted_) {
-        const uint64_t now = loop_.now_ms();
+        const uint64_t now = now_us();
         if (now >= until) {
             outcome.late = wish.kind != Wish::Kind::time;
             co_return true;
@@ -76,7 +77,7 @@ async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string 
         }
         stir_.clear();
         const auto wait = [](async::Signal &stir) -> async::Task<void> { co_await stir.wait(); };
-        const bool stirred = co_await async::within(loop_, until - now, wait(stir_));
+        const bool stirred = co_await async::within(loop_, (until - now + 999) / 1000, wait(stir_));
         if (stirred && wish.kind == Wish::Kind::message) {
             co_return true; // it looks into its channel, and waits again if that is empty
         }

@@ -15,7 +15,8 @@ def sleep_ms(ms: int) -> None:
 
 
 def sleep(seconds: float) -> None:
-    sleep_ms(round(seconds * 1000))
+    ms = round(seconds * 1000)
+    sleep_ms(ms + (seconds * 1000 - ms > 0.001))  # rounded up, apart from the error of a float
 
 
 def sleep_us(us: int) -> None:

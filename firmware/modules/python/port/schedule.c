@@ -41,6 +41,7 @@ typedef struct {
     const nlr_buf_t *handler;
     mp_obj_t function; // until the thread has its first frame
     int64_t due_ms;
+    int64_t sleep_end_us;       // up to a millisecond after `due_ms`, or 0
     int64_t protected_until_ms; // 0 unless its time slice has ended while it was computing
     bool is_sleeping, is_wakeable;
 } Thread;
@@ -268,6 +269,11 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
     Thread *thread = &threads[id], *outer = running;
     running = thread;
     thread->is_wakeable = false;
+    const bool has_slept = thread->due_ms && !injected;
+    if (has_slept && esp32_get_time_us() < thread->sleep_end_us) {
+        esp32_delay_ms(1);
+    }
+    thread->sleep_end_us = 0;
     if (thread->protected_until_ms) {
         protected_until_ms = thread->protected_until_ms;
         thread->protected_until_ms = 0;
@@ -375,6 +381,7 @@ void pod_sleep(mp_int_t ms, bool wakeable) {
         ms = 0;
     }
     if (can_suspend() && (ms < 0 || ms >= SHORTEST_SUSPENSION_MS)) {
+        running->sleep_end_us = esp32_get_time_us() + ms * 1000ll;
         running->due_ms = ms < 0 ? NEVER : k32_time_ms() + ms;
         running->is_sleeping = true;
         running->is_wakeable = wakeable;
