@@ -315,3 +315,18 @@ def test_the_phone_page_needs_its_password():
     cookie = f"Cookie: {pod.headers['Set-Cookie'].partition(';')[0]}"
     assert pod.request("POST /", b"", cookie)[0] == 303 and json.loads(calls[0][3]) == {"action": "toggle"}
     assert "The lamp is on" in pod.request("GET /", b"", cookie)[1]
+
+
+@pytest.mark.parametrize("start", ["pass", "yield ''"])
+def test_a_generator_that_fails_before_its_first_data_gets_status_500(start):
+    source = f"""
+        from kube32 import route
+        @route("/<name>")
+        def download(request, name):
+            {start}
+            yield "a" * int(name)
+            yield "b" * int(name)
+    """
+    pod = Pod(source)
+    assert pod.request("GET /missing") == (500, "Internal Server Error\n")
+    assert (pod.request("GET /2"), pod.request("GET /0")) == ((200, "aabb"), (200, ""))

@@ -76,10 +76,14 @@ class Response:
             kind = "application/octet-stream"
         elif not (isinstance(body, str) or hasattr(body, "send")):
             body, kind = json.dumps(body), "application/json"
+        chunks = ()
+        if hasattr(body, "send"):  # if it raises an exception before its first data, the status is 500
+            chunks, body = body, next(filter(len, body), "")
         for name, value in self.headers.items():
             _k32.resp_header(name, str(value))
         _k32.resp_begin(self.status, self.content_type or kind)
-        for chunk in body if hasattr(body, "send") else (body,):
+        _k32.resp_write(body)
+        for chunk in chunks:
             _k32.resp_write(chunk)
 
 
