@@ -7,9 +7,11 @@ enum { PULSES = 25, FULL_SCALE = 1 << 23 };
 // The weight is right for a cell of 5 kg and 1 mV/V. spec.calibration scales it for the actual cell.
 enum { COUNTS_PER_GRAM = 430 };
 // A conversion takes up to 100 ms, or 400 ms after power-on.
-enum { SAMPLES = 3, POLL_INTERVAL_MS = 20, MOST_POLLS = 50, FIRST_ABI_LEVEL = 6 };
+enum { SAMPLES = 3, POLL_INTERVAL_MS = 20, LONGEST_CONVERSION_MS = 600, FIRST_ABI_LEVEL = 6 };
 
-static uint32_t clock_pin, data_pin, sample_count, polls, is_loaded;
+static uint32_t clock_pin, data_pin, sample_count, is_loaded;
+// When the next conversion is overdue, or 0 between two measurements.
+static int64_t overdue_at_ms;
 static int32_t samples[SAMPLES], raw;
 // The tag distinguishes it from the state of a driver that the Device had before.
 enum { TAG = 0x711 };
@@ -33,12 +35,15 @@ static int32_t median(void) {
 // Takes a conversion if one is ready. Returns `unfinished` until it has set `raw` or has failed.
 NOINLINE static const char *poll(void) {
     const int32_t frame = k32_shift_in(clock_pin, data_pin, PULSES, 1);
+    const int64_t now_ms = k32_time_ms();
     if (frame >= 0)
         samples[sample_count++] = (frame >> 1 ^ FULL_SCALE) - FULL_SCALE;
+    if (frame >= 0 || !overdue_at_ms)
+        overdue_at_ms = now_ms + LONGEST_CONVERSION_MS;
     const int is_held_low = frame >= 0 && !(frame & 1), is_complete = sample_count == SAMPLES;
-    if (!is_held_low && !is_complete && ++polls < MOST_POLLS)
+    if (!is_held_low && !is_complete && now_ms < overdue_at_ms)
         return unfinished;
-    sample_count = polls = 0;
+    sample_count = overdue_at_ms = 0;
     if (is_held_low)
         return "the data line stays low: check both wires";
     if (!is_complete)
@@ -63,13 +68,15 @@ static const char *measure(void) {
     if (!is_loaded)
         TRY(load());
     const char *result = poll();
+    if (result == silent) // it has already waited, and a rule may be filling a vessel up to a weight
+        failed_attempts = ATTEMPTS;
     return result == unfinished ? resume_in(POLL_INTERVAL_MS) : result;
 }
 
 // The last reading may be from before the container was placed on the scale.
 static const char *measure_now(void) {
     const char *result;
-    sample_count = polls = 0;
+    sample_count = overdue_at_ms = 0;
     while ((result = poll()) == unfinished)
         esp32_delay_ms(POLL_INTERVAL_MS);
     return result;
@@ -84,6 +91,17 @@ static const char *set_tare(int32_t counts) {
     return 0;
 }
 
+// The counts above the tare at which the calibrated weight is 0. A calibration that only adds a reading
+// leaves the weight as it is.
+static int32_t counts_of_zero(void) {
+    out_length = 0;
+    find("CALIBRATION_", (Text){"\"weight_g\"", 10});
+    const double offset = found.numbers[0], *from = found.numbers + 1, *to = found.numbers + 3;
+    const double grams = from[0] - (offset + to[0]) * (from[1] - from[0]) / (to[1] - to[0]);
+    const int applies = !found.name.length && __builtin_fabs(grams) < 4e6; // it is NaN without a calibration
+    return applies ? (int32_t)__builtin_rint(grams * COUNTS_PER_GRAM) : 0;
+}
+
 static const char *act(Text body) {
     static const char *const keys[] = {"\"action\"", "\"tare_raw\"", 0};
     Text members[2] = {0};
@@ -95,7 +113,7 @@ static const char *act(Text body) {
         return "send the action tare, or preset with a tare_raw from -8388607 to 8388607";
     const char *result = measure_now();
     if (is_preset || !result)
-        TRY(set_tare(is_preset ? (int32_t)preset : raw));
+        TRY(set_tare(is_preset ? (int32_t)preset : raw - counts_of_zero()));
     failure = result;
     publish();
     return 0;

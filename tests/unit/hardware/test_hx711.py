@@ -92,3 +92,31 @@ def test_an_older_node_is_told_to_update():
     scale = Scale(env={"DEVICE_ABI": "5"})
     assert not scale.has_started
     assert "update the node" in scale.log[0]
+
+
+@pytest.mark.parametrize(
+    ("calibration", "added"),
+    [("0,100,600,1000,2000,,", 100), ("-25,0,1,0,1,,", 50), ("0,0,250,0,-1000,,", -200)],
+)
+def test_a_tare_gives_zero_with_any_calibration(calibration, added):
+    scale = Scale(env=(env := {"CALIBRATION_WEIGHT_G": calibration}))
+    scale.set(weight_g=200)
+    assert scale.act("tare")["weight_g"] == 0
+    restarted = Scale(scale.state, env=env)
+    restarted.set(weight_g=250)
+    assert restarted.tick()["weight_g"] == added
+
+
+def test_a_tare_leaves_the_line_of_an_additional_reading():
+    scale = Scale(env={"CALIBRATION_WEIGHT_G": "0,4000,5000,0,1,volume_l,L"})
+    readings = scale.act("tare")
+    assert (readings["weight_g"], readings["volume_l"]) == (0, -4)
+
+
+def test_a_disconnected_part_is_reported_within_a_second():
+    scale = Scale()
+    scale.tick()
+    scale.set(state="absent")
+    due = scale.now + 10
+    assert "does not answer" in scale.tick()
+    assert scale.now - due < 1
