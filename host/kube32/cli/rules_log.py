@@ -4,7 +4,6 @@ import asyncio
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime, tzinfo
 from pathlib import Path
-from zoneinfo import ZoneInfo
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
@@ -14,6 +13,7 @@ from kube32.contract import resource_of
 from kube32.formats._projects import zone_of
 from kube32.formats.objects import Obj, labels_of, name_of
 from kube32.rules import LABEL, RulesError
+from kube32.rules._zone_database import newest_zone
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
@@ -65,7 +65,7 @@ def _zone(obj: Obj) -> tzinfo | None:
     """That of a summary of rules, or of another object of a project. None stands for this computer's."""
     name = zone_of(obj)
     try:
-        return ZoneInfo(name) if name else None
+        return newest_zone(name) if name else None
     except (KeyError, ValueError, OSError):
         return None
 

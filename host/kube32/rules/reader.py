@@ -17,6 +17,7 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
 from kube32.rules import _sun, meaning, traps
 from kube32.rules import format as fmt
+from kube32.rules._zone_database import newest_zone
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
@@ -99,7 +100,7 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
     name = _text(node, "timezone")
     try:
         if name not in ("localtime", "posixrules"):
-            return zoneinfo.ZoneInfo(name)
+            return newest_zone(name)
     except (KeyError, ValueError, OSError):
         pass
     zones = sorted(zoneinfo.available_timezones() - {"localtime"})
