@@ -6,6 +6,7 @@ import pytest
 from tests.unit.hardware.rig import SENSORS, Rig
 
 from kube32.contract.devices import DRIVERS
+from kube32.contract.hardware import PARTS
 from kube32.formats.hardware.requests import request_of
 from kube32.hardware.sensors.sensor import crc8
 
@@ -58,7 +59,7 @@ def test_a_driver_recovers_from_each_fault(driver):
     rig = Rig(driver)
     rig.set(**SENSORS[driver])
     faults = [({"state": "absent"}, SILENT), ({"state": "stuck"}, "is held low")]
-    if driver not in ("bh1750", "bme280", "bmp280"):  # these parts send no checksum
+    if "corrupt" in PARTS[driver]["values"]:  # the other parts send no checksum
         faults.append(({"corrupt": 1}, "the checksum is wrong"))
     for fault, error in faults:
         assert rig.tick() == near(SENSORS[driver])
@@ -81,6 +82,10 @@ def test_a_power_loss_at_any_point_gives_no_wrong_reading(driver, startup_s):
 
     rig = Rig(driver)
     rig.on_call, calls_left = interrupt, -1
+    rig.tick()
+    calls_left = -1
+    rig.tick()
+    transfers = -1 - calls_left
     for point in range(30):
         rig.tick()
         readings = {name: value + point * 5 % 10 for name, value in SENSORS[driver].items()}
@@ -91,7 +96,7 @@ def test_a_power_loss_at_any_point_gives_no_wrong_reading(driver, startup_s):
             break
         assert isinstance(result, str) or result == near(readings), point
         assert rig.tick() == near(readings), point
-    assert point > 1
+    assert point >= min(transfers, 2) > 0
 
 
 @pytest.mark.parametrize(
