@@ -84,7 +84,8 @@ class Description:
         if "options" in kind.get("members", ()) and "options" not in self.declared(name):
             return "options, as a list of texts"
         if "needs" in kind:
-            return "" if {*kind["needs"]} <= {*self.buttons} else f"the actions {' and '.join(kind['needs'])}"
+            has_actions = {*kind["needs"]} <= {*self.buttons}
+            return "" if has_actions else f"the actions {' and '.join(kind['needs'])} without members"
         return "" if kind.get("read_only") or name in self.settable else f"a member {name} in the action set"
 
     def _features(self, kind: Obj, name: str) -> dict[str, str]:
