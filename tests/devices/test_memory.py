@@ -194,9 +194,8 @@ def test_declared_outputs_keep_the_limit_of_0_5_0_and_are_named(deploy, is_flat,
     if is_flat:
         assert kib <= 64
         _sizing.use_flat_runtime(pod)
-    (warning,) = _python_memory.output_warnings(pod, {"spec": {"image": "wasm://python-000000000000"}})
-    assert ("leave out zone until" if is_flat else "now turns off zone") in warning
-    assert len([*_python_memory.output_warnings(pod, pod.obj)]) == is_flat
+    (warning,) = _python_memory.output_warnings(pod)
+    assert ("leave out zone until" if is_flat else "driver turns off zone") in warning
     code, kib = deploy(source, memory="128Ki")
     assert Driver(source, code=code, memory=kib << 10).request("GET /describe")["outputs"] == ["zone"]
 
@@ -208,7 +207,7 @@ def test_a_temperature_from_fahrenheit_is_rounded_or_deploy_says_so(deploy, is_f
     (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
     if is_flat:
         _sizing.use_flat_runtime(pod)
-    is_named = any("target_c refuses" in each for each in _python_memory.output_warnings(pod, {}))
+    is_named = any("target_c refuses" in each for each in _python_memory.output_warnings(pod))
     assert (is_rounded, is_named) == (not is_flat, is_flat)
 
 

@@ -313,3 +313,24 @@ def test_the_advised_memory_holds_the_failed_allocation():
         source = f"data = bytearray({size})"
         advised_kib = int(Pod(source, 60 << 10).log[-1].split()[-1].removesuffix("Ki"))
         assert Pod(source, advised_kib << 10).log == []
+
+
+@pytest.mark.parametrize("setting", ["true", ""])
+@pytest.mark.parametrize("place", ["main", "handler", "route"])
+def test_a_setting_lets_callbacks_wait_for_handlers(place, setting):
+    source = """
+        import kube32
+        def work(request=None):
+            once(20)
+            for _ in range(10):
+                time.sleep_ms(6)
+            print(len(seen))
+        kube32.route("/")(work)
+        kube32.route("/seen")(lambda request: len(seen))
+    """
+    pod = Pod(program(source, place), env={"CONFIG_CALLBACKS_WAIT": setting})
+    if place == "route":
+        pod.request("GET /")
+    pod.run(200)
+    assert printed(pod) == ["0" if setting and place != "main" else "1"]
+    assert pod.json("GET /seen") == 1

@@ -37,7 +37,7 @@ def assert_marked(folder, files, *options):
         (f"{folder / name}:{number}: {mark[1]}: ", mark[2])
         for name, text in sorted(files.items())
         for number, line in enumerate(text.splitlines(), 1)
-        if (mark := re.search("# (error|warning): (.*)", line))
+        if (mark := re.search("# (error|warning|note): (.*)", line))
     ]
     done = run("check", write(folder, files), *options)
     lines = done.stdout.splitlines()[:-1]

@@ -1,4 +1,4 @@
-"""Reads the fields `timezone`, `storage` and `files` of a project's devices.yaml."""
+"""Reads the fields `timezone`, `storage`, `files` and `callbacks` of a project's devices.yaml."""
 
 import os
 import reprlib
@@ -24,9 +24,9 @@ _SECRETS = ("secrets.yaml", "secrets.yml")
 
 
 def given_in(folder: Path) -> dict[str, yaml.Node]:
-    """Those of the three fields that the project has."""
+    """Those of these fields that the project has."""
     text = _imports.text_of(folder / DEVICES)
-    keys = [key for key in ("timezone", "storage", "files") if key in text]
+    keys = [key for key in ("timezone", "storage", "files", "callbacks") if key in text]
     found = _imports.top_level(folder / DEVICES) if keys and Project(folder).uses(DEVICES) else {}
     return {key: found[key] for key in keys if key in found}
 
@@ -34,18 +34,26 @@ def given_in(folder: Path) -> dict[str, yaml.Node]:
 def read(folder: Path) -> Settings:
     """Raises CliError."""
     given = given_in(folder)
-    table, storage, files = "", None, {}
+    table, storage, files, callbacks = "", None, {}, ""
     for key, node in given.items():
         try:
             if key == "timezone":
                 table = zones._hex_table_of(reader._zone(node))
             elif key == "storage":
                 storage = _storage(node)
+            elif key == "callbacks":
+                callbacks = _callbacks(node)
             else:
                 files = _files(folder, node)
         except TextError as error:
             _findings.report(CliError(f"{folder / DEVICES}:{error.line or 1}: {error.problem}"))
-    return Settings(table, storage, files)
+    return Settings(table, storage, files, callbacks)
+
+
+def _callbacks(node: yaml.Node) -> str:
+    if node.value not in ("wait", "interrupt"):
+        raise error_at(node, "callbacks must be wait or interrupt")
+    return str(node.value)
 
 
 def _storage(node: yaml.Node) -> bool:

@@ -21,7 +21,7 @@ from kube32.sdk.projects import DEVICES, MANIFEST, Project
 
 FIELD = "defaults"
 EARLIER, CURRENT = "0.4.0", "0.5.0"
-MAX_AGE, UART_WAITS = "max-age-s", "uart-waits"
+MAX_AGE, UART_WAITS, CALLBACKS_WAIT = "max-age-s", "uart-waits", "callbacks-wait"
 
 
 def chosen_in(folder: Path) -> str:
@@ -58,7 +58,17 @@ def has_setting(device: Obj, key: str) -> bool:
 def keep_earlier(obj: Obj, library: Iterable[str]) -> None:
     """Gives a Python Device or workload the label and the settings of 0.4.0. `library` has its modules' paths."""
     obj["metadata"]["labels"] = {**labels_of(obj), NAMES.label_defaults: EARLIER}
-    settings = {UART_WAITS: "true"} if "machine/_uart.py" in library else {}
+    settings: Obj = {UART_WAITS: "true"} if "machine/_uart.py" in library else {}
+    _add_settings(obj, settings if manifests.pod_of(obj) else settings | {MAX_AGE: 0})
+
+
+def let_callbacks_wait(obj: Obj) -> None:
+    """Gives a Python Device or workload the setting with which no callback runs inside a handler."""
+    _add_settings(obj, {CALLBACKS_WAIT: "true"})
+
+
+def _add_settings(obj: Obj, settings: Obj) -> None:
+    """A workload gets them as variables. Those that the object already has stay."""
     if pod := manifests.pod_of(obj):
         for key, value in settings.items():
             if (name := variable_name("CONFIG_", key)) not in manifests.env_names(pod, name_of(obj)):
@@ -66,7 +76,6 @@ def keep_earlier(obj: Obj, library: Iterable[str]) -> None:
                     {"name": name, "value": value}
                 )
     elif isinstance(config := obj["spec"].get("config") or {}, dict):  # the API server refuses any other
-        defaults = {**settings, MAX_AGE: 0}
         obj["spec"]["config"] = config | {
-            key: value for key, value in defaults.items() if not has_setting(obj, key)
+            key: value for key, value in settings.items() if not has_setting(obj, key)
         }

@@ -20,4 +20,5 @@ fields:
         port: {type: integer, minimum: 30000, maximum: 32767, description: Its NodePort. By default the cluster chooses one.}
         node: {type: string, description: Its node. The default is that of the Devices.}
         history: {type: array, items: {type: string}, description: "What it plots, each as DEVICE or DEVICE.READING."}
+  callbacks: {enum: [wait, interrupt], description: Whether a callback of Timer or Pin.irq waits for a Python handler or runs during its sleeps.}
   defaults: {type: string, description: The release whose defaults the project keeps.}

@@ -12,6 +12,12 @@ from pathlib import Path
 from kube32.formats.text_files import TextError
 
 
+class Note(str):
+    """The text of a warning that does not fail `check --strict`, because the project may be right as it is."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True, slots=True)
 class Finding:
     """`text` usually starts with FILE:LINE. If it does not, `place` is where the reader was."""

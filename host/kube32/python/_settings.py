@@ -11,3 +11,5 @@ class Settings:
     storage: bool | None = None
     files: dict[str, bytes] = field(default_factory=dict)
     """The data files, by their paths in the project."""
+    callbacks: str = ""
+    """Either "wait" or "interrupt", or "" if the file does not choose."""

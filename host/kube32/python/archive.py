@@ -73,6 +73,15 @@ def _names_in(annotation: str) -> list[str]:
     return list(_entries_in(annotation))
 
 
+def _module_in(annotation: str, name: str) -> bytes:
+    """The code of one of a plain program's modules. It is empty if that is missing or damaged."""
+    packed = _entries_in(annotation).get(name, b"")[1 + len(name) + 4 :]
+    try:
+        return zlib.decompressobj(wbits=-15).decompress(packed, MODULE_BYTES)
+    except zlib.error:
+        return b""
+
+
 def _without_font(annotation: str) -> str:
     """The same program for a node that has no space for more than ASCII."""
     entries = _entries_in(annotation)

@@ -10,6 +10,7 @@ from kube32.formats import _findings
 from kube32.python import (
     _adapting,
     _boot,
+    _callbacks,
     _compaction,
     _declared,
     _description,
@@ -75,6 +76,13 @@ class Program:
     """Those of a driver, if its source makes them certain."""
     reading_heap_bytes: int = 0
     """The free heap that a driver with many readings needs for them, or 0."""
+    sleeping_handler: str = ""
+    """The file and line of a handler that a callback can interrupt, or ""."""
+
+    @property
+    def has_callbacks(self) -> bool:
+        """Whether it can use `Timer` or `Pin.irq`."""
+        return _callbacks.are_in(self.library)
 
     @property
     def code_bytes(self) -> int:
@@ -166,6 +174,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
+        sleeping_handler=_callbacks.sleeping_handler(trees) if _callbacks.are_in(library) else "",
     )
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
     if _compaction.DRIVER in library and is_parsed:

@@ -13,7 +13,8 @@ DEVICES, RULES = "devices.yaml", "rules.yaml"
 PYTHON, PYTHON_MAIN = "python", "main.py"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
 MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
-_SETTINGS = frozenset({"defaults", "timezone", "storage", "files"})  # these fields need no Devices
+# These fields need no Devices.
+_SETTINGS = frozenset({"callbacks", "defaults", "timezone", "storage", "files"})
 # Each valid file has one of these keys, or an empty list.
 _OWN_KEYS = {
     DEVICES: re.compile(r"""\b(?:driver|kind|defaults)["']?\s*:|\bdevices["']?\s*:\s*\{\s*\}"""),

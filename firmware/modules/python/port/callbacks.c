@@ -12,7 +12,7 @@ enum {
 };
 
 int64_t timer_due_ms[TIMER_KINDS], protected_until_ms;
-bool is_in_callback, is_irq_disabled, is_interrupted, timer_needs_tick;
+bool is_in_callback, is_irq_disabled, is_interrupted, timer_needs_tick, do_callbacks_wait;
 
 bool has_callbacks(void) {
     const mp_obj_t *hooks = MP_STATE_VM(hooks);
@@ -25,6 +25,12 @@ static bool has_resources(void) {
     const bool has_c_stack = mp_cstack_usage() + LEAST_FREE_C_STACK_BYTES <= MP_STATE_THREAD(stack_limit);
     const bool has_frames = mp_pystack_usage() + LEAST_FREE_FRAME_BYTES <= mp_pystack_limit();
     return is_below_tick || (has_c_stack && has_frames && !gc_is_locked());
+}
+
+static bool must_wait_for_handler(void) {
+    const bool is_below_tick = !MP_STATE_THREAD(nlr_top)->prev;
+    const bool is_in_handler = !is_below_tick && !is_in_main();
+    return do_callbacks_wait && (is_in_handler || is_job_holding());
 }
 
 // The interrupted code never gets the exception.
@@ -66,7 +72,8 @@ __attribute__((noinline)) static void run_due(bool includes_timer_handlers, vola
 }
 
 __attribute__((noinline)) bool run_callbacks(bool includes_timer_handlers) {
-    if (!has_callbacks() || is_in_callback || is_irq_disabled || !has_resources()) {
+    if (!has_callbacks() || is_in_callback || is_irq_disabled || must_wait_for_handler() ||
+        !has_resources()) {
         return false;
     }
     const int64_t protected_before = protected_until_ms;

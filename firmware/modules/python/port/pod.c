@@ -196,6 +196,10 @@ static void resume_job(const void *unused) {
 }
 
 static void start_main(const void *unused) {
+    static const char setting[] = "CONFIG_CALLBACKS_WAIT";
+    char first = 0;
+    k32_env_get(setting, sizeof setting - 1, &first, 1);
+    do_callbacks_wait = first == 't';
     running_flags = program_flags();
     erase_crash();
     repl_archive_at = 0;

@@ -105,6 +105,8 @@ extern bool timer_needs_tick;
 
 // No callback starts while one runs, or after disable_irq.
 extern bool is_in_callback, is_irq_disabled;
+// Whether callbacks interrupt only the main program, and wait for handlers and for a driver's reading.
+extern bool do_callbacks_wait;
 // Whether a callback or a timer runs on top of other code.
 extern bool is_interrupted;
 // The running code is not interrupted before this time, which each sleep renews.

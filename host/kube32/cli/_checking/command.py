@@ -31,7 +31,8 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
         findings.append(Finding(failure, is_error=True))
     rows = report.rows_of(findings, folder)
     report.show(rows, result.board, as_json=as_json)
-    return int(any(strict or row.severity == "error" for row in rows))
+    failing = ("error", "warning") if strict else ("error",)
+    return int(any(row.severity in failing for row in rows))
 
 
 def _build(files: Project) -> str:

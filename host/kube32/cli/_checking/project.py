@@ -14,7 +14,16 @@ from kube32.cli._checking.lines import Lines
 from kube32.cli._entity_checks import missing_output
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _board_fit, _environment, _folder, _program, _service_name, capacity, planning
+from kube32.cli.projects import (
+    _board_fit,
+    _environment,
+    _folder,
+    _output_settings,
+    _program,
+    _service_name,
+    capacity,
+    planning,
+)
 from kube32.cli.projects._objects import resource_for, warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
@@ -87,6 +96,8 @@ class _Checker:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
         plan.warnings += _environment.warnings(wanted, self._valid)
+        for obj, code in wanted.python_programs:
+            plan.warnings += _output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
             plan.warnings.append(wanted.page.missing_password)
         for warning in (*wanted.notes, *plan.warnings):

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from kube32.cli.output import print_json
-from kube32.formats._findings import Finding
+from kube32.formats._findings import Finding, Note
 
 _END_OF_PLACE = re.compile(r"(?::([0-9]{1,9}):?|:) ")
 
@@ -36,7 +36,7 @@ def rows_of(findings: Iterable[Finding], folder: Path) -> list[Row]:
 
 
 def _row(finding: Finding, folder: Path) -> Row:
-    severity = "error" if finding.is_error else "warning"
+    severity = "error" if finding.is_error else "note" if isinstance(finding.text, Note) else "warning"
     about_file = finding.text.replace(" is left out: ", ": it is left out: ", 1)
     for text in (finding.text, about_file, f"{finding.place}: {finding.text}"):
         for end in _END_OF_PLACE.finditer(text):
@@ -59,8 +59,9 @@ def show(rows: list[Row], board: str, *, as_json: bool) -> None:
     for row in rows:
         print(row)
     counts = []
-    for severity in ("error", "warning"):
+    for severity in ("error", "warning", "note"):
         count = sum(row.severity == severity for row in rows)
-        counts.append(f"{count} {severity}" if count == 1 else f"{count} {severity}s")
+        if count or severity != "note":
+            counts.append(f"{count} {severity}" if count == 1 else f"{count} {severity}s")
     scope = f" on the board {board}" if board else "; to check a board's pins and limits too, give --board"
     print(", ".join(counts) + scope)

@@ -2,13 +2,14 @@
 
 import copy
 import io
+from collections.abc import Callable
 from contextlib import redirect_stderr
 
 from kube32.cli import device_file, manifests
 from kube32.cli._release_defaults import EARLIER, FIELD, MAX_AGE, has_setting, label_of
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _placement, inventory
+from kube32.cli.projects import _callbacks, _objects, _placement, inventory
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import NAMES
 from kube32.formats._projects import owners_of
@@ -20,6 +21,10 @@ from kube32.sdk.projects import DEVICES
 async def resolved(cluster: Cluster, wanted: Wanted) -> Wanted:
     """The project with the defaults that it has had, unless its files choose. Raises CliError, ApiError."""
     await _check_foreign_files(cluster, wanted)
+    return await _with_stored_callbacks(cluster, await _with_stored_defaults(cluster, wanted))
+
+
+async def _with_stored_defaults(cluster: Cluster, wanted: Wanted) -> Wanted:
     if wanted.defaults or wanted.reread is None:
         return wanted
     stored = await _stored_code(cluster, wanted)
@@ -32,6 +37,26 @@ async def resolved(cluster: Cluster, wanted: Wanted) -> Wanted:
             f"project {wanted.project} keeps the defaults of {EARLIER}, which deployed it; "
             f'to keep them in another cluster too, add "{FIELD}: {EARLIER}" to {DEVICES}'
         )
+    return adopted
+
+
+async def _with_stored_callbacks(cluster: Cluster, wanted: Wanted) -> Wanted:
+    """Callbacks keep waiting for handlers if they do so in the stored program or in a stored Python Device."""
+    if not _callbacks.is_undecided(wanted):
+        return wanted
+    stored = [await _stored_program(cluster, wanted, _callbacks.may_wait)]
+    stored += await _stored_drivers(cluster, wanted)
+    stored = [obj for obj in stored if _code_of(obj) and _callbacks.may_wait(obj)]
+    if not any(map(_callbacks.has_setting, stored)):
+        are_earlier = [await _callbacks.are_handlers_in(cluster, _code_of(obj)) for obj in stored]
+        if not any(are_earlier):
+            return wanted
+        _objects.warn(
+            f"the callbacks of project {wanted.project} keep waiting for its handlers, as in the release that "
+            f'deployed it; to keep that in another cluster too, add "callbacks: wait" to {DEVICES}'
+        )
+    adopted = copy.deepcopy(wanted)
+    _callbacks.make_wait(adopted)
     return adopted
 
 
@@ -50,19 +75,24 @@ def _has_earlier_defaults(obj: Obj) -> bool:
 
 async def _stored_code(cluster: Cluster, wanted: Wanted) -> list[Obj]:
     """The project's Python program or, without one, its Python Devices, which another project may share."""
-    if _code_of(program := await _stored_program(cluster, wanted)):
+    if _code_of(program := await _stored_program(cluster, wanted, _has_earlier_defaults)):
         return [program]
+    return await _stored_drivers(cluster, wanted)
+
+
+async def _stored_drivers(cluster: Cluster, wanted: Wanted) -> list[Obj]:
     devices = [await _objects.stored(cluster, entry.device) for entry in wanted.entries if entry.program]
     return list(filter(_code_of, devices))
 
 
-async def _stored_program(cluster: Cluster, wanted: Wanted) -> Obj:
+async def _stored_program(cluster: Cluster, wanted: Wanted, is_relevant: Callable[[Obj], bool]) -> Obj:
     program = wanted.program
     if program is None or program.script is None:
         return {}
     if program.folder_name:
         deployments = await inventory._if_allowed(cluster, "Deployment", cluster.namespace) or []
-        if any(map(_has_earlier_defaults, deployments)):  # only then is the exact name worth its requests
+        # Only then is the exact name worth its requests.
+        if any(_code_of(each) and is_relevant(each) for each in deployments):
             named = copy.deepcopy(wanted)
             found = await inventory.read(cluster, needs_devices=False)
             await _placement.name_program(cluster, named, found)

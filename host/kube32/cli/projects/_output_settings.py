@@ -1,6 +1,6 @@
-"""Finds the values of max-on-s, initial and restore with which a Python driver cannot start."""
+"""Finds the values of max-on-s, initial and restore with which a Python driver cannot start, and a missing restore."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -76,3 +76,18 @@ def _in_flags(config: dict[str, str], keys: dict[str, str]) -> Iterator[tuple[st
             yield key, f"{key} is {quoted(config[key])}; write true or false"
         elif setting == "initial" and config[key] in _TRUE and _LIMIT in keys:
             yield key, f"{key} must be false for an output with {keys[_LIMIT]}; remove one of them"
+
+
+def start_notes(device: Obj, declared: Sequence[str]) -> list[str]:
+    """Names the `declared` outputs on a bus that a driver's start turns off, until `restore` is set either way."""
+    spec = spec_of(device)
+    config = spec["config"] if isinstance(spec.get("config"), dict) else {}
+    keys = {setting_key(str(key)) for key in config}
+    names = [name for name in declared if name != "on" and setting_key(f"{name}.restore") not in keys]
+    if not names or not spec.keys() & {"i2c", "uart"} or keys & {"restore", "all-restore"}:
+        return []
+    note = (
+        f"device/{name_of(device)}: each start of its driver turns off {', '.join(names)}, unless it has called "
+        "state.load or that is a door; set restore: true in its config to keep the levels, or restore: false"
+    )
+    return [_findings.Note(note)]

@@ -6,17 +6,15 @@ from collections.abc import AsyncIterator, Iterator
 from kube32.cli import _delivery
 from kube32.cli.cluster import Cluster
 from kube32.cli.memory import quantity
-from kube32.cli.projects import _objects, capacity
+from kube32.cli.projects import _objects, _output_settings, capacity
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Plan
 from kube32.cli.python import _sizing, installing
 from kube32.cli.python._sizing import PythonPod
-from kube32.contract.devices import setting_key
 from kube32.controllers.load import Load
 from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import reasons_against
-from kube32.formats._programs import is_constants_runtime
-from kube32.formats.objects import Obj, is_deleting, is_finished, name_of, node_of, spec_of
+from kube32.formats.objects import Obj, is_deleting, is_finished, name_of, node_of
 from kube32.python import _limits
 
 
@@ -35,7 +33,7 @@ async def choose_runtime(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             )
     for pod in pods:
         if pod.is_device:
-            plan.warnings += output_warnings(pod, plan.inventory.devices.get(name_of(pod.obj), {}))
+            plan.warnings += output_warnings(pod)
         if (usable := _limits.usable_bytes(pod.limit)) < pod.limit:
             plan.warnings.append(
                 f"{_objects.short_title(pod.obj)} can use only {quantity(usable)} of its {quantity(pod.limit)} "
@@ -43,9 +41,9 @@ async def choose_runtime(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             )
 
 
-def output_warnings(pod: PythonPod, before: Obj) -> Iterator[str]:
-    """What a driver's runtime means for its declared outputs. `before` is the stored Device, or {}."""
-    title, spec = f"device/{name_of(pod.obj)}", spec_of(pod.obj)
+def output_warnings(pod: PythonPod) -> Iterator[str]:
+    """What a driver's runtime means for its declared outputs."""
+    title = f"device/{name_of(pod.obj)}"
     if _sizing.has_basic_library(pod):
         enough = quantity(_limits.flat_default(pod.program, is_device=True))
         remedy = f"until you update the nodes, or give it memory: {enough}"
@@ -57,21 +55,8 @@ def output_warnings(pod: PythonPod, before: Obj) -> Iterator[str]:
                 f"{title}: {name} refuses fractions {remedy}; "
                 "Home Assistant sends them after converting a unit, unless the entity has a step"
             )
-        return
-    image = spec_of(before).get("image", spec["image"])
-    is_upgraded = image != spec["image"] and not is_constants_runtime(image)
-    config = spec["config"] if isinstance(spec.get("config"), dict) else {}
-    keys = {setting_key(str(key)) for key in config}
-    names = [
-        name
-        for name in pod.program.declared_outputs
-        if name != "on" and setting_key(f"{name}.restore") not in keys
-    ]
-    if is_upgraded and names and spec.keys() & {"i2c", "uart"} and not keys & {"restore", "all-restore"}:
-        yield (
-            f"{title}: each start of its driver now turns off {', '.join(names)}, unless it has called state.load "
-            "or that is a door; to keep the levels, set restore: true"
-        )
+    else:
+        yield from _output_settings.start_notes(pod.obj, pod.program.declared_outputs)
 
 
 async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[list[Obj]]:

@@ -8,6 +8,7 @@ import orjson
 
 from kube32.cli import _project_settings
 from kube32.cli.errors import CliError
+from kube32.cli.projects import _callbacks
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import NAMES
 from kube32.contract.devices import DESCRIPTIONS
@@ -52,6 +53,7 @@ def apply(wanted: Wanted, folder: Path) -> None:
         wanted.notes += dict.fromkeys(_about_opens(wanted, folder))
     if not _findings.error_count():  # a faulty part may use any file
         wanted.notes += _about_files(wanted, folder, places)
+    wanted.notes += _callbacks.notes(wanted)
     _set_displays(wanted, folder)
 
 
@@ -100,6 +102,8 @@ def _about_files(wanted: Wanted, folder: Path, places: dict[str, str]) -> Iterat
         yield from _volumes.left_out(folder, [program for _, program in programs])
     if "files" in places and not programs:
         yield f"{places['files']}: files has no effect, because the project has no Python code; remove it"
+    if "callbacks" in places and not programs:
+        yield f"{places['callbacks']}: callbacks has no effect, because the project has no Python code; remove it"
     has_app = any(obj["kind"] != "Device" or program.settings.storage is False for obj, program in programs)
     if "storage" in places and not has_app:
         yield f"{places['storage']}: storage has no effect, because the project has no Python program; remove it"

@@ -44,6 +44,8 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     run_program(device, program := installing.read(folder / driver, defaults, folder))
     if defaults == _release_defaults.EARLIER:
         _release_defaults.keep_earlier(device, program.library)
+    if program.has_callbacks and program.settings.callbacks == "wait":
+        _release_defaults.let_callbacks_wait(device)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     for warning in _wiring.warnings(device, program.needs):
         warn(warning)

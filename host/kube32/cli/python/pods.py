@@ -44,6 +44,8 @@ class Script:
             raise CliError("--embed does not apply to Python: all programs share one runtime")
         if self.defaults == _release_defaults.EARLIER:
             _release_defaults.keep_earlier(plan.main, self.program.library)
+        if self.program.has_callbacks and self.program.settings.callbacks == "wait":
+            _release_defaults.let_callbacks_wait(plan.main)
         if (pod := manifests.pod_of(plan.main)) is None:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
             devices.run_program(plan.main, self.program)
