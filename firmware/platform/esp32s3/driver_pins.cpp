@@ -115,32 +115,36 @@ class PinDriver final : public hardware::Pins {
         return value;
     }
 
-    int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override {
+    int32_t set_pwm(uint32_t output, uint32_t timer, uint32_t pin, uint32_t hz, uint32_t duty) override {
         const uint32_t bits = std::min(most_duty_bits, ledc_find_suitable_duty_resolution(apb_hz, hz));
         ledc_channel_config_t channel{};
         channel.gpio_num = int(pin);
         channel.speed_mode = LEDC_LOW_SPEED_MODE;
         channel.channel = ledc_channel_t(output);
-        channel.timer_sel = ledc_timer_t(output);
+        channel.timer_sel = ledc_timer_t(timer);
         channel.duty = ((duty << bits) + hardware::pwm_max_duty / 2) / hardware::pwm_max_duty;
         esp_err_t error = ESP_OK;
-        if (hz != pwm_hz_[output]) { // this restarts the period, which a servo would notice
-            ledc_timer_config_t timer{};
-            timer.speed_mode = channel.speed_mode;
-            timer.duty_resolution = ledc_timer_bit_t(bits);
-            timer.timer_num = channel.timer_sel;
-            timer.freq_hz = hz;
-            timer.clk_cfg = LEDC_USE_APB_CLK;
-            error = ledc_timer_config(&timer);
+        if (hz != timer_hz_[timer]) { // this restarts the period, which a servo would notice
+            ledc_timer_config_t config{};
+            config.speed_mode = channel.speed_mode;
+            config.duty_resolution = ledc_timer_bit_t(bits);
+            config.timer_num = channel.timer_sel;
+            config.freq_hz = hz;
+            config.clk_cfg = LEDC_USE_APB_CLK;
+            error = ledc_timer_config(&config);
+            timer_hz_[timer] = error == ESP_OK ? hz : 0;
         }
-        if (error == ESP_OK && pwm_hz_[output] == 0) {
+        if (error == ESP_OK && pwm_pins_[output] == 0) {
             error = ledc_channel_config(&channel);
         } else if (error == ESP_OK) {
             ledc_set_duty(channel.speed_mode, channel.channel, channel.duty);
+            if (timer != pwm_timers_[output]) {
+                ledc_bind_channel_timer(channel.speed_mode, channel.channel, channel.timer_sel);
+            }
             error = ledc_update_duty(channel.speed_mode, channel.channel);
         }
         if (error == ESP_OK) {
-            pwm_hz_[output] = hz;
+            pwm_timers_[output] = uint8_t(timer);
             pwm_pins_[output] = pin + 1;
         }
         return abi_error(error);
@@ -148,7 +152,7 @@ class PinDriver final : public hardware::Pins {
     void stop_pwm(uint32_t output, uint32_t pin) override {
         ledc_stop(LEDC_LOW_SPEED_MODE, ledc_channel_t(output), 0);
         esp_gpio_revoke(hardware::bit(pin)); // LEDC never ends its reservation
-        pwm_hz_[output] = pwm_pins_[output] = 0;
+        pwm_pins_[output] = 0;
     }
     void force(uint32_t pin, bool level) override {
         gpio_set_level(gpio_num_t(pin), level);
@@ -209,7 +213,8 @@ class PinDriver final : public hardware::Pins {
     }
 
   private:
-    std::array<uint32_t, hardware::pwm_outputs> pwm_hz_{};
+    std::array<uint32_t, hardware::pwm_timers> timer_hz_{};
+    std::array<uint8_t, hardware::pwm_outputs> pwm_timers_{};
     std::array<std::atomic<uint32_t>, hardware::pwm_outputs> pwm_pins_{}; // the pin plus 1, or 0
     adc_oneshot_unit_handle_t adc_ = nullptr;
     adc_cali_handle_t calibration_ = nullptr;

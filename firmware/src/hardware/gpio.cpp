@@ -61,6 +61,28 @@ Gpio::Pwm *Gpio::pwm(int32_t pin) {
     return nullptr;
 }
 
+std::optional<uint8_t> Gpio::timer_for(const Pwm &output, uint32_t hz) const {
+    Bits used = 0;
+    for (const Pwm &other : pwm_) {
+        if (&other == &output || other.hz == 0) {
+            continue;
+        }
+        if (other.hz == hz) {
+            return other.timer;
+        }
+        used |= bit(other.timer);
+    }
+    if (!contains(used, output.timer)) {
+        return output.timer;
+    }
+    for (uint8_t timer = 0; timer < pwm_timers; timer++) {
+        if (!contains(used, timer)) {
+            return timer;
+        }
+    }
+    return std::nullopt;
+}
+
 int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
     if (hz < pwm_min_hz || hz > pwm_max_hz || duty > pwm_max_duty) {
         return abi::K32_ERR_INVAL;
@@ -69,9 +91,14 @@ int32_t Gpio::set_pwm(uint32_t pin, uint32_t hz, uint32_t duty) {
     if (output == nullptr && (output = pwm(-1)) == nullptr) {
         return abi::K32_ERR_BUSY;
     }
-    const int32_t error = pins_->set_pwm(uint32_t(output - pwm_.data()), pin, hz, duty);
+    const std::optional<uint8_t> timer = timer_for(*output, hz);
+    if (!timer) {
+        return abi::K32_ERR_BUSY;
+    }
+    const int32_t error = pins_->set_pwm(uint32_t(output - pwm_.data()), *timer, pin, hz, duty);
     if (error == 0) {
-        *output = {int32_t(pin), hz, duty};
+        static_assert(pwm_max_duty <= UINT16_MAX);
+        *output = {int8_t(pin), *timer, uint16_t(duty), hz};
         end_interrupts(pin);
     }
     return error;

@@ -8,8 +8,10 @@ namespace kube32::hardware {
 class Gpio {
   public:
     struct Pwm {
-        int32_t pin = -1;
-        uint32_t hz = 0, duty = 0;
+        int8_t pin = -1;
+        uint8_t timer = 0;
+        uint16_t duty = 0;
+        uint32_t hz = 0; // 0 while it is unused
     };
 
     Gpio(const Layout &layout, Pins *pins) : layout_(layout), pins_(pins) {}
@@ -53,6 +55,8 @@ class Gpio {
         // of `changes` is the level.
         uint32_t changes = 0, caught_up_ms = 0;
     };
+    // The timer of the other outputs with this frequency, or else one that no other output uses.
+    std::optional<uint8_t> timer_for(const Pwm &output, uint32_t hz) const;
     Counter *counter(int32_t pin, uint32_t first = 0, uint32_t end = counter_units);
     int32_t open(Counter *unused, uint32_t pin, bool active, uint32_t min_us);
     uint32_t unit_of(const Counter *used) const { return uint32_t(used - counters_.data()); }

@@ -19,7 +19,8 @@ struct ForcedPins final : hardware::Pins {
     int32_t shift_in(uint32_t /*clock*/, uint32_t /*data*/, uint32_t /*bits*/, bool /*when_low*/) override {
         return 0;
     }
-    int32_t set_pwm(uint32_t /*output*/, uint32_t /*pin*/, uint32_t /*hz*/, uint32_t /*duty*/) override {
+    int32_t set_pwm(uint32_t /*output*/, uint32_t /*timer*/, uint32_t /*pin*/, uint32_t /*hz*/,
+                    uint32_t /*duty*/) override {
         return 0;
     }
     void stop_pwm(uint32_t /*output*/, uint32_t /*pin*/) override {}

@@ -20,7 +20,8 @@ limits:
   adc_full_scale_mv: 3100    # at 12 dB
   battery_empty_mv: 3300
   battery_mv_per_percent: 8
-  pwm_outputs: 4             # each has its own timer
+  pwm_outputs: 8
+  pwm_timers: 4              # outputs of the same frequency share one
   pwm_min_hz: 10
   pwm_max_hz: 100000
   pwm_max_duty: 65535

@@ -215,10 +215,9 @@ class Calls:
             or duty > HARDWARE_LIMITS.pwm_max_duty
         ):
             return INVALID
-        if (
-            sum(number == pin or bool(other.pwm) for number, other in self._board.pins.items())
-            > HARDWARE_LIMITS.pwm_outputs
-        ):
+        others = [other.pwm[0] for number, other in self._board.pins.items() if other.pwm and number != pin]
+        # Outputs of the same frequency share a timer.
+        if len(others) >= HARDWARE_LIMITS.pwm_outputs or len({hz, *others}) > HARDWARE_LIMITS.pwm_timers:
             return BUSY
         self._board.pins[pin].advance(self._board.now_us)
         self._board.pins[pin].pwm = hz, duty

@@ -12,6 +12,7 @@ from tests.e2e.support.devkit import Devkit
 pytestmark = pytest.mark.parametrize("node", ["firmware", "simulator"])
 PODS = "/api/v1/namespaces/default/pods"
 OUTPUT = 1
+BUSY = -16
 # Outputs PWM on GPIO 2, and ends when GPIO 1 is high.
 PULSE = """(module
   (import "env" "k32_pwm_set" (func $pwm (param i32 i32 i32) (result i32)))
@@ -117,6 +118,36 @@ def test_a_container_that_ends_resets_only_its_own_outputs(bench):
     bench.drive()
     bench.cluster.until("its end", lambda: "terminated" in bench.containers()["pulse"]["state"])
     assert bench.pins() == ["output", "input"]
+
+
+def test_eight_pwm_outputs_share_four_timers(bench):
+    pins, ninth = (1, 2, 4, 5, 6, 7, 15, 16), 17
+    bench.start([f"gpio-{pin}" for pin in (*pins, ninth)])
+    wanted = {}
+
+    def set_pwm(pin, hz, result=0):
+        assert bench.call("k32_pwm_set", pin, hz, 1000 + pin) == result
+        if result == 0:
+            wanted[pin] = (hz, 1000 + pin)
+        state = bench.world.json("GET", bench.hardware)
+        assert {row["pin"]: (row["hz"], row["duty"]) for row in state["pins"] if "hz" in row} == wanted
+        assert not state["warnings"]  # the firmware's model warns if a timer changes under another output
+
+    for pin in pins:
+        set_pwm(pin, 1000)
+    set_pwm(ninth, 1000, BUSY)
+    for pin, hz in ((1, 50), (2, 200), (4, 25000), (5, 50)):
+        set_pwm(pin, hz)
+    set_pwm(1, 60, BUSY)  # it shares its timer, and no other is free
+    set_pwm(2, 300)  # it has its timer to itself
+    set_pwm(2, 50)
+    set_pwm(6, 400)
+    for pin in pins[4:]:
+        assert bench.call("esp32_gpio_write", pin, 0) == 0
+        del wanted[pin]
+    for hz in (10, 20, 30, 40, 40, 40, 40, 40, 11, 12, 13, 14):  # four outputs can have any frequencies
+        pins = (*pins[1:4], pins[0])
+        set_pwm(pins[0], hz)
 
 
 def test_a_write_ends_pwm(bench):

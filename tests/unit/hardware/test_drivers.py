@@ -317,7 +317,7 @@ def test_a_light_publishes_that_its_state_was_not_saved():
 def test_a_light_follows_its_settings_and_waits_for_a_pwm_output():
     rig = Rig("light", active="low", curve="linear", initial="true", brightness_pct=25, frequency_hz=200)
     for pin in (2, 3, 4, 5):
-        rig.board.pins[pin].pwm = (50, 1)
+        rig.board.pins[pin].pwm = (50 + pin, 1)
     assert "all PWM outputs" in rig.tick()
     rig.board.pins[5].pwm = None
     assert (rig.tick(), rig.board.pins[1].pwm) == ({"on": True, "brightness_pct": 25}, (200, 49152))

@@ -27,7 +27,8 @@ class Pins {
     virtual void delay_us(uint32_t us) = 0;
     // As k32_shift_in.
     virtual int32_t shift_in(uint32_t clock, uint32_t data, uint32_t bits, bool when_low) = 0;
-    virtual int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) = 0;
+    // Gives `timer` the frequency and connects the output to it. All outputs of a timer have its frequency.
+    virtual int32_t set_pwm(uint32_t output, uint32_t timer, uint32_t pin, uint32_t hz, uint32_t duty) = 0;
     virtual void stop_pwm(uint32_t output, uint32_t pin) = 0;
     // Gives an output a steady level, also one with PWM. It is the only function that another task may call.
     virtual void force(uint32_t pin, bool level) = 0;

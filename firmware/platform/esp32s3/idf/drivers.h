@@ -89,6 +89,7 @@ struct ledc_channel_config_t {
 uint32_t ledc_find_suitable_duty_resolution(uint32_t clock_hz, uint32_t hz);
 esp_err_t ledc_timer_config(const ledc_timer_config_t *config);
 esp_err_t ledc_channel_config(const ledc_channel_config_t *config);
+esp_err_t ledc_bind_channel_timer(int mode, ledc_channel_t channel, ledc_timer_t timer);
 esp_err_t ledc_set_duty(int mode, ledc_channel_t channel, uint32_t duty);
 esp_err_t ledc_update_duty(int mode, ledc_channel_t channel);
 esp_err_t ledc_stop(int mode, ledc_channel_t channel, uint32_t level);

@@ -172,7 +172,7 @@ async def cardputer_adv(s: Session) -> None:
 
 @scenario(disruptive=True)
 async def plain_led(s: Session) -> None:
-    """It shows that the node is Ready until a pod takes it, and has one color. PWM outputs are limited."""
+    """It shows that the node is Ready until a pod takes it, and has one color. PWM timers are limited."""
     b = await _temporary_board(s, "xiao-s3")
     await s.until("the status LED", b.remote.state, lambda state: state["led"]["color"] == "#ffffff")
     pins = b.layout.free[:7]
@@ -180,8 +180,10 @@ async def plain_led(s: Session) -> None:
     for color, shown in ((0, "#000000"), (0x000100, "#ffffff")):
         await b.expect(0, "a", "k32_led_set", 0, color)
         s.expect("color", (await b.remote.state())["led"]["color"], shown)
-    for function, arguments in (("k32_pwm_set", (50, 1)), ("k32_pulse_count", (0, 0, BUFFER))):
-        results = [await b.call("a", function, pin, *arguments) for pin in pins]
+    frequencies = {pin: (50 + pin, 1) for pin in pins}  # each needs its own timer
+    counters = dict.fromkeys(pins, (0, 0, BUFFER))
+    for function, arguments in (("k32_pwm_set", frequencies), ("k32_pulse_count", counters)):
+        results = [await b.call("a", function, pin, *arguments[pin]) for pin in pins]
         s.expect(f"{function} on the first and the last pin", (results[0], results[-1]), (0, BUSY))
         s.observe(function, results)
         for pin in pins:

@@ -250,21 +250,30 @@ bool Wires::read(uint32_t pin) {
     return found;
 }
 
-int32_t Wires::set_pwm(uint32_t output, uint32_t pin, uint32_t, uint32_t duty) {
-    check_drivable(pin);
-    if (!pwm_timers_.at(output)) {
-        attach(int32_t(pin), "PWM");
-    } else if (pwm_timers_[output] != pin) {
-        warn("two pins share a PWM timer");
+int32_t Wires::set_pwm(uint32_t output, uint32_t timer, uint32_t pin, uint32_t hz, uint32_t duty) {
+    if (timer >= pwm_timers) {
+        return abi::K32_ERR_INVAL;
     }
-    pwm_timers_[output] = pin;
+    check_drivable(pin);
+    std::optional<PwmOutput> &own = pwm_outputs_.at(output);
+    if (!own) {
+        attach(int32_t(pin), "PWM");
+    } else if (own->pin != pin) {
+        warn("two pins share a PWM output");
+    }
+    own = {pin, timer, hz};
+    for (const std::optional<PwmOutput> &other : pwm_outputs_) {
+        if (other && other->timer == timer && other->hz != hz) {
+            warn("a shared PWM timer has changed the frequency of another output");
+        }
+    }
     pins[pin].duty = duty;
     update_probe(pin);
     return 0;
 }
 
 void Wires::stop_pwm(uint32_t output, uint32_t pin) {
-    pwm_timers_.at(output).reset();
+    pwm_outputs_.at(output).reset();
     pins.at(pin).duty.reset();
     attach(int32_t(pin), nullptr);
 }

@@ -68,7 +68,7 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     bool read(uint32_t pin) override;
     void delay_us(uint32_t us) override { settled_us += us; }
     int32_t shift_in(uint32_t clock, uint32_t data, uint32_t bits, bool when_low) override;
-    int32_t set_pwm(uint32_t output, uint32_t pin, uint32_t hz, uint32_t duty) override;
+    int32_t set_pwm(uint32_t output, uint32_t timer, uint32_t pin, uint32_t hz, uint32_t duty) override;
     void stop_pwm(uint32_t output, uint32_t pin) override;
     void force(uint32_t pin, bool level) override;
     int32_t open_counter(uint32_t unit, uint32_t pin, bool active, uint32_t min_us) override;
@@ -107,7 +107,10 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
 
     Bits drivable_ = 0, analog_ = 0;
     Bits driven_ = 0; // the pins that have had a train
-    std::array<std::optional<uint32_t>, 4> pwm_timers_;
+    struct PwmOutput {
+        uint32_t pin = 0, timer = 0, hz = 0;
+    };
+    std::array<std::optional<PwmOutput>, pwm_outputs> pwm_outputs_;
     DriverMemory adc_memory_ = driver_memory(), interrupt_memory_ = driver_memory();
 };
 
