@@ -27,6 +27,8 @@ struct Options {
     bool any_ingress_port = false;    // if that one is in use
     std::optional<uint16_t> pod_port; // where programs on this machine ask for pods by name
     uint64_t memory_bytes = limits::node_memory_bytes;
+    uint64_t memory_floor_bytes = 0; // see kubelet::Options
+    uint32_t cluster_pods = 0;
     uint32_t pods = limits::node_pods;
     std::map<std::string, std::string> labels;
     std::string operating_system;

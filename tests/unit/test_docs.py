@@ -27,6 +27,8 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_rules_program,
     NAMES.ann_rules_spec,
     NAMES.ann_interp_mops,
+    NAMES.ann_memory_floor,
+    NAMES.ann_cluster_pods,
     NAMES.ann_stored_programs,
     NAMES.ann_constant_segments,
     NAMES.ann_firmware_board,

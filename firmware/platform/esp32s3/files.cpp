@@ -128,6 +128,10 @@ uint64_t free_file_bytes() {
     return files ? files->free_bytes() : 0;
 }
 
+std::optional<std::vector<uint64_t>> free_file_gaps() {
+    return files ? files->gaps() : std::vector<uint64_t>();
+}
+
 bool others_make_room() {
     return false; // what could go has gone
 }

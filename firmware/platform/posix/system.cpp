@@ -149,6 +149,10 @@ uint64_t free_file_bytes() {
     return mounted() ? mounted()->free_bytes() : UINT64_MAX;
 }
 
+std::optional<std::vector<uint64_t>> free_file_gaps() {
+    return mounted() ? std::optional(mounted()->gaps()) : std::nullopt;
+}
+
 bool others_make_room() {
     return mounted() == nullptr;
 }

@@ -233,6 +233,20 @@ uint64_t FlashFiles::free_bytes() const {
     return uint64_t(largest_gap(Use::taken).sectors) * space_.geometry().sector_bytes;
 }
 
+std::vector<uint64_t> FlashFiles::gaps() const {
+    std::vector<uint64_t> found;
+    for (size_t at = 0; at < sectors_.size(); at++) {
+        if (sectors_[at] >= Use::taken) {
+            continue;
+        }
+        if (at == 0 || sectors_[at - 1] >= Use::taken) {
+            found.push_back(0);
+        }
+        found.back() += space_.geometry().sector_bytes;
+    }
+    return found;
+}
+
 // Deletes the cached file in this sector. Its record goes before any of its sectors is erased.
 Error FlashFiles::evict(uint32_t sector) {
     for (const Found &file : below(cache_folder)) {

@@ -68,8 +68,8 @@ TEST_CASE("BUDGET takes a size within its range, and only on a control plane") {
     Devkit board;
     CHECK(board.answers("BUDGET:512Ki", "only a control plane"));
     board.kept["role"] = "control-plane";
-    for (const char *wrong : {"BUDGET:513Ki", "BUDGET:278Ki", "BUDGET:512", "BUDGET:-300Ki", "BUDGET:all"}) {
-        CHECK_MESSAGE(board.answers(wrong, "from 279Ki to 512Ki"), wrong);
+    for (const char *wrong : {"BUDGET:1287Ki", "BUDGET:278Ki", "BUDGET:512", "BUDGET:-300Ki", "BUDGET:all"}) {
+        CHECK_MESSAGE(board.answers(wrong, "from 279Ki to 1286Ki"), wrong);
     }
     CHECK(board.answers("BUDGET:512Ki", "K32_OK"));
     CHECK(node::pod_budget(board).value_or(0) == 512 * 1024);

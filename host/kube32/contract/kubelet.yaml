@@ -71,7 +71,8 @@ endpoints:
     refusals: [NotFound]
   # limits: the most that the node restores, by field of a footprint. freeBytes: memory left for pods. pods: what each NAMESPACE/NAME has
   # of it. assets: images whose files the node has. A node with a fixed pool adds podOverheadBytes, and largestBytes if the pool can
-  # fragment. A node that counts modules as pod memory adds modules, the digests that it counts already.
+  # fragment. A node that counts modules as pod memory adds modules, the digests that it counts already. A node with hardware adds
+  # pwmOutputs and pwmTimers (4 and 4 if they are missing), and one that saves its pods in flash adds flashFreeBytes.
   capacity:
     methods: [GET]
     path: []
@@ -110,6 +111,7 @@ endpoints:
     parameters:
       sha256:  "of the image, in hex: nothing is written without it, and nothing else is started"
       version: "of the image, for people"
+      restart: "pods that are not saved and restart without their state, as NAMESPACE/NAME with commas between them"
     refusals: [BadRequest, Forbidden, NotFound, Conflict, RequestEntityTooLarge, InsufficientStorage]
 
 # Requests to `proxy` and `events` may have the header X-Kube32-Generation, a decimal number. The kubelet refuses one whose number is 0 or

@@ -129,6 +129,8 @@ class Constants(Mapping[str, int]):
     """20000: a worker that is stopped waits so long at most for its pods to leave"""
     save_room_ms: Final[int]
     """60000: a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"""
+    pod_saved_overhead_bytes: Final[int]
+    """16384: flash that a container saved for a reboot takes beside its memory, configuration and files"""
     module_constants_address: Final[int]
     """4294901760: lowest address of a constant segment, which lies in the last page of the address space"""
     board_node_heap_bytes: Final[int]
@@ -156,9 +158,17 @@ class Constants(Mapping[str, int]):
     cluster_own_pods: Final[int]
     """20: pods on the control plane's own node"""
     cluster_own_memory_bytes: Final[int]
-    """285696: pod budget of that node: four pods of 64 KiB"""
+    """285696: floor of that node's pod budget, which shrinks as the cluster grows: four pods of 64 KiB"""
+    cluster_own_memory_start_bytes: Final[int]
+    """1054720: that budget after a boot: 1 MiB and the overhead of one pod"""
     cluster_own_memory_max_bytes: Final[int]
-    """524288: largest pod budget that the console setting BUDGET gives that node"""
+    """1316864: largest floor that the console setting BUDGET gives that node: one pod of 1,280 KiB"""
+    cluster_own_memory_safe_bytes: Final[int]
+    """524288: with a floor above this, the control plane always keeps cluster_client_heap_bytes free"""
+    cluster_free_heap_bytes: Final[int]
+    """262144: while less of the heap is free, that budget gives up what no pod needs"""
+    cluster_client_heap_bytes: Final[int]
+    """114688: heap that new objects leave for watches and kubectl, beside the reserve, while pods hold more than the floor"""
     cluster_objects: Final[int]
     """500: stored objects, without Events and Leases"""
     cluster_events: Final[int]
@@ -654,6 +664,7 @@ class Limits(Constants):
         node_offline_start_ms: int = ...,
         node_leave_ms: int = ...,
         save_room_ms: int = ...,
+        pod_saved_overhead_bytes: int = ...,
         module_constants_address: int = ...,
         board_node_heap_bytes: int = ...,
         board_config_bytes: int = ...,
@@ -668,7 +679,11 @@ class Limits(Constants):
         cluster_pods: int = ...,
         cluster_own_pods: int = ...,
         cluster_own_memory_bytes: int = ...,
+        cluster_own_memory_start_bytes: int = ...,
         cluster_own_memory_max_bytes: int = ...,
+        cluster_own_memory_safe_bytes: int = ...,
+        cluster_free_heap_bytes: int = ...,
+        cluster_client_heap_bytes: int = ...,
         cluster_objects: int = ...,
         cluster_events: int = ...,
         cluster_volatile_bytes: int = ...,

@@ -70,6 +70,7 @@ constants:
   node_offline_start_ms:      {value: 10000, note: "a worker that has not joined this long after its start runs the pods that need no control plane"}
   node_leave_ms:              {value: 20000, note: "a worker that is stopped waits so long at most for its pods to leave"}
   save_room_ms:               {value: 60000, note: "a node that stops waits so long for somebody to make room on a full disk: without it its pods lose their state"}
+  pod_saved_overhead_bytes:   {value: 16384, note: "flash that a container saved for a reboot takes beside its memory, configuration and files"}
   module_constants_address:   {value: 4294901760, note: "lowest address of a constant segment, which lies in the last page of the address space"}
   board_node_heap_bytes:      {value: 126976, note: "heap that a board without PSRAM keeps beside its pod budget: the node, the interpreter's stack, logs and the reserve"}
   board_config_bytes:         {value: 4096, note: "JSON of a Secret or ConfigMap that such a board loads even when it is full; a larger one gets a warning"}
@@ -84,8 +85,12 @@ constants:
   cluster_nodes:              {value: 5, note: "nodes, including the control plane"}
   cluster_pods:               {value: 32, note: "pods"}
   cluster_own_pods:           {value: 20, note: "pods on the control plane's own node"}
-  cluster_own_memory_bytes:   {value: 285696, note: "pod budget of that node: four pods of 64 KiB"}
-  cluster_own_memory_max_bytes: {value: 524288, note: "largest pod budget that the console setting BUDGET gives that node"}
+  cluster_own_memory_bytes:   {value: 285696, note: "floor of that node's pod budget, which shrinks as the cluster grows: four pods of 64 KiB"}
+  cluster_own_memory_start_bytes: {value: 1054720, note: "that budget after a boot: 1 MiB and the overhead of one pod"}
+  cluster_own_memory_max_bytes: {value: 1316864, note: "largest floor that the console setting BUDGET gives that node: one pod of 1,280 KiB"}
+  cluster_own_memory_safe_bytes: {value: 524288, note: "with a floor above this, the control plane always keeps cluster_client_heap_bytes free"}
+  cluster_free_heap_bytes:    {value: 262144, note: "while less of the heap is free, that budget gives up what no pod needs"}
+  cluster_client_heap_bytes:  {value: 114688, note: "heap that new objects leave for watches and kubectl, beside the reserve, while pods hold more than the floor"}
   cluster_objects:            {value: 500, note: "stored objects, without Events and Leases"}
   cluster_events:             {value: 100, note: "Events; the oldest are dropped first"}
   cluster_volatile_bytes:     {value: 98304, note: "total size of Events and Leases"}

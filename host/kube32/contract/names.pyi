@@ -52,6 +52,8 @@ class Names:
     ann_empty_dir: Final = "kube32.io/empty-dir"
     ann_keep: Final = "kube32.io/keep"
     ann_interp_mops: Final = "kube32.io/interp-mops"
+    ann_memory_floor: Final = "kube32.io/memory-floor"
+    ann_cluster_pods: Final = "kube32.io/cluster-pods"
     ann_firmware_kind: Final = "kube32.io/firmware-kind"
     ann_firmware_board: Final = "kube32.io/firmware-board"
     ann_firmware_slot: Final = "kube32.io/firmware-slot"

@@ -226,6 +226,8 @@ class Capacity:
         """exceeded the control plane's capacity: it holds at most {limit} {what}"""
     def memory(self) -> str:
         """the control plane is low on memory; try again in 1 s"""
+    def memory_of_pods(self, *, held: object, pods: object) -> str:
+        """the control plane is low on memory, because the pods of its own node hold {held} KiB; delete objects, or delete or move a pod (the largest: {pods})"""
     def pod_collected(self, *, pod: object) -> str:
         """the finished pod {pod} was deleted, because the control plane is at its capacity"""
 
@@ -438,6 +440,12 @@ class Fit:
         """bytes in a pending event"""
     def flash(self, *, needed: object, node: object, free: object) -> str:
         """saving the pods needs {needed} bytes, but node {node} has {free} bytes of flash free; drain it first"""
+    def flash_restart(self, *, options: object) -> str:
+        """, or let the update restart pods without their state: {options}"""
+    def restart_unknown(self, *, pod: object, node: object) -> str:
+        """cannot restart pod {pod} with the update, because it is not on node {node}"""
+    def restarted(self) -> str:
+        """the update named it with --restart"""
     def update_memory(self, *, node: object) -> str:
         """node {node} has too little free memory for an update; delete a pod or drain the node, then retry"""
 

@@ -30,6 +30,8 @@ struct Options {
     // Where programs on this machine ask for pods by name; nowhere without one, 0: any.
     std::optional<uint16_t> pod_port;
     uint64_t memory_bytes = 0;
+    uint64_t memory_floor_bytes = 0; // to which the pod budget may shrink; 0: it is fixed
+    uint32_t cluster_pods = 0;       // the cluster's limit, on the control plane's own node
     uint32_t pods = limits::node_pods;
     std::map<std::string, std::string> labels;
     std::string operating_system;

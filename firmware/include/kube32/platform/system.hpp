@@ -4,6 +4,7 @@
 #include "kube32/base/bytes.hpp"
 #include "kube32/base/error.hpp"
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -64,6 +65,8 @@ class KeptFile {
 
 // The size of the largest file that fits in flash now; UINT64_MAX where files are on a disk.
 uint64_t free_file_bytes();
+// The sizes of all gaps in flash. A file takes the start of the largest. Nothing where files are on a disk.
+std::optional<std::vector<uint64_t>> free_file_gaps();
 
 // Whether somebody can make room on a full disk while a node waits for it.
 bool others_make_room();

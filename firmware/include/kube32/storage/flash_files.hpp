@@ -53,6 +53,8 @@ class FlashFiles {
 
     // The size of the largest file that fits now.
     uint64_t free_bytes() const;
+    // The size of each run of sectors that a new file may use.
+    std::vector<uint64_t> gaps() const;
 
     // A file that comes piece by piece: `begin` gives it a number, `keep` or `drop` ends that. If
     // `expected_bytes` fit between the other files, it displaces no cached one; 0 means unknown.

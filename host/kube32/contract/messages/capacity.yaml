@@ -1,4 +1,5 @@
 # Refusals at the limits of a control plane on a board.
 exceeded:          "exceeded the control plane's capacity: it holds at most {limit} {what}"
 memory:            "the control plane is low on memory; try again in 1 s"
+memory_of_pods:    "the control plane is low on memory, because the pods of its own node hold {held} KiB; delete objects, or delete or move a pod (the largest: {pods})"
 pod_collected:     "the finished pod {pod} was deleted, because the control plane is at its capacity"

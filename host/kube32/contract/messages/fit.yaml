@@ -15,4 +15,7 @@ table_elements:    "entries in one table"
 event_bytes:       "bytes in a pending event"
 # Why a board refuses an OTA update.
 flash:             "saving the pods needs {needed} bytes, but node {node} has {free} bytes of flash free; drain it first"
+flash_restart:     ", or let the update restart pods without their state: {options}"
+restart_unknown:   "cannot restart pod {pod} with the update, because it is not on node {node}"
+restarted:         "the update named it with --restart"
 update_memory:     "node {node} has too little free memory for an update; delete a pod or drain the node, then retry"
