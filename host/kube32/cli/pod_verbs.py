@@ -281,7 +281,7 @@ def deploy(
     --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
     one, and --env KEY- removes a variable.
     """
-    from kube32.cli import device_project
+    from kube32.cli import _destinations, device_project
     from kube32.cli.manifests import PodFlags
     from kube32.cli.projects import _deploy, _folder, _objects, deploying
     from kube32.cli.projects._wanted import Wanted
@@ -298,7 +298,10 @@ def deploy(
             is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
             if is_given and Project(source).has_only_devices:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
-        return _folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        wanted = _folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        for line in _destinations.unresolved(wanted):
+            click.echo(f"kube32-cli: note: {line}", err=True)
+        return wanted
 
     def show() -> int:
         wanted = read()

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
-from kube32.contract.hardware import SETTINGS
+from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.python._flow import Flow
 from kube32.python._values import ANYTHING, UNKNOWN, Call, Handle, Named, Values, one
 
@@ -116,12 +116,15 @@ class Hardware:
             )
 
     def _pins(self, call: Call, values: Values, resource: str = "gpio-N") -> set[object]:
-        """A Pin object was noted where it was created."""
+        """A Pin object was noted where it was created. A number that no chip has, such as 255, means "none"."""
         given = _keys(frozenset(value for value in values if not isinstance(value, Handle)))
-        self._named |= _numbers(given)
+        absent = {pin for pin in _numbers(_keys(values)) if not 0 <= pin < HARDWARE_LIMITS.pin_count}
+        self._named |= _numbers(given) - absent
+        for pin in sorted(absent & given) if call.is_live else ():
+            self._needs.dropped_pins[call.place, pin] = None
         if UNKNOWN in given:
             self._unresolved(call, "the pin", resource)
-        return _keys(values)
+        return _keys(values) - absent
 
     def _pin(self, call: Call, pins: Values, modes: Values) -> None:
         numbers = _numbers(self._pins(call, pins))

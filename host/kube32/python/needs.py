@@ -6,11 +6,12 @@ Topics, pins and ports count if they are constants, which `_flow` follows throug
 import ast
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 
 from kube32.contract import NAMES
 from kube32.formats import _findings
-from kube32.python import _hardware, _opens, _silence
+from kube32.python import _hardware, _opens, _silence, _urls
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
@@ -34,8 +35,8 @@ _CLIENTS = ("umqtt.simple.MQTTClient", "umqtt.robust.MQTTClient")
 
 @dataclass(slots=True)
 class Needs:
-    """`buses` has the known settings of each, by a name such as uart-1. `unknown` has the places of topics and
-    Devices that are no constants, by the annotation that must list them.
+    """`buses` has the known settings of each, by a name such as uart-1. `unknown` has the first place
+    of a topic that is no constant, by the annotation that must list it.
     """
 
     names: set[str] = field(default_factory=set)
@@ -67,6 +68,15 @@ class Needs:
     """All that live code may open. Only those in `paths` get a PVC without a setting."""
     local_time: str = ""
     """Where it first needs the local time."""
+    unknown_topics: dict[tuple[str, str], str] = field(default_factory=dict)
+    """The place and the text of each call whose topic is no constant, with the annotation that must list it."""
+    unknown_devices: list[tuple[str, str]] = field(default_factory=list)
+    """The place and the text of each call of Device whose name is no constant."""
+    requests: list[_urls.Request] = field(default_factory=list)
+    url_literals: set[str] = field(default_factory=set)
+    """Its strings that start as a URL does, if the host of one of its `requests` is computed."""
+    dropped_pins: dict[tuple[str, int], None] = field(default_factory=dict)
+    """The place and the number of each pin that no chip has, in the order of the calls."""
 
 
 def needs_of(
@@ -84,19 +94,25 @@ def needs_of(
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
     hardware = _hardware.Hardware(flow, needs, has_slow_i2c=is_of_0_4)
+    parameters_in = cache(lambda file: {node.arg for node in ast.walk(trees[file]) if type(node) is ast.arg})
+    assignments_in = cache(lambda file: _urls.assignments_in(trees[file]))
     for name, call in flow.calls:
         hardware.note(name, call)
         if name == "kube32.driver.readings":
             needs.silence = _silence.place_of(call, trees[call.file])
         with _findings.tolerated():
             _note(needs, name, call)
-            if name in ("builtins.open", "io.open") and _names_its_path(call, trees[call.file]):
+            if name in ("builtins.open", "io.open") and _names_its_path(call, parameters_in(call.file)):
                 _open(needs, call, main.parent, data_files)
             if name in _opens.FUNCTIONS and call.is_live:
                 needs.opens += _opens.opens_of(name, call)
         if _reads_local_time(name, call):
             needs.local_time = needs.local_time or call.place
+        if _urls.is_request(name) and call.is_live:
+            needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
     hardware.finish()
+    if not all(request.url for request in needs.requests):
+        needs.url_literals = _urls.literals_in(trees.values())
     needs.variables = variables_of(trees.values())
     return needs
 
@@ -124,6 +140,7 @@ def _texts(values: Values) -> set[str]:
 def _topics(needs: Needs, call: Call, values: Values, annotation: str, prefix: str = "") -> set[str]:
     if call.is_live and not all(isinstance(value, str | bytes) for value in values):
         needs.unknown.setdefault(annotation, call.place)
+        needs.unknown_topics[call.place, call.text] = annotation
     return {prefix + text for text in _texts(values)}
 
 
@@ -139,6 +156,8 @@ def _note(needs: Needs, name: str, call: Call) -> None:
             needs.mqtt_topics |= _topics(needs, call, topic, NAMES.ann_mqtt_publish)
         case "kube32.Device":
             needs.devices |= _texts(call.get(0, "name"))
+            if call.is_live and not all(isinstance(value, str) for value in call.get(0, "name")):
+                needs.unknown_devices.append((call.place, call.text))
         case "<on_reading>":
             devices = frozenset(getattr(each, "key", None) for each in call.get(0, ""))
             needs.topics |= _topics(needs, call, devices, NAMES.ann_topics, NAMES.device_topic_prefix)
@@ -148,13 +167,13 @@ def _note(needs: Needs, name: str, call: Call) -> None:
                     raise SdkError(f"{call.place}: a function for {each} cannot be async", 1)
 
 
-def _names_its_path(call: Call, tree: ast.Module) -> bool:
+def _names_its_path(call: Call, parameters: set[str]) -> bool:
     """A literal, or a variable of its file. A library's optional file must not add a volume, or refuse a Device."""
     assert isinstance(call.node, ast.Call)
     given = [*call.node.args[:1], *(each.value for each in call.node.keywords if each.arg == "file")]
     match given:
         case [ast.Name(name)]:
-            return not any(isinstance(node, ast.arg) and node.arg == name for node in ast.walk(tree))
+            return name not in parameters
     return any(isinstance(node, ast.Constant) for node in given)
 
 

@@ -1,7 +1,6 @@
 """Reads a project's folder, or a module, into what it asks for. Nothing here contacts a cluster."""
 
 import ast
-import json
 import re
 import warnings
 from contextlib import suppress
@@ -9,7 +8,15 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from kube32.cli import _delivery, _release_defaults, _unused_settings, device_file, device_project, drivers
+from kube32.cli import (
+    _delivery,
+    _destinations,
+    _release_defaults,
+    _unused_settings,
+    device_file,
+    device_project,
+    drivers,
+)
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import (
@@ -36,8 +43,19 @@ _DEPLOYABLE = re.compile(r"^(?:kind|rules|devices):", re.MULTILINE)
 _APPLIED_SEPARATELY = re.compile(r"^#.*\b(?:kubectl|kube32-cli rules) apply\b", re.MULTILINE)
 
 
-def read(source: Path, name: str, flags: PodFlags, defaults: str = "", *, is_dry_run: bool = False) -> Wanted:
-    """`name` is "" or the user's name for the program. `defaults` overrides the files' choice. Raises CliError."""
+def read(
+    source: Path,
+    name: str,
+    flags: PodFlags,
+    defaults: str = "",
+    *,
+    is_dry_run: bool = False,
+    secrets: dict[str, str] | None = None,
+) -> Wanted:
+    """`name` is "" or the user's name for the program. `defaults` overrides the files' choice. Raises CliError.
+
+    With `secrets`, secrets.yaml is not opened.
+    """
     if not source.is_dir():
         return Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
     project, used = Project(source), {MANIFEST, _secrets.FILE}
@@ -48,7 +66,7 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "", *, is_dry
         used.update(filter(project.uses, (DEVICES, RULES)))
     own_name = device_file.project_name(source) if project.has_devices else ""
     wanted = Wanted(own_name, devices.entries, devices.rules, flags.node, defaults=defaults)
-    wanted.reread = partial(read, source, name, flags)
+    wanted.reread = partial(read, source, name, flags, secrets=secrets)
     candidates = [source / file for file in (DEVICES, RULES, *MISNAMED)]
     wanted.foreign_files = [file for file in candidates if file.exists() and not project.uses(file.name)]
     if not project.has_only_devices:
@@ -65,9 +83,12 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "", *, is_dry
     with _findings.tolerated():
         if DEVICES in used:
             _add_page(wanted, source / DEVICES)
-    _add_secrets(wanted, source / _secrets.FILE)
+    if secrets is None:
+        _add_secrets(wanted, source / _secrets.FILE)
+    else:
+        wanted.secrets = secrets or None
     with _findings.tolerated():
-        if wanted.has_private_page:
+        if wanted.has_private_page and secrets is None:
             _page_settings.check_password(wanted.secrets or {}, source / _secrets.FILE)
     wanted.unreadable = _unreadable(project)
     sources = [file for _, program in wanted.python_programs for file in program.files]
@@ -75,7 +96,7 @@ def read(source: Path, name: str, flags: PodFlags, defaults: str = "", *, is_dry
         wanted.notes += wanted.program.script.program.warnings
     if not _findings.error_count():  # a faulty part may use any file
         wanted.notes += _left_out(project, {source / file for file in used}.union(sources))
-    wanted.uses_https = _uses_https(wanted, sources)
+    wanted.uses_https = any(url.startswith("https:") for url in _destinations.urls_of(wanted))
     return wanted
 
 
@@ -200,12 +221,6 @@ def _cause(project: Project, file: Path) -> str:
     is_short = "devices" in _imports.top_level(project.folder / DEVICES)
     line = f'"program: {PYTHON_MAIN}" to {DEVICES}' if is_short else '"import kube32" to it'
     return f"it imports neither kube32 nor machine; to deploy it, add the line {line}"
-
-
-def _uses_https(wanted: Wanted, sources: list[Path]) -> bool:
-    texts = [json.dumps([wanted.objects, wanted.secrets]), *map(_imports.text_of, sources)]
-    is_compiled = wanted.program and not wanted.program.script and b"https://" in wanted.program.data
-    return bool(is_compiled) or any(re.search("[\"']https://", text) for text in texts)
 
 
 def manifests_of(wanted: Wanted) -> list[Obj]:

@@ -7,7 +7,7 @@ from pathlib import Path
 from kube32.cli import _release_defaults, drivers
 from kube32.cli.errors import CliError
 from kube32.cli.projects._objects import warn
-from kube32.cli.python import _wiring, installing
+from kube32.cli.python import _topics, _wiring, installing
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats._programs import is_constants_runtime
@@ -41,13 +41,16 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
+    own_lists = _topics.lists_in(device)
     run_program(device, program := installing.read(folder / driver, defaults, folder))
     if defaults == _release_defaults.EARLIER:
         _release_defaults.keep_earlier(device, program.library)
     if program.has_callbacks and program.settings.callbacks == "wait":
         _release_defaults.let_callbacks_wait(device)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
-    for warning in _wiring.warnings(device, program.needs):
+    for warning in _wiring.warnings(device, program.needs) + _topics.warnings(
+        device, program.needs, own_lists
+    ):
         warn(warning)
     drivers.settle_memory(device, name_of(device), installing._minimum_for(program, is_device=True))
     return program

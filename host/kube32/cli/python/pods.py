@@ -11,19 +11,16 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
 from kube32.cli.projects import _objects, _program
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import _volumes, _wiring, devices, installing
+from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
 from kube32.contract import ABI, NAMES
-from kube32.formats import topics
 from kube32.formats.names import is_dns_label
-from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.objects import Obj, name_of
 from kube32.formats.python_pods import TICK, mount_program
 from kube32.python import archive, runtime
 from kube32.python.program import MAIN, Program
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.wasm.minimum import MinimumMemory
-
-_MQTT = "mqtt."
 
 
 @dataclass(slots=True)
@@ -35,6 +32,8 @@ class Script:
     options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
     defaults: str = ""
+    own_lists: frozenset[str] = frozenset()
+    """As _topics.lists_in, for the manifest as it is written."""
     has_default_memory: bool = field(default=False, init=False)
     _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
 
@@ -72,7 +71,8 @@ class Script:
 
     def warnings(self, plan: _program.Program) -> list[str]:
         """What the code needs and its objects do not grant."""
-        return _warnings(plan.main, self.program)
+        needs = self.program.needs
+        return _wiring.warnings(plan.main, needs) + _topics.warnings(plan.main, needs, self.own_lists)
 
     async def prepare(self, cluster: Cluster, plan: _program.Program, quiet: bool) -> None:
         """Deploys only what the program relies on: the runtime, and the project's Devices and rules."""
@@ -81,15 +81,6 @@ class Script:
         await installing.prepare(cluster, [plan.main])
         if self.devices:
             await device_project.deploy(cluster, self.devices, quiet=quiet, options=self.options)
-
-
-def _warnings(main: Obj, program: Program) -> list[str]:
-    annotations = (manifests.pod_of(main) or main)["metadata"].get("annotations") or {}
-    return _wiring.warnings(main, program.needs) + [
-        f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
-        for key, place in program.needs.unknown.items()
-        if key not in annotations and "inputs" not in spec_of(main)
-    ]
 
 
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
@@ -119,7 +110,8 @@ def _read(
         )
     file = runtime.runtime().file
     minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
-    script = Script(program, beside, minimum=minimum, defaults=defaults)
+    own_lists = _topics.lists_in(main) if main else frozenset()
+    script = Script(program, beside, minimum=minimum, defaults=defaults, own_lists=own_lists)
     plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
     if objects:
         plan.name = check_name(name_of(main))
@@ -149,15 +141,4 @@ def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlag
     manifests.apply_flags(
         pod, name, flags, Needs(tuple(ABI.grants[g] for g in sorted(needs.grants)), files=False)
     )
-    _list_topics(annotations, NAMES.ann_topics, needs.topics)
-    subscribed = topics.topics_of(annotations)
-    _list_topics(
-        annotations, NAMES.ann_mqtt_subscribe, {t[len(_MQTT) :] for t in subscribed if t.startswith(_MQTT)}
-    )
-    _list_topics(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
-
-
-def _list_topics(annotations: Obj, key: str, wanted: set[str]) -> None:
-    listed = [topic.strip() for topic in str(annotations.get(key, "")).split(",") if topic.strip()]
-    if wanted:
-        annotations[key] = ",".join([*listed, *sorted(wanted - set(listed))])
+    _topics.grant(annotations, needs)

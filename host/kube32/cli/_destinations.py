@@ -1,0 +1,57 @@
+"""The URLs that a project's code may call, and the calls whose host or file is known only when it runs."""
+
+import json
+import re
+from collections.abc import Iterator
+
+from kube32.cli import drivers
+from kube32.cli.modules import needs_of
+from kube32.cli.projects._wanted import Wanted
+from kube32.contract import ABI
+
+_URL = re.compile(r"https?://[\w.:-]*", re.ASCII)
+
+
+def urls_of(wanted: Wanted) -> dict[str, str]:
+    """Each URL up to its host, with the name of the secret that has it, or ""."""
+    requests = [each for _, code in wanted.python_programs for each in code.needs.requests]
+    texts = [each.url for each in requests]
+    texts += [text for _, code in wanted.python_programs for text in code.needs.url_literals]
+    secrets: dict[str, str] = {}
+    if _compiled_code_may_call(wanted) or not all(each.url for each in requests):
+        secrets = wanted.secrets or {}
+        settings = [(obj.get("spec"), obj.get("data"), obj.get("stringData")) for obj in wanted.objects]
+        texts += re.findall(r'"(https?://[^"]*)', json.dumps(settings, default=str))
+    if wanted.program and not wanted.program.script and _compiled_code_may_call(wanted):
+        texts.append(wanted.program.data.decode("latin-1"))
+    found = {url[0]: name for name, value in secrets.items() if (url := _URL.match(value))}
+    return found | {url: "" for text in texts for url in _URL.findall(text)}
+
+
+def may_call(wanted: Wanted) -> bool:
+    """Whether any of its code can send a request to a host outside the cluster."""
+    return _compiled_code_may_call(wanted) or any(code.needs.requests for _, code in wanted.python_programs)
+
+
+def _compiled_code_may_call(wanted: Wanted) -> bool:
+    program = wanted.program
+    if program and not program.script and ABI.grants["call"] in needs_of(program.info).grants:
+        return True
+    return any(drivers.has_own_driver(entry.device) and not entry.program for entry in wanted.entries)
+
+
+def unresolved(wanted: Wanted) -> list[str]:
+    """A line for each call with a computed host or file. Such a call may well work, so these are not warnings."""
+    return list(dict.fromkeys(_unresolved(wanted)))
+
+
+def _unresolved(wanted: Wanted) -> Iterator[str]:
+    for _, code in wanted.python_programs:
+        for request in code.needs.requests:
+            if not (request.url or request.is_from_environment):
+                yield f"{request.place}: cannot resolve the host of {request.text}, so it is not checked"
+        for place, text in code.needs.unknown_devices:
+            yield f"{place}: cannot resolve the Device of {text}, so it is not checked"
+        for call in code.needs.opens:
+            if not call.is_known:
+                yield f"{call.place}: cannot resolve the file of {call.text}, so it is not checked"

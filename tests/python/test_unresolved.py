@@ -1,0 +1,102 @@
+"""deploy names each topic, host, Device and file that a program computes, also beside those that it names."""
+
+import pytest
+
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder
+from tests.support.checking import assert_marked, findings, run, write
+
+PROGRAM = """\
+from kube32 import mqtt, on
+mqtt.publish("a/known", 1)
+on("known")(print)
+for n in input():
+    mqtt.publish("a/{}".format(n), 1)  # warning: annotation kube32.io/mqtt-publish
+    mqtt.publish("b/%s" % n, 1)  # warning: annotation kube32.io/mqtt-publish
+    on(n)(print)  # warning: list it in the pod's annotation
+"""
+DRIVER = """\
+from kube32 import Device, driver
+Device("air").on_reading(print)
+Device(input()).on_reading(print)
+driver.readings(value="")(dict)
+"""
+
+
+def test_each_computed_topic_is_named_beside_a_literal_one(tmp_path):
+    assert_marked(tmp_path / "app", {"main.py": PROGRAM})
+
+
+def test_topics_that_the_user_lists_end_the_warning(tmp_path):
+    metadata = "{name: app, annotations: {kube32.io/mqtt-publish: 'a/#'}}"
+    manifest = f"{{apiVersion: v1, kind: Pod, metadata: {metadata}, spec: {{containers: [{{name: app}}]}}}}"
+    folder = write(tmp_path, {"main.py": PROGRAM, "pod.yaml": manifest})
+    assert [each["line"] for each in findings(folder)] == [7]
+    program = _folder.read(folder, "", PodFlags(topics="x")).program
+    assert not program.script.warnings(program)
+
+
+@pytest.mark.parametrize(("inputs", "lines"), [("", [3]), (", inputs: [air]", [])])
+def test_a_drivers_computed_input_is_named_beside_a_literal_one(tmp_path, inputs, lines):
+    devices = f"devices: {{air: {{driver: sht4x}}, own: {{driver: own.py{inputs}}}}}"
+    found = findings(write(tmp_path, {"devices.yaml": devices, "own.py": DRIVER}))
+    assert [each["line"] for each in found if "inputs: [NAME]" in each["message"]] == lines
+
+
+def test_computed_hosts_devices_and_files_get_a_note(tmp_path):
+    code = """\
+import requests
+from kube32 import Device, env
+BASE = "https://b.example/v1/"
+n = input()
+requests.get("https://a.example/")
+requests.get(BASE + n)
+requests.request("GET", url=f"https://c.example/{n}")
+requests.post(env("URL", "") + n)
+open("known.txt", "w")
+requests.get("https://%s/" % n)
+Device(n).read()
+open(n, "w")
+"""
+    folder = write(tmp_path / "app", {"main.py": code})
+    done = run("deploy", folder, "--dry-run")
+    notes = [line.partition("main.py:")[2].split(" of ")[0] for line in done.stderr.splitlines()]
+    assert notes == [
+        "10: cannot resolve the host",
+        "11: cannot resolve the Device",
+        "12: cannot resolve the file",
+    ]
+    assert done.exit_code == 0 and not findings(folder)
+
+
+@pytest.mark.parametrize(
+    ("code", "uses_https"),
+    [
+        ("__repo__ = 'https://a.example/lib.git'", False),
+        ("__repo__ = 'https://a.example/lib.git'\nrequests.get('http://b.example/')", False),
+        ("def unused():\n    requests.get('https://a.example/')", False),
+        ("requests.get('https://a.example/')", True),
+        ("requests.get('https://' + input())", True),
+        ("requests.get(env('URL'))", True),
+    ],
+)
+def test_only_a_request_needs_root_certificates(tmp_path, code, uses_https):
+    files = {
+        "main.py": f"import requests\nfrom kube32 import env\n{code}",
+        "secrets.yaml": "URL: https://c.example",
+    }
+    assert _folder.read(write(tmp_path / "app", files), "", PodFlags()).uses_https == uses_https
+
+
+def test_a_pin_that_no_chip_has_is_not_requested(tmp_path):
+    code = """\
+from machine import Pin
+def motor(step, enable=255):
+    Pin(step, Pin.OUT)
+    if enable != 255:
+        Pin(enable, Pin.OUT).on()  # warning: no chip has GPIO 255
+motor(4)
+"""
+    assert_marked(tmp_path / "app", {"main.py": code}, "--board", "devkit")
+    printed = run("deploy", tmp_path / "app", "--dry-run").stdout
+    assert "esp32.io/gpio-4" in printed and "gpio-255" not in printed
