@@ -195,7 +195,7 @@ def build(folder: Path, debug: bool) -> None:
     type=PATH,
     multiple=True,
     metavar="FILE",
-    help="The devices.yaml of another project whose Devices this one uses; repeatable.",
+    help="The folder or the devices.yaml of another project whose Devices this one uses; repeatable.",
 )
 @click.option("--strict", is_flag=True, help="Also exit with 1 after a warning.")
 @output_option

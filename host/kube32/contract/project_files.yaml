@@ -61,6 +61,12 @@ test:
     worker: {<<: *flag, doc: Whether the board is only a worker and not its own control plane.}
     timeout: {<<: *number, doc: The seconds that each step may take.}
     strict: {<<: *flag, doc: Whether a warning fails the test.}
+    secrets: {<<: *mapping, doc: "The values that the test uses instead of secrets.yaml, or {} for none."}
+    unmocked: {enum: [fail, call], doc: What a call of an outside host without a mock does. By default it is made with a warning.}
+    projects:
+      doc: The folders of other projects, each of which runs on a board of its own.
+      type: array
+      items: {type: [string, object], required: [folder], fields: {folder: {type: string}, hardware: {type: string}}}
     setup: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run before the project is deployed.}
     steps: {type: array, items: {$ref: "#/definitions/step"}, doc: The steps that run once the project does.}
   definitions:

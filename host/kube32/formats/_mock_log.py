@@ -9,6 +9,8 @@ import orjson
 from kube32.formats.service_call import ServiceCall
 
 _SUFFIX = ".calls"
+_UNMOCKED_SUFFIX = ".unmocked"
+_FORBIDDEN_SUFFIX = ".only"
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,9 +39,34 @@ def append(mocks_file: Path, call: ServiceCall) -> None:
 
 
 def read(mocks_file: Path) -> list[Call]:
-    """The calls in order, without one that is still being written."""
+    """The calls in order."""
+    return [Call(**orjson.loads(row)) for row in _rows(mocks_file.with_suffix(_SUFFIX))]
+
+
+def _rows(file: Path) -> list[bytes]:
+    """Without one that is still being written."""
     try:
-        rows = mocks_file.with_suffix(_SUFFIX).read_bytes().split(b"\n")[:-1]
+        return file.read_bytes().split(b"\n")[:-1]
     except FileNotFoundError:
         return []
-    return [Call(**orjson.loads(row)) for row in rows]
+
+
+def append_unmocked(mocks_file: Path, host: str) -> None:
+    """Records only the host, because the rest of a real call may hold credentials."""
+    with mocks_file.with_suffix(_UNMOCKED_SUFFIX).open("ab", buffering=0) as file:
+        file.write(host.encode() + b"\n")
+
+
+def unmocked_hosts(mocks_file: Path) -> list[str]:
+    """The hosts without a mock that pods have called or tried to call, each once."""
+    return list(dict.fromkeys(row.decode() for row in _rows(mocks_file.with_suffix(_UNMOCKED_SUFFIX))))
+
+
+def forbid_unmocked(mocks_file: Path) -> None:
+    """Makes the nodes refuse every call of a host without a mock."""
+    mocks_file.with_suffix(_FORBIDDEN_SUFFIX).touch()
+
+
+def is_unmocked_forbidden(mocks_file: Path) -> bool:
+    """Whether `forbid_unmocked` has been called."""
+    return mocks_file.with_suffix(_FORBIDDEN_SUFFIX).exists()

@@ -7,12 +7,13 @@ from kube32.cli import device_file
 from kube32.cli._checking import project, report
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
+from kube32.cli.testing import _neighbors
 from kube32.formats import _board_limits, boards
 from kube32.formats._findings import Finding
 from kube32.formats.objects import Obj
 from kube32.sdk.build import _has_source, build
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import Project
+from kube32.sdk.projects import DEVICES, Project
 
 
 def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_json: bool) -> int:
@@ -22,7 +23,7 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
             _board_limits.named(board, is_worker=False)
     except boards.BoardError as error:
         raise CliError(f"--board: {error}") from None
-    others = [entry.device for file in devices for entry in device_file.read(file, is_project=False)]
+    others = [device for source in devices for device in _devices_in(source)]
     failure = _build(Project(folder))
     result = project.everything(folder, board, others)
     findings = result.findings
@@ -33,6 +34,14 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
     report.show(rows, result.board, as_json=as_json)
     failing = ("error", "warning") if strict else ("error",)
     return int(any(row.severity in failing for row in rows))
+
+
+def _devices_in(source: Path) -> list[Obj]:
+    """Those of a manifest, or of another project with its numbers and flags. Raises CliError."""
+    file = source / DEVICES if source.is_dir() else source
+    listed = device_file.read(file, is_project=False) if file.exists() or file == source else []
+    of_project = _neighbors.devices_of(file.parent)[0] if file.name == DEVICES else []
+    return [*of_project, *(entry.device for entry in listed)]
 
 
 def _build(files: Project) -> str:

@@ -2,7 +2,7 @@
 
 import copy
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -28,6 +28,7 @@ from kube32.cli.projects._objects import resource_for, warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan, Step
+from kube32.cli.testing import _neighbors
 from kube32.cli.testing import plan as test_plan
 from kube32.cli.testing.command import _default_board
 from kube32.cli.testing.subject import _step_problems
@@ -62,13 +63,27 @@ def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Fin
 
 def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
     """Also checks the module, the test, and the limits of `board` or else of the test's board."""
+    test, file = None, folder / test_plan.FILE
+    # Apart from the others, because a mistake in the test hides no finding about the project.
+    with _findings.collected(CliError, SdkError) as of_test, within(file):
+        test = test_plan.read(file, _default_board(Project(folder))) if file.exists() else None
     with _findings.collected(CliError, SdkError, RulesError) as found:
-        checker = _Checker(folder, PodFlags(), others)
+        checker = _Checker(folder, PodFlags(), [*others, *_devices_beside(test)])
         checker.check_deployment()
         checker.check_module()
-        test = checker.check_test()
-        return Result(found, checker.check_board(board, test))
-    return Result(found)
+        if test:
+            checker.check_test(test)
+        board = checker.check_board(board, test)
+        return Result(found + of_test, board)
+    return Result(found + of_test)
+
+
+def _devices_beside(test: test_plan.Plan | None) -> Iterator[Obj]:
+    for neighbor in test.neighbors if test else ():
+        devices, is_valid = _neighbors.devices_of(neighbor.folder)
+        if not is_valid:
+            warn(f"{neighbor.place}: this project cannot be deployed as it is; run kube32-cli check in it")
+        yield from devices
 
 
 class _Checker:
@@ -176,24 +191,17 @@ class _Checker:
                 for warning in module_checks.facts_of(program.file)["warnings"]:
                     warn(warning)
 
-    def check_test(self) -> test_plan.Plan | None:
-        file, wanted = self._folder / test_plan.FILE, self._wanted
-        if not file.exists():
-            return None
-        with within(file), tolerated():
-            test = test_plan.read(file, _default_board(Project(self._folder)))
-            has_code = not Project(self._folder).has_only_devices
-            has_log = has_code or bool(wanted.rules)
-            steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
-            for problem in _step_problems(
-                replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
-            ):
-                _findings.report(CliError(problem))
-            for step in steps:
-                if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
-                    warn(f"{step.title}: {problem}")
-            return test
-        return None
+    def check_test(self, test: test_plan.Plan) -> None:
+        has_code = not Project(self._folder).has_only_devices
+        has_log = has_code or bool(self._wanted.rules)
+        steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
+        for problem in _step_problems(
+            replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
+        ):
+            _findings.report(CliError(problem))
+        for step in steps:
+            if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
+                warn(f"{step.title}: {problem}")
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> str:
         """Returns the board that it has checked, or "". A problem is an error if the test is strict."""

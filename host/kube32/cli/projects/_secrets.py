@@ -53,6 +53,11 @@ def read(file: Path) -> dict[str, str] | None:
         for key, value in pairs
     ):
         return None
+    return values_of(pairs, text, file)
+
+
+def values_of(pairs: list[tuple[yaml.Node, yaml.Node]], text: str, file: Path) -> dict[str, str]:
+    """The entries of a mapping in the `text` of a file. Raises CliError."""
     values: dict[str, str] = {}
     for key, value in pairs:
         place = f"{file}:{key.start_mark.line + 1}"

@@ -39,8 +39,8 @@ _JANITOR = f"""
 import os, shutil, subprocess, sys
 _, folder, *simulator = sys.argv
 sys.stdin.readline()
-for name in ("{WORKER}", "{NAME}"):
-    if os.path.isdir(os.path.join(folder, name)):
+for name in sorted(os.listdir(folder), reverse=True):
+    if name == "{NAME}" or name.startswith("{WORKER}"):
         subprocess.run([*simulator, "rm", name])
 shutil.rmtree(folder, ignore_errors=True)
 """
@@ -92,12 +92,15 @@ class TemporaryCluster:
                 if not tries_left or "in use" not in str(error):
                     raise
 
-    async def add_worker(self, server: str, token: str, *options: str) -> None:
-        """Adds the simulator node WORKER as a process that outlives the control plane's. Raises CliError."""
+    async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
+        """Adds a simulator node as a process that outlives the control plane's. Raises CliError.
+
+        Its name must start with WORKER.
+        """
         self._environment["KUBE32_TOKEN"] = token
-        await self._run("join", server, "--name", WORKER, "--", *options)
+        await self._run("join", server, "--name", name, "--", *options)
         del self._environment["KUBE32_TOKEN"]
-        self._names.append(WORKER)
+        self._names.append(name)
 
     def set_clock(self, clock: Clock, zone: tzinfo) -> None:
         """Shifts the wall clock of all pods, also across restarts."""
@@ -115,6 +118,14 @@ class TemporaryCluster:
     def mock_calls(self) -> list[_mock_log.Call]:
         """The requests that mocked hosts have received, in order."""
         return _mock_log.read(self._mocks_file)
+
+    def forbid_unmocked(self) -> None:
+        """Has the nodes refuse calls of outside hosts that have no mock."""
+        _mock_log.forbid_unmocked(self._mocks_file)
+
+    def unmocked_hosts(self) -> list[str]:
+        """The outside hosts without a mock that pods have called or tried to call."""
+        return _mock_log.unmocked_hosts(self._mocks_file)
 
     async def stop_control_plane(self, node: str, address: str) -> HttpTransport:
         """Kills it. Returns a connection to the kubelet at `address`, with the control plane's certificate."""

@@ -81,10 +81,18 @@ def run_test(
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
         )
+        neighbors = [
+            replace(
+                each, hardware=_hardware_of(each.hardware or _default_board(Project(each.folder)), each.place)
+            )
+            for each in steps.neighbors
+        ]
+        steps = replace(steps, neighbors=tuple(neighbors))
         lines, output = SourceLines(), folder / "build" / "test"
         try:
-            if not (project.has_only_devices or project.is_python):
-                lines.add(*build_stripped(project))
+            for each in (project, *(Project(neighbor.folder) for neighbor in neighbors)):
+                if not (each.has_only_devices or each.is_python):
+                    lines.add(*build_stripped(each))
             for side in run.SIDES:
                 for stale in (output / side).glob("*.png"):
                     stale.unlink()

@@ -3,7 +3,7 @@
 import re
 import reprlib
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
 from urllib.parse import quote
@@ -12,8 +12,18 @@ import yaml
 
 from kube32.cli import board_actions as actions
 from kube32.cli.errors import CliError
+from kube32.cli.projects import _secrets
 from kube32.cli.projects.inputs import BOOLEANS
-from kube32.cli.testing import _mock_calls, _signals, device_steps, fields, peers, screenshots, world
+from kube32.cli.testing import (
+    _mock_calls,
+    _neighbors,
+    _signals,
+    device_steps,
+    fields,
+    peers,
+    screenshots,
+    world,
+)
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
@@ -27,6 +37,8 @@ FILE = "test.yaml"
 _FILE_BYTES = 1 << 20
 _URL_CHARACTERS = "/?&=%:@!$'()*+,;"
 STOP, START = "stop-control-plane", "start-control-plane"
+FAIL, CALL = "fail", "call"
+_FIELDS = ("steps", "setup", "hardware", "timeout", "strict", "worker", "secrets", "unmocked", "projects")
 _POD_HEADERS = ("Content-Type", "X-Request-Id")  # the API server's proxy removes Cookie
 
 
@@ -135,6 +147,11 @@ class Plan:
     steps: list[Step]
     strict: bool = False
     is_worker: bool = False
+    secrets: dict[str, str] | None = field(default=None, repr=False)
+    """They replace the secrets.yaml of every project in the test."""
+    unmocked: str = ""
+    """FAIL or CALL for a call of a host without a mock, or "" to call it with a warning."""
+    neighbors: tuple[_neighbors.Neighbor, ...] = ()
 
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
         """The first step, also of `setup`, whose action matches."""
@@ -144,10 +161,11 @@ class Plan:
 def read(file: Path, hardware: str = "cardputer") -> Plan:
     """`hardware` is the default of that field. Raises CliError with the file and line of the first problem."""
     try:
-        root = yaml_io.compose(read_text(file, _FILE_BYTES))
+        text = read_text(file, _FILE_BYTES)
+        root = yaml_io.compose(text)
         if root is None:
             raise TextError("the file is empty; it needs a list named steps", 1)
-        return _plan(root, file, hardware)
+        return _plan(root, text, file, hardware)
     except FileNotFoundError:
         raise CliError(
             f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
@@ -158,8 +176,8 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
         raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
 
 
-def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
-    given = fields.mapping(root, file.name, ("steps", "setup", "hardware", "timeout", "strict", "worker"))
+def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
+    given = fields.mapping(root, file.name, _FIELDS)
     if "steps" not in given:
         raise error_at(root, 'the field "steps" is missing')
     return Plan(
@@ -169,7 +187,22 @@ def _plan(root: yaml.Node, file: Path, hardware: str) -> Plan:
         _steps(given["steps"], "steps", file),
         fields.flag(given.get("strict"), "strict", False),
         fields.flag(given.get("worker"), "worker", False),
+        _own_secrets(given["secrets"], text, file) if "secrets" in given else None,
+        _unmocked(given["unmocked"]) if "unmocked" in given else "",
+        _neighbors.read(given["projects"], file) if "projects" in given else (),
     )
+
+
+def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str]:
+    if not isinstance(node, yaml.MappingNode):
+        raise error_at(node, "secrets must be a mapping such as {TOKEN: 'abc'}, or {} for none")
+    return _secrets.values_of(node.value, text, file)
+
+
+def _unmocked(node: yaml.Node) -> str:
+    if (choice := fields.text(node, "unmocked")) not in (FAIL, CALL):
+        raise error_at(node, f"unmocked must be {FAIL} or {CALL}")
+    return choice
 
 
 def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:

@@ -11,12 +11,13 @@ from pathlib import Path
 from kube32.cli.cluster import Cluster, connected
 from kube32.cli.errors import CliError
 from kube32.cli.nodes import invite
+from kube32.cli.projects._objects import warn
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import screenshots
+from kube32.cli.testing import _outside, screenshots
 from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
-from kube32.cli.testing.plan import FILE, START, STOP, Disruption, Input, Plan, Wait, read
+from kube32.cli.testing.plan import FAIL, FILE, START, STOP, Disruption, Input, Plan, Wait, read
 from kube32.cli.testing.steps import Observation, Steps
-from kube32.cli.testing.subject import Subject, subject_of
+from kube32.cli.testing.subject import Subject, _neighbor_nodes, subject_of
 from kube32.cli.testing.world import Mock
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
@@ -24,7 +25,7 @@ from kube32.conformance.runner import Result
 from kube32.contract.hardware import PARTS
 from kube32.formats import _board_limits
 from kube32.formats.boards import BoardError
-from kube32.formats.objects import name_of
+from kube32.formats.objects import Obj, name_of
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
@@ -39,6 +40,7 @@ class _Side:
     options: list[str]
     node: str
     worker_options: list[str] = field(default_factory=list)
+    policies: list[Obj] = field(default_factory=list)
 
 
 @dataclass(slots=True)
@@ -51,10 +53,11 @@ class Run:
     lines: SourceLines
     results: list[Result]
     _seen: dict[str, dict[int, Observation]] = field(default_factory=dict)
+    _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
 
     async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
         """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
-        subject = subject_of(self.folder, NAME, self.lines)  # fails before a cluster starts
+        subject = subject_of(self.folder, NAME, self.lines, plan=self.plan)  # fails before a cluster starts
         subject.check(self.plan)
         _check_python_memory(subject, hardware, self.folder)
         pins = ["--hardware", hardware] if hardware else []
@@ -70,10 +73,15 @@ class Run:
         if is_alone:
             if mock := self.plan.first(lambda action: isinstance(action, Mock)):
                 raise CliError(f"{mock.title}: a board's control plane has no mocks; use --board instead")
+            policies = _outside.policies(subject._projects) if self.plan.unmocked == FAIL else []
             second *= self.plan.first(lambda action: action == Disruption("migrate")) is not None
-            sides.append(_Side("firmware", ["--control-plane", board, "--chip-heap", *second], NAME))
+            sides.append(
+                _Side("firmware", ["--control-plane", board, "--chip-heap", *second], NAME, policies=policies)
+            )
         elif board:
             sides.append(_Side("firmware", ["--board", board], ""))
+        for warning in _outside.warnings(self.plan, subject._projects):
+            warn(warning)
         try:
             async with asyncio.TaskGroup() as group:
                 for side in sides:
@@ -85,6 +93,8 @@ class Run:
 
     async def _on(self, side: _Side) -> None:
         async with TemporaryCluster(*side.options) as nodes:
+            if self.plan.unmocked == FAIL:
+                nodes.forbid_unmocked()
             await nodes.start()
             await connected(nodes.target, lambda cluster: self._in(cluster, nodes, side))
 
@@ -95,7 +105,13 @@ class Run:
             )
         names = [name_of(node) for node in (await cluster.client.list("Node")).items]
         node = side.node or next(name for name in names if name != NAME)
-        subject = subject_of(self.folder, node, self.lines, strict=self.plan.strict)
+        boards = _neighbor_nodes(self.plan)
+        for name, neighbor in zip(boards, self.plan.neighbors, strict=True):
+            pins = ["--hardware", neighbor.hardware] if neighbor.hardware else []
+            await nodes.add_worker(cluster.server, (await invite(cluster, name))["token"], *pins, name=name)
+        for policy in side.policies:
+            await _create_with_namespace(cluster, policy)
+        subject = subject_of(self.folder, node, self.lines, strict=self.plan.strict, plan=self.plan)
         steps = Steps(
             replace(cluster, namespace=subject.namespace),
             nodes,
@@ -109,6 +125,9 @@ class Run:
             zone=subject.zone,
             strict=self.plan.strict,
             _shares_name=subject._shares_name,
+            _rules=subject._rules,
+            _homes=subject._homes,
+            _neighbors=boards,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:
@@ -117,6 +136,8 @@ class Run:
                 lambda action: isinstance(action, Input) and action.plugs and action.part not in by_device
             ):
                 await steps.plug_devices()
+            for name in boards:
+                await steps.plug_devices(name)
             await self._through(steps, subject, side.name)
         finally:
             await steps.close()
@@ -143,6 +164,7 @@ class Run:
                 seen[number] = await work
                 await steps.monitor.poll()
                 self._add_exceeded_limits(steps, result)
+                self._add_unmocked_calls(steps, result)
             except _FAILURES as error:
                 has_failed = True
                 result.problems = [getattr(error, "message", "") or str(error) or "timed out"]
@@ -165,6 +187,15 @@ class Run:
         messages = result.problems if self.plan.strict else result.warnings
         messages.extend(steps.monitor.incidents.take_exceeded_limits())
 
+    def _add_unmocked_calls(self, steps: Steps, result: Result) -> None:
+        side = result.name.partition("/")[0]
+        for host in steps.nodes.unmocked_hosts():
+            if (side, host) not in self._reported_hosts:
+                self._reported_hosts.add((side, host))
+                problems, warnings = _outside.verdict(self.plan, host)
+                result.problems += problems
+                result.warnings += warnings
+
     async def _add_incidents(self, steps: Steps, result: Result) -> None:
         """An unexpected crash is a failure. An exception or a deliberate restart is one only in a strict test."""
         try:
@@ -172,6 +203,7 @@ class Run:
         except _FAILURES as error:
             result.problems.append(f"cannot check the pods for crashes: {str(error) or 'timed out'}")
         self._add_exceeded_limits(steps, result)
+        self._add_unmocked_calls(steps, result)
         incidents = steps.monitor.incidents
         for incident in incidents.unexpected():
             message = self.lines.translate(str(incident), incident.pod)
@@ -239,6 +271,13 @@ def _check_python_memory(subject: Subject, hardware: str, folder: Path) -> None:
             f"for pods; lower the limits, or name a larger board as hardware in {FILE}",
             1,
         )
+
+
+async def _create_with_namespace(cluster: Cluster, policy: Obj) -> None:
+    namespace = policy["metadata"]["namespace"]
+    if await cluster.client.find("Namespace", namespace) is None:
+        await cluster.client.create("Namespace", {"metadata": {"name": namespace}})
+    await cluster.client.create("NetworkPolicy", policy, namespace)
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:

@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
@@ -120,6 +120,11 @@ class Steps:
     """Those of the current step."""
     _shares_name: bool = False
     """Whether a Device has the name of the workload."""
+    _rules: dict[str, str] = field(default_factory=dict)
+    _homes: dict[str, str] = field(default_factory=dict)
+    """These two are as in Subject."""
+    _neighbors: Sequence[str] = ()
+    """The boards of the other projects."""
 
     def __post_init__(self) -> None:
         self._bypass = Bypass(self.cluster.client.transport)
@@ -138,6 +143,7 @@ class Steps:
         built_in = {f"{name}-driver" for name in self.devices.keys() - {self.name, *self._python_devices()}}
         if self.has_rules:
             built_in.add(self.name)
+        built_in.update(self._rules.values())
         self.monitor = Monitor(self.cluster, self._bypass, built_in)
         self._incidents = self.monitor.incidents
 
@@ -214,18 +220,25 @@ class Steps:
             await self._until(partial(self._first_report, name), _STARTS_S)
         pod = await self._until(self._running_pod, _STARTS_S) if self.name else {}
         if self.has_rules:
-            await self._until(self._rules_run, _STARTS_S)
+            await self._until(partial(self._rules_run, self.name), _STARTS_S)
+        for node in self._rules.keys() - {self.node}:
+            await self._until(partial(self._rules_run, self._rules[node]), _STARTS_S)
         return pod
 
     async def log_tail(self) -> list[str]:
-        """The last lines of the pod's log, for the report of a failure."""
+        """The last lines of the logs of the pod, the Python drivers and the rules, for the report of a failure."""
+        lines = []
         with suppress(NotYet, ApiError, TransportError, TimeoutError):
-            return [
+            lines += [
                 f"log: {self.lines.translate(line.text, pod)}"
                 for pod in await self._logging_pods()
                 for line in (await self._log(pod))[-_LOG_LINES:]
             ]
-        return []
+        for name in sorted(set(self._rules.values()) - {self.name}):
+            with suppress(ApiError, TransportError, TimeoutError):
+                log = await self._log({"metadata": {"name": name}})
+                lines += [f"log of {name}: {line.text}" for line in log[-_LOG_LINES:]]
+        return lines
 
     async def _until(self, attempt: Callable[[], Awaitable[T]], extra_s: float = 0) -> T:
         cause, timeout_s = "no response", self.timeout_s + extra_s
@@ -295,8 +308,9 @@ class Steps:
 
     async def _change(self, target: str, change: Callable[..., Awaitable[None]]) -> None:
         """A change for a Python Device waits until its driver runs."""
-        action = Input(lambda board: change(self.cluster, board, target, devices=self.devices))
-        if not await _simulation.is_python_device(self._board, target, self.devices):
+        board = self._board_of(target)
+        action = Input(lambda _: change(self.cluster, board, target, devices=self.devices))
+        if not await _simulation.is_python_device(board, target, self.devices):
             await self.run(action)
             return
         if self._bypass.kubelet:
@@ -305,17 +319,28 @@ class Steps:
         if self._has_started:
             await self._tell_drivers()
 
+    def _board_of(self, name: str) -> RemoteBoard:
+        """That of a Device. Anything else is on the tested project's board."""
+        if name not in self._homes:
+            return self._board
+        if self._bypass.kubelet:
+            raise CliError(
+                f"{name} is on another board, which a test reaches only through the control plane", 1
+            )
+        return RemoteBoard(self.cluster.client, self._homes[name])
+
     async def _tell_drivers(self) -> None:
         for name, action in self._simulated[self._told :]:
             await self._until(partial(self._report, name), _STARTS_S)
             await action.apply(self._board)
         self._told = len(self._simulated)
 
-    async def plug_devices(self) -> None:
-        """Connects the parts that the Devices describe."""
+    async def plug_devices(self, node: str = "") -> None:
+        """Connects the parts that the Devices describe, on the tested project's board or on another `node`."""
+        devices = [device for name, device in self.devices.items() if self._homes.get(name, "") == node]
 
         async def apply(board: RemoteBoard) -> None:
-            await simulated_parts.plug(board, self.devices.values())
+            await simulated_parts.plug(RemoteBoard(self.cluster.client, node) if node else board, devices)
 
         await self.run(Input(apply, connects=True))
 
@@ -379,6 +404,7 @@ class Steps:
 
     def _device(self, name: str) -> RemoteDevice:
         name, _, output = name.partition(".")
+        self._board_of(name)  # raises if it is out of reach
         device = {"metadata": {"namespace": self.cluster.namespace, "name": name}}
         return RemoteDevice(self.cluster.client, device, output)
 
@@ -405,17 +431,16 @@ class Steps:
             raise NotYet(f"device {name}: {problem_of(report)}")
         return readings_of(report)
 
-    async def _rules_run(self) -> None:
+    async def _rules_run(self, name: str) -> None:
         """The rules must have seen each healthy Device, or they would miss its first change."""
-        async with await self.cluster.client.raw(
-            "GET", self._path(await self._pod(), "proxy") + "/"
-        ) as response:
+        path = self._path({"metadata": {"name": name}}, "proxy") + "/"
+        async with await self.cluster.client.raw("GET", path) as response:
             body = await response.read()
         if response.status != 200 or not (state := orjson.loads(body))["ready"]:
             raise NotYet("the rules have not started")
-        for name in state["unavailable"]:
-            if (await self._report(name))["ok"]:
-                raise NotYet(f"the rules have no reading of {name}")
+        for device in state["unavailable"]:
+            if (await self._report(device))["ok"]:
+                raise NotYet(f"the rules have no reading of {device}")
 
     async def _expect(self, expect: Expect) -> None:
         if not expect.holds(readings := await self._readings(expect.device)):
@@ -440,7 +465,7 @@ class Steps:
         active, inactive = ("high", "low") if config.get("active") == "high" else ("low", "high")
         for level in (active, inactive if config.get("pull") == "none" else "open"):
             before = await self._until(partial(self._readings, click.device))
-            await board_actions.drive_pin(self._board, spec["pins"]["pin"], level)
+            await board_actions.drive_pin(self._board_of(click.device), spec["pins"]["pin"], level)
             await self._until(partial(self._changed, click.device, before))
 
     async def _changed(self, name: str, before: Obj) -> None:
@@ -487,7 +512,7 @@ class Steps:
 
     async def _migrate(self) -> None:
         pod = await self._running_pod()
-        target = (await self._others(pod))[0]
+        target = next(node for node in await self._others(pod) if node not in self._neighbors)
         # A board that the pod has just left reports memory pressure until its next status update.
         if taints := spec_of(await self.cluster.client.get("Node", target)).get("taints"):
             raise NotYet(f"node {target} has the taint {taints[0]['key']}")
@@ -523,11 +548,12 @@ class Steps:
         self._bypass.kubelet = await self.nodes.stop_control_plane(self.node, f"{host}:{port}")
 
     async def _reach_board(self) -> None:
-        """The API server may still have the node's previous address."""
-        path = resource_of("Node").object_path("", self.node, "proxy") + "/healthz"
+        """The API server may still have a node's previous address."""
         try:
-            async with await self.cluster.client.raw("GET", path) as response:
-                await self.cluster.client.check(response)
+            for node in (self.node, *self._neighbors):
+                path = resource_of("Node").object_path("", node, "proxy") + "/healthz"
+                async with await self.cluster.client.raw("GET", path) as response:
+                    await self.cluster.client.check(response)
         except (ApiError, TransportError) as error:
             raise NotYet(str(error)) from None
 

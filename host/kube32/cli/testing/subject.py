@@ -1,21 +1,23 @@
-"""What a test deploys: a project, with everything on one node."""
+"""What a test deploys: a project with everything on one node, and perhaps others on further nodes."""
 
-from collections.abc import Awaitable, Callable, Iterator
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
 from pathlib import Path
 
 from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _board_fit, _deploy, _folder
+from kube32.cli.projects import _board_fit, _deploy, _folder, planning
 from kube32.cli.projects._program import Program
+from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing._mock_calls import ExpectedCall
+from kube32.cli.testing.cluster import WORKER
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
-from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.objects import Obj, name_of, namespace_of, spec_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +34,11 @@ class Subject:
     warnings: list[str] = field(default_factory=list)
     """The limits of the board that `send` has found exceeded."""
     _shares_name: bool = False
+    _rules: dict[str, str] = field(default_factory=dict)
+    """The pod of each project's rules, by the project's node."""
+    _homes: dict[str, str] = field(default_factory=dict)
+    """The node of each of the `devices` that belongs to another project."""
+    _projects: Sequence[Wanted] = ()
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
@@ -61,37 +68,99 @@ def _step_problems(plan: Plan, devices: dict[str, Obj], *, has_code: bool, has_l
             yield f"{step.title}: {problem}"
 
 
-def subject_of(folder: Path, node: str, lines: SourceLines, *, strict: bool = False) -> Subject:
-    """The project in a folder, with everything on `node`. Raises CliError."""
-    wanted = _folder.read(folder, "", manifests.PodFlags(node=node))
-    if program := wanted.program:
-        _isolate(program, node)
-    if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
-        wanted.page.port, wanted.page.is_public = None, True
+def _neighbor_nodes(plan: Plan | None) -> list[str]:
+    """The name of the board of each of the plan's other projects."""
+    return [f"{WORKER}-{number}" for number, _ in enumerate(plan.neighbors if plan else (), 2)]
+
+
+def subject_of(
+    folder: Path, node: str, lines: SourceLines, *, strict: bool = False, plan: Plan | None = None
+) -> Subject:
+    """The project in a folder, with everything on `node`, and the plan's other projects. Raises CliError."""
+    secrets = plan.secrets if plan else None
+    wanted = _read(folder, node, secrets)
+    projects = [wanted]
+    for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
+        other = _read(neighbor.folder, board, secrets)
+        if any(other.project == each.project for each in projects):
+            raise CliError(f"{neighbor.place}: the test already has a project named {other.project}")
+        if other.rules and planning._rules_name(other) in map(planning._rules_name, projects):
+            raise CliError(
+                f"{other.rules}: another project's rules have the same name; set 'name' in the file"
+            )
+        projects.insert(-1, other)
+    ordered = _in_order(projects)
     warnings: list[str] = []
 
     async def send(cluster: Cluster) -> None:
-        declared = any(obj["kind"] == "Namespace" for obj in wanted.objects)
-        if not declared and await cluster.client.find("Namespace", cluster.namespace) is None:
-            await cluster.client.create("Namespace", {"metadata": {"name": cluster.namespace}})
-        options = Options(plugs_parts=program is not None, strict=strict, warn_of_limit=warnings.append)
-        await _deploy.run(cluster, wanted, options, quiet=True, translate=lines.translate)
+        for project, _ in ordered:
+            space = project.namespace or "default"
+            declared = any(obj["kind"] == "Namespace" for obj in project.objects)
+            if not declared and await cluster.client.find("Namespace", space) is None:
+                await cluster.client.create("Namespace", {"metadata": {"name": space}})
+            has_program = project.program is not None
+            options = Options(plugs_parts=has_program, strict=strict, warn_of_limit=warnings.append)
+            home = replace(cluster, namespace=space)
+            await _deploy.run(home, project, options, quiet=True, translate=lines.translate)
 
-    namespace, rules = wanted.namespace or "default", wanted.rule_objects()
-    objects = [obj for obj in wanted.objects if obj["metadata"].get("namespace", namespace) == namespace]
-    main = program.main if program else next((obj for obj in rules if obj["kind"] == "Pod"), {})
+    namespace = wanted.namespace or "default"
+    devices: dict[str, Obj] = {}
+    homes: dict[str, str] = {}
+    rule_pods: dict[str, Obj] = {}
+    for project, rules in ordered:
+        space = project.namespace or "default"
+        objects = [obj for obj in project.objects + rules if (namespace_of(obj) or space) == namespace]
+        devices |= _devices_in(objects)
+        homes |= {} if project is wanted else dict.fromkeys(_devices_in(objects), project.node)
+        if rules and space == namespace:
+            rule_pods[project.node] = next(obj for obj in rules if obj["kind"] == "Pod")
+    main = wanted.program.main if wanted.program else rule_pods.get(node, {})
     has_workload = bool(main) and main["kind"] != "Device"
     return Subject(
         name_of(main) if main else "",
         namespace,
-        _devices_in(objects + rules),
+        devices,
         send,
-        program is not None,
+        wanted.program is not None,
         wanted.zone or UTC,
         _board_fit.least_python_bytes(wanted),
         warnings,
-        _shares_name=has_workload and name_of(main) in _devices_in(objects + rules),
+        _shares_name=has_workload and name_of(main) in devices,
+        _rules={board: name_of(pod) for board, pod in rule_pods.items()},
+        _homes=homes,
+        _projects=projects,
     )
+
+
+def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
+    wanted = _folder.read(folder, "", manifests.PodFlags(node=node), secrets=secrets)
+    if wanted.program:
+        _isolate(wanted.program, node)
+    if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
+        wanted.page.port, wanted.page.is_public = None, True
+    return wanted
+
+
+def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:
+    """Each project with the objects of its rules, after the projects whose Devices these use. Raises CliError."""
+    ordered: list[tuple[Wanted, list[Obj]]] = []
+    known: list[Obj] = []
+    pending = list(projects)
+    failures = 0
+    while pending:
+        project = pending.pop(0)
+        try:
+            rules = project.rule_objects(known)
+        except CliError:
+            failures += 1
+            if failures > len(pending):  # the others have failed too
+                raise
+            pending.append(project)
+            continue
+        failures = 0
+        ordered.append((project, rules))
+        known += _devices_in(project.objects + rules).values()
+    return ordered
 
 
 def _devices_in(objects: list[Obj]) -> dict[str, Obj]:

@@ -72,14 +72,21 @@ def method_of(given: Mapping[str, yaml.Node], default: str) -> str:
     return method
 
 
-def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
-    url = fields.text(given["url"], "url") if "url" in given else ""
+def _outside_host(url: str) -> str:
+    """The host of a URL, or "" if the URL is invalid or that of a Service."""
     try:
         parts = urlsplit(url)
-        is_outside = parts.scheme in ("http", "https") and "." in (parts.hostname or "") and parts.port != 0
+        is_valid = parts.scheme in ("http", "https") and parts.port != 0
     except ValueError:
-        is_outside = False
-    if not is_outside or (parts.hostname or "").endswith((".svc", ".svc.cluster.local")):
+        return ""
+    host = parts.hostname or ""
+    is_service = "." not in host or host.endswith((".svc", ".svc.cluster.local"))
+    return host if is_valid and not is_service else ""
+
+
+def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
+    url = fields.text(given["url"], "url") if "url" in given else ""
+    if not _outside_host(url):
         raise error_at(
             given.get("url", node), "mock needs the url of an outside host, such as https://example.com/today"
         )
