@@ -40,7 +40,8 @@ def read(folder, files, **flags):
     ("board", "files", "expected"),
     [
         ("devkit", devices(20), []),
-        ("devkit", devices(21, memory="16Ki"), ["at most 20 pods, and would need 21", "as a worker"]),
+        ("devkit", devices(21), ["at most 20 pods, and would need 21"]),
+        ("devkit", devices(11, memory="128Ki"), ["as a worker"]),
         ("cardputer-adv", devices(9), ["a real cardputer runs at most 8 pods"]),
         ("native", devices(21), []),
         ("cardputer", devices(1, driver="switch", pins={"pin": 4}), ["devices.yaml:1: d0: GPIO 4"]),
@@ -51,13 +52,13 @@ def read(folder, files, **flags):
     ],
 )
 def test_a_project_is_checked_without_a_cluster(tmp_path, board, files, expected):
-    found = _board_fit.check(read(tmp_path / "app", files), board)
+    found = _board_fit.check(read(tmp_path / "app", files), board).problems
     assert len(found) == len(expected) and all(map(str.__contains__, found, expected)), found
 
 
 def test_a_worker_has_more_memory_and_fewer_pods(tmp_path):
     wanted = read(tmp_path / "app", devices(17, memory="32Ki"))
-    (problem,) = _board_fit.check(wanted, "devkit", is_worker=True)
+    (problem,) = _board_fit.check(wanted, "devkit", is_worker=True).problems
     assert "a real devkit runs at most 16 pods" in problem
     with pytest.raises(CliError, match='unknown board "attic"'):
         _board_fit.check(wanted, "attic")
@@ -68,9 +69,9 @@ def test_a_module_is_checked_too(tmp_path):
     parts = f'(memory 2) (table 1025 funcref) {GROWS} (data "{"x" * (256 << 10)}")'
     file.write_bytes(wasmtime.wat2wasm(f"(module {parts})"))
     wanted = _folder.read(file, "", PodFlags())
-    size, table, memory = _board_fit.check(wanted, "cardputer")
+    size, table, memory = _board_fit.check(wanted, "cardputer").problems
     assert "at most 262144 bytes" in size and "1024 elements" in table and "--memory 128Ki" in memory
-    assert _board_fit.check(wanted, "devkit") == []
+    assert _board_fit.check(wanted, "devkit").problems == []
 
 
 @pytest.fixture(scope="module")
@@ -156,7 +157,7 @@ def test_a_test_counts_each_exceeded_limit_once(tmp_path):
 def test_a_strict_test_fails_at_the_limits_of_the_boards_role(tmp_path):
     code, printed = run_test(tmp_path / "echo", ECHO_TEST, "--strict")
     assert code == 1 and "FAILED test.yaml:2 request" in printed
-    large, steps = devices(3, memory="128Ki"), "strict: true\nsteps: [sleep: 1ms]"
+    large, steps = devices(9, memory="128Ki"), "strict: true\nsteps: [sleep: 1ms]"
     code, printed = run_test(tmp_path / "large", large | {"test.yaml": steps})
-    assert code == 1 and "a real devkit control plane has 279Ki" in printed
+    assert code == 1 and "a real devkit control plane lacks" in printed
     assert run_test(tmp_path / "large", large | {"test.yaml": f"worker: true\n{steps}"})[0] == 0

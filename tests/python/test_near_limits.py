@@ -56,7 +56,7 @@ def disagreement(case, simulated, firmware):
     if outcome.failure:
         return f"the simulated board must accept it: {outcome.failure}"
     planned = [line for line in outcome.warnings if "warning:" in line and "add --strict" not in line]
-    if bool(found := _board_fit.check(simulated.read(case), case.board)) != bool(planned):
+    if bool(found := _board_fit.check(simulated.read(case), case.board).problems) != bool(planned):
         return f"deploy warns of {planned}, but the check without a cluster of {found}"
     if not outcome.warnings:
         failure = firmware.trial(case).failure

@@ -23,7 +23,7 @@ _DESCRIBING: dict[str, Any] = {
 
 def _for_control_planes(entry: dict[str, Any]) -> dict[str, Any]:
     """`settings` has the variables of spec.config, and `calibrates` the readings that spec.calibration may name."""
-    found = {key: value for key, value in entry.items() if key not in _DESCRIBING}
+    found = {key: value for key, value in entry.items() if key not in (*_DESCRIBING, "needs")}
     if "config" in entry:
         found["settings"] = [f"CONFIG_{key.upper().replace('-', '_')}" for key in entry["config"]]
     if entry.get("calibration"):
@@ -38,6 +38,10 @@ DESCRIPTIONS: dict[str, dict[str, Any]] = {
     name: {key: entry.get(key, default) for key, default in _DESCRIBING.items()}
     for name, entry in _DATA["drivers"].items()
 }
+NEEDS: dict[str, dict[str, dict[str, Any]]] = {
+    name: entry.get("needs", {}) for name, entry in _DATA["drivers"].items()
+}
+"""The counted peripherals that each driver takes when it runs. The firmware does not embed them."""
 DEFAULTS: dict[str, Any] = _DATA["defaults"]
 BUILT_IN_MEMORY: str = _DATA["built_in_memory"]
 RANGES: dict[str, list[int]] = _DATA["ranges"]

@@ -6,6 +6,8 @@
 #   pin_range: the pins that it can use; pin_resource numbers them from 0
 #   tick_ms: its longest tick interval, if it keeps `interval_ms` itself and needs ticks in between
 #   built_in_memory: its own, if it needs more
+#   needs: the `amount` of each counted peripheral that it takes without a request. Drivers share it if they have the
+#     same `shared` name, or the same value of the setting `shared_by`.
 #   topics: it calls other Devices, and subscribes to at most this many that its settings name as {NAME.READING}
 #   yields_to_image: with spec.image, its name is an own driver's. A new driver needs this: users may have taken the name.
 #   readings: the unit of each reading, as in GET /describe
@@ -66,6 +68,7 @@ drivers:
     interval_ms: 10
     pins: [pin]
     pin_resource: esp32.io/gpio-input-
+    needs: {debounced_inputs: {amount: 1}}
     readings: {pressed: bool, presses: count}
     readings_by:
       class:
@@ -106,18 +109,21 @@ drivers:
     about: A DHT11, read at most every 2 s
     interval_ms: 10000
     pins: [pin]
+    needs: {rmt_channels: {amount: 1, shared: sensors}}
     readings: *climate
     calibration: true
   dht22:
     about: A DHT22 or AM2302, read at most every 2 s
     interval_ms: 10000
     pins: [pin]
+    needs: {rmt_channels: {amount: 1, shared: sensors}}
     readings: *climate
     calibration: true
   ds18b20:
     about: A DS18B20, read at most every 0.8 s
     interval_ms: 5000
     pins: [pin]
+    needs: {rmt_channels: {amount: 1, shared: sensors}}
     readings: {temperature_c: C}
     calibration: true
   flag:
@@ -147,6 +153,7 @@ drivers:
     interval_ms: 30000
     tick_ms: 100
     pins: [pin]
+    needs: {pwm_outputs: {amount: 1}, pwm_timers: {amount: 1, shared_by: frequency-hz}}
     readings: {"on": bool, brightness_pct: "%"}
     actions:
       set: {"on": bool, brightness_pct: 0-100, for_s: s}
@@ -188,6 +195,7 @@ drivers:
     interval_ms: 5000
     pins: [pin]
     pin_resource: esp32.io/gpio-input-
+    needs: {pulse_counters: {amount: 1}}
     readings: {power_w: W, energy_kwh: kWh}
     readings_by:
       unit:

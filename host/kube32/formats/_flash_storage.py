@@ -9,19 +9,29 @@ from kube32.formats.objects import Obj, annotation
 from kube32.formats.text_files import TextError, read_text
 
 _TABLE_BYTES = 1 << 18
-_ROW = re.compile(r"^\s*storage\s*,\s*data\s*,[^,\n]*,([^,\n]*),([^,\n]*),?\s*$", re.MULTILINE)
+_ROW = r"(?m)^\s*{}\s*,\s*data\s*,[^,\n]*,([^,\n]*),([^,\n]*),?\s*$"
 _UNITS = {"k": 1 << 10, "m": 1 << 20}
 _MMU_PAGE = 0x10000
 
 
 def is_in_table(table: Path) -> bool:
     """Whether it has a `storage` partition that the firmware can use. A build reports an invalid table."""
-    try:
-        row = _ROW.search(read_text(table, _TABLE_BYTES).replace("\r", "\n"))
-        offset, size = map(_number, row.groups()) if row else (0, 0)
-    except (OSError, TextError, ValueError):
-        return False
+    offset, size = _partition(table, "storage")
     return offset % _MMU_PAGE == 0 and size >= CONSTANTS.flash_storage_partition_bytes
+
+
+def modules_partition_bytes(table: Path) -> int:
+    """The size of the partition for modules and saved pods; 0 if the table does not tell."""
+    return _partition(table, "modules")[1]
+
+
+def _partition(table: Path, name: str) -> tuple[int, int]:
+    """Its offset and size, or zeros."""
+    try:
+        row = re.search(_ROW.format(name), read_text(table, _TABLE_BYTES).replace("\r", "\n"))
+        return (_number(row[1]), _number(row[2])) if row else (0, 0)
+    except (OSError, TextError, ValueError):
+        return 0, 0
 
 
 def _number(field: str) -> int:

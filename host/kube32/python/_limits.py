@@ -43,9 +43,19 @@ def _default_for_code(program: Program, *, is_device: bool) -> int:
 
 
 def least(program: Program, *, is_device: bool) -> int:
-    """The smallest limit to recommend: it holds the code and its library with a margin."""
+    """The smallest limit to recommend: it also holds the largest buffer of the library functions that it names."""
+    return _holding(program, program.largest_call.heap_bytes, is_device=is_device)
+
+
+def for_code(program: Program, *, is_device: bool) -> int:
+    """The limit that holds the code and its library with a margin."""
+    return _holding(program, 0, is_device=is_device)
+
+
+def _holding(program: Program, buffer_bytes: int, *, is_device: bool) -> int:
     form = program.compact if is_device and program.compact else program
-    wanted = max(_loaded_bytes(form) + _MARGIN_BYTES, SMALL_BYTES)
+    loaded = _loaded_bytes(form) - program.unused_heap_bytes
+    wanted = max(loaded + _MARGIN_BYTES + buffer_bytes, SMALL_BYTES)
     return min(_rounded_up(wanted), _default_for_code(program, is_device=is_device))
 
 

@@ -96,6 +96,24 @@ def _output_types(trees: Collection[ast.Module]) -> list[str]:
     return [kind for kind in found if kind in _PARTS_BY_TYPE]
 
 
+def unused_output_bytes(trees: Collection[ast.Module]) -> int:
+    """What `other_heap_bytes` counts too much for `outputs(*NAMES)`, if NAMES is a literal tuple."""
+    nodes = [node for tree in trees for node in ast.walk(tree)]
+    stores = [node.id for node in nodes if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)]
+    lengths, surplus = dict[str, int](), 0
+    for node in nodes:
+        match node:
+            case ast.Assign([ast.Name(name)], ast.Tuple(items)) if stores.count(name) == 1:
+                if all(isinstance(item, ast.Constant) for item in items):
+                    lengths[name] = len(items)
+    for node in nodes:
+        match node:
+            case ast.Call(ast.Attribute(_, "outputs") | ast.Name("outputs"), [ast.Starred(ast.Name(name))]):
+                surplus += _MOST_OUTPUTS - lengths.get(name, _MOST_OUTPUTS)
+    assumed = len(_output_types(trees))
+    return _OUTPUT_BYTES * (min(assumed, _MOST_OUTPUTS) - min(assumed - surplus, _MOST_OUTPUTS))
+
+
 def _has_named_features(trees: Collection[ast.Module]) -> bool:
     """Whether a member of `set` may be the speed or the color of a named output."""
     for node in (node for tree in trees for node in ast.walk(tree)):

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kube32.contract import NAMES
 from kube32.formats import _findings
-from kube32.python import _hardware, _opens, _silence, _urls
+from kube32.python import _hardware, _opens, _pwm, _silence, _urls
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
@@ -77,6 +77,8 @@ class Needs:
     """Its strings that start as a URL does, if the host of one of its `requests` is computed."""
     dropped_pins: dict[tuple[str, int], None] = field(default_factory=dict)
     """The place and the number of each pin that no chip has, in the order of the calls."""
+    pwm: tuple[int, frozenset[int]] = (0, frozenset())
+    """The number of PWM outputs that it certainly uses, and their known frequencies."""
 
 
 def needs_of(
@@ -113,6 +115,7 @@ def needs_of(
     hardware.finish()
     if not all(request.url for request in needs.requests):
         needs.url_literals = _urls.literals_in(trees.values())
+    needs.pwm = _pwm.outputs_of(flow.calls)
     needs.variables = variables_of(trees.values())
     return needs
 

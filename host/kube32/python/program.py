@@ -10,6 +10,7 @@ from kube32.formats import _findings
 from kube32.python import (
     _adapting,
     _boot,
+    _buffers,
     _callbacks,
     _compaction,
     _declared,
@@ -78,11 +79,20 @@ class Program:
     """The free heap that a driver with many readings needs for them, or 0."""
     sleeping_handler: str = ""
     """The file and line of a handler that a callback can interrupt, or ""."""
+    unused_heap_bytes: int = 0
+    """The part of `other_heap_bytes` that it does not need. Only its default limit includes that."""
+    words: frozenset[str] = frozenset()
+    """The names in its code that may stand for a function."""
 
     @property
     def has_callbacks(self) -> bool:
         """Whether it can use `Timer` or `Pin.irq`."""
         return _callbacks.are_in(self.library)
+
+    @property
+    def largest_call(self) -> _buffers.Call:
+        """The library function that needs the most free heap, among those that it names."""
+        return _buffers.largest_call(self.words, frozenset(self.library))
 
     @property
     def code_bytes(self) -> int:
@@ -174,6 +184,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         heap_bytes,
         (*warnings, *notes),
         files=tuple(trees),
+        unused_heap_bytes=_memory.unused_output_bytes(trees.values()),
+        words=frozenset(word for each in references.values() for word in each.words),
         settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),

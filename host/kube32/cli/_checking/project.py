@@ -48,10 +48,11 @@ _OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """`board` is the one whose limits were checked, or ""."""
+    """`board` is the one whose limits were checked, or "". `table` shows their use."""
 
     findings: list[Finding]
     board: str = ""
+    table: Sequence[str] = ()
 
 
 def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Finding]:
@@ -73,8 +74,8 @@ def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
         checker.check_module()
         if test:
             checker.check_test(test)
-        board = checker.check_board(board, test)
-        return Result(found + of_test, board)
+        board, table = checker.check_board(board, test)
+        return Result(found + of_test, board, table)
     return Result(found + of_test)
 
 
@@ -203,16 +204,17 @@ class _Checker:
             if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
                 warn(f"{step.title}: {problem}")
 
-    def check_board(self, board: str, test: test_plan.Plan | None) -> str:
-        """Returns the board that it has checked, or "". A problem is an error if the test is strict."""
+    def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
+        """Returns the board that it has checked, or "", and its table. A problem is an error if the test is strict."""
         board = board or (test.hardware if test else "")
-        if not board:
-            return ""
         try:
-            _board_limits.named(board, is_worker=False)
+            if board:
+                _board_limits.named(board, is_worker=False)
         except BoardError as error:  # the simulator also takes a list of parts
             warn(f"{test_plan.FILE}: no board's limits are checked: {error}")
-            return ""
+            board = ""
+        if not (board or self._wanted.page):  # a page has limits of its own
+            return "", []
         wanted, rules = self._valid_part(), self._plan.rules
         own = {*map(name_of, wanted.devices), *(rules.rule_set.numbers if rules else ())}
         others = [device for name, device in self._devices.items() if name not in own]
@@ -220,14 +222,14 @@ class _Checker:
         is_worker = bool(test and (test.is_worker or test.first(lambda action: action == stop)))
         with tolerated():
             with within(wanted.rules or ""):  # it compiles them again
-                problems = _board_fit.check(wanted, board, is_worker=is_worker, others=others)
-            for problem in problems:
+                verdict = _board_fit.check(wanted, board, is_worker=is_worker, others=others)
+            for problem in verdict.problems:
                 if test and test.strict:
                     _findings.report(CliError(problem))
                 else:
                     warn(problem)
-            return board
-        return ""
+            return board, verdict.table
+        return "", []
 
     def _valid_part(self) -> Wanted:
         wanted, taken = copy.deepcopy(self._wanted), set[int]()

@@ -2,6 +2,7 @@
 
 import os
 import re
+import sys
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -51,13 +52,15 @@ def _file_named(text: str, folder: Path) -> Path | None:
     return path if text and is_place and os.path.lexists(path) else None
 
 
-def show(rows: list[Row], board: str, *, as_json: bool) -> None:
-    """Prints the rows and a summary. `board` is the one whose limits were checked, or ""."""
+def show(rows: list[Row], board: str, table: Iterable[str], *, as_json: bool) -> None:
+    """Prints the rows, the lines of the table, and a summary. `board` is the one whose limits were checked, or ""."""
     if as_json:
         print_json({"board": board, "items": [asdict(row) for row in rows]})
         return
     for row in rows:
-        print(row)
+        print(row, flush=True)
+    for line in table:  # tools parse the lines of standard output
+        print(line, file=sys.stderr)
     counts = []
     for severity in ("error", "warning", "note"):
         count = sum(row.severity == severity for row in rows)

@@ -1,99 +1,66 @@
-"""Applies the capacity check to the physical board that a simulated node stands for.
+"""Judges a plan by the capacity model, for `check`, `test` and `deploy`.
 
-A simulated node has a computer's limits, so the planner's own check passes what the board could not run.
+The offers come from the board's file if there is no cluster or the node is simulated, and otherwise from the node.
 """
 
 import copy
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
 
 from kube32.cli import manifests
+from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.memory import quantity
-from kube32.cli.projects import _board_needs, _objects, _page_content, _program, _secrets, _storage, capacity
+from kube32.cli.projects import _objects, _page_content, _program, _secrets, _sites, _storage, capacity
 from kube32.cli.projects._change import Change
+from kube32.cli.projects._sites import Site
 from kube32.cli.projects._wanted import Wanted
-from kube32.cli.projects.capacity import _Start
-from kube32.cli.projects.inventory import Inventory, project_of
+from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan, Step
-from kube32.contract import K32S, NAMES, hardware
+from kube32.contract import NAMES, hardware
 from kube32.controllers.load import Load
-from kube32.controllers.resources import requests
 from kube32.controllers.scheduling import choose
 from kube32.formats import _board_limits
-from kube32.formats._board_limits import BoardLimits
+from kube32.formats._capacity import fit, needs, resources
 from kube32.formats.boards import BoardError
-from kube32.formats.footprint import allocatable_bytes, memory_limit, pool_overhead, reserved_bytes
+from kube32.formats.footprint import reserved_bytes
 from kube32.formats.legacy import runs_legacy_abi
-from kube32.formats.objects import (
-    Obj,
-    containers,
-    is_deleting,
-    is_finished,
-    labels_of,
-    name_of,
-    node_of,
-    spec_of,
-)
+from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
 from kube32.sdk.projects import MANIFEST
-
-if TYPE_CHECKING:
-    from kube32.cli.python._sizing import PythonPod  # slow to import
 
 
 @dataclass(frozen=True, slots=True)
-class _Occupancy:
-    """All `pods` that a board has after the deployment. `python` are those of the project that run Python."""
+class Verdict:
+    """`table` has the lines that show use against capacity."""
 
-    node: str
-    board: BoardLimits
-    pods: list[_Start]
-    python: "list[PythonPod]"
-
-    @property
-    def lacking_bytes(self) -> int:
-        budget, limits = self.board.memory_bytes, self.board.limits
-        empty = {"freeBytes": budget, "podOverheadBytes": pool_overhead(limits), "pods": {}}
-        scheduled = any(not node_of(start.pod) for start in self.pods)
-        requested = sum(requests(start.pod).get("memory", 0) for start in self.pods) if scheduled else 0
-        return max(
-            capacity._lacking_bytes(empty, self.pods, set()), requested - allocatable_bytes(budget, limits)
-        )
-
-    def lowered(self) -> "list[tuple[PythonPod, int]]":
-        """The limits that a deployment to the board would choose in place of the defaults."""
-        if not self.python:
-            return []
-        from kube32.cli.python import _sizing  # slow to import
-
-        ceiling = _sizing.ceiling_for(self.python, self.lacking_bytes)
-        if ceiling is None:
-            return []
-        return [(pod, pod.within(ceiling)) for pod in self.python if pod.within(ceiling) < pod.limit]
+    problems: list[str]
+    table: list[str]
 
 
-def check(
-    wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None
-) -> list[str]:
-    """Why the project, with valid Devices, would not work alone on a board. It needs no cluster. Raises CliError.
+def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None) -> Verdict:
+    """For the project, with valid Devices, alone on a board. It needs no cluster. Raises CliError.
 
-    `others` are the Devices elsewhere that its rules may use.
+    `others` are the Devices elsewhere that its rules may use. With the board "", it only builds the objects.
     """
     try:
-        limits = _board_limits.named(board, is_worker=is_worker)
+        limits = _board_limits.named(board, is_worker=is_worker) if board else None
     except BoardError as error:
         raise CliError(str(error)) from None
-    if limits is None:
-        return []
     wanted = copy.deepcopy(wanted)
     plan = _plan_without_cluster(wanted, board, others)
-    pods = [replace(start, node=board) for start in capacity._turnover(plan)[0]]
-    occupancy = _Occupancy(board, limits, pods, _python_pods(plan, wanted, {board, ""}))
-    found = [*_missing_hardware(occupancy), *_problems(plan, occupancy, has_program=True)]
-    for pod, size in occupancy.lowered():
-        pod.resize(size)
-    return found + _reading_problems(wanted)
+    if limits is None:
+        return Verdict([], [])
+
+    def site() -> Site:
+        pods = [replace(start, node=board) for start in capacity._turnover(plan)[0]]
+        return _completed(plan, wanted, _sites.of_board(board, limits, pods))
+
+    if wanted.python_programs:
+        from kube32.cli.projects import _python_memory  # slow to import
+
+        _python_memory.lower_for_board(plan, wanted, site())
+    lowered = site()
+    verdict = judge(plan, wanted, [lowered])
+    return Verdict([*_missing_hardware(lowered), *verdict.problems], verdict.table + plan.warnings)
 
 
 def least_python_bytes(wanted: Wanted) -> int:
@@ -103,71 +70,107 @@ def least_python_bytes(wanted: Wanted) -> int:
     wanted = copy.deepcopy(wanted)
     if wanted.program and wanted.program.script:
         wanted.program.script.add_defaults(wanted.program)
-    return sum(reserved_bytes(pod.within(0), None) for pod in _sizing.pods_of(wanted))
+    return sum(reserved_bytes(pod.lowest, None) for pod in _sizing.pods_of(wanted))
 
 
-def lower_defaults(plan: Plan, wanted: Wanted) -> list[Obj]:
-    """Gives Python on a simulated board the memory that it gets on the real one. Returns the edited manifests."""
-    resized = []
-    for occupancy in _occupancies(plan, wanted):
-        for pod, size in occupancy.lowered():
-            plan.warnings.append(
-                f"{_objects.short_title(pod.obj)} gets {quantity(size)} of memory instead of "
-                f"{quantity(pod.limit)}, as on {occupancy.board.title}"
-            )
-            pod.resize(size)
-            resized.append(pod.obj)
-    return resized
+def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
+    """What may keep the plan from working on its boards. `capacity.check` has refused what a node does not admit."""
+    problems, table, own = [*_storage.warnings(plan)], list[str](), _titles(plan)
+    for site in sites:
+        lower_limits = list[str]()
+        if wanted.python_programs and site.board:
+            from kube32.cli.projects import _python_memory  # slow to import
+
+            lower_limits = _python_memory.lower_limits_on(wanted, site)
+        settled = _settled(site, has_lower_limits=bool(lower_limits))
+        offers = {each: amount for each, amount in site.offers.items() if each not in settled}
+        for shortage in fit.fit(offers, site.users):
+            if own.intersection(shortage.users):
+                problems.append(_message(plan, site, shortage))
+        problems += lower_limits
+        if resources.MEMORY in site.offers:
+            table += fit.table(site.title, fit.usage(site.offers, site.users))
+    if wanted.python_programs:
+        from kube32.cli.python import _sizing  # slow to import
+
+        problems += _sizing.problems(_sizing.pods_of(wanted))
+    return Verdict(list(dict.fromkeys(filter(None, problems))), table)
 
 
-def problems(plan: Plan, wanted: Wanted) -> list[str]:
-    """What may keep a plan that has passed the capacity check from working on its boards, simulated or not."""
-    found = [*_storage.warnings(plan), *_reading_problems(wanted)]
-    for occupancy in _occupancies(plan, wanted):
-        found += _problems(plan, occupancy, has_program=_program_node(plan) == occupancy.node)
-        found += [
-            f"{_objects.short_title(pod.obj)} has {quantity(pod.limit)} of memory here, but would get only "
-            f"{quantity(size)} on {occupancy.board.title}; to try it with that, add --strict"
-            for pod, size in occupancy.lowered()
-        ]
-    starts, _ = capacity._turnover(plan)
-    for name, node in (plan.inventory.nodes or {}).items():
-        found += _board_needs.on_node(plan, node, [start for start in starts if start.node == name])
-    return list(dict.fromkeys(found))
+def _settled(site: Site, *, has_lower_limits: bool) -> set[resources.Resource]:
+    """The resources whose shortage is reported in another way, or has no effect."""
+    if not site.board:
+        return {resources.PODS, resources.MEMORY, resources.REQUESTS}
+    if has_lower_limits:
+        return {resources.MEMORY, resources.REQUESTS}
+    is_scheduled = any(not node_of(start.pod) for start in site.pods)
+    return set() if is_scheduled and not site.shortages(resources.MEMORY) else {resources.REQUESTS}
 
 
-def _problems(plan: Plan, occupancy: _Occupancy, *, has_program: bool) -> list[str]:
-    board = occupancy.board
-    found = [capacity._slot_shortage(board.title, board.pods, len(occupancy.pods))]
-    if occupancy.lacking_bytes and not occupancy.lowered():
-        found.append(_memory_shortage(plan, occupancy))
-    found += _board_needs.on_board(plan, board, occupancy.pods)
-    if plan.program and has_program:
-        found += _board_needs.of_module(plan.program, board)
-    return list(dict.fromkeys(filter(None, found)))
+def _message(plan: Plan, site: Site, shortage: fit.Usage) -> str:
+    if shortage.resource is resources.STORAGE:
+        return _storage.message(plan, next(iter(shortage.users)), site.title)
+    return _sites.message(plan, site, shortage)
 
 
-def _reading_problems(wanted: Wanted) -> list[str]:
-    if not wanted.python_programs:
-        return []
-    from kube32.cli.python import _sizing  # slow to import
+def _titles(plan: Plan) -> set[str]:
+    """The users that are part of the plan."""
+    found = {f"device/{step.name}" for step in plan.steps}
+    found |= {_objects.short_title(change.manifest) for change in plan.changes}
+    found |= {f"rules/{plan.rules.rule_set.name}"} if plan.rules else set()
+    return found | {start.title for start in capacity._turnover(plan)[0]}
 
-    return list(_sizing.reading_problems(_sizing.pods_of(wanted)))
+
+async def sites_of(cluster: Cluster, plan: Plan, wanted: Wanted) -> list[Site]:
+    """Of each node on which the project has a pod."""
+    nodes, own = plan.inventory.nodes or {}, _titles(plan)
+    starts, gone = capacity._turnover(plan)
+    starts = [replace(start, node=start.node or _required_node(plan, start.pod)) for start in starts]
+    staying = [_sites.running(pod) for pod in _sites.staying(plan, gone).values()]
+    used = {start.node for start in starts + staying if start.title in own}
+    found = []
+    for name in sorted(used & nodes.keys()):
+        arriving = [start for start in starts if start.node == name]
+        if board := _simulated_board(plan, nodes[name]):
+            bound = [start for start in staying if start.node == name and _must_stay(plan, start.pod)]
+            found.append(_sites.of_board(name, board, bound + arriving))
+        else:
+            is_known = not (plan.inventory.is_down(name) or capacity._is_bare_pod(plan))
+            budget = await capacity._budget(cluster, plan, name) if is_known else {}
+            found.append(_sites.of_node(plan, name, budget, arriving, gone))
+    return [_completed(plan, wanted, site) for site in found]
 
 
-def _memory_shortage(plan: Plan, occupancy: _Occupancy) -> str:
-    board = occupancy.board
-    lacking = occupancy.lacking_bytes - sum(pod.limit - pod.within(0) for pod in occupancy.python)
-    parts = [
-        f"{board.title} has {quantity(board.memory_bytes)} of memory for pods, and would lack {lacking} bytes. "
-        "Drop a Device, or give a pod less memory"
-    ]
-    if plan.program and plan.main:
-        parts.append(_program.memory_advice(plan.program, plan.main.manifest))
-    if board.is_control_plane:
-        as_worker = _board_limits.of(board.board, is_worker=True)
-        parts.append(f"as a worker, the board has {quantity(as_worker.memory_bytes)}")
-    return "; ".join(filter(None, parts))
+def _completed(plan: Plan, wanted: Wanted, site: Site) -> Site:
+    """Adds the needs of the project's code, and of the objects of all projects in the namespace."""
+    titles, pods = {start.title for start in site.pods}, [start.pod for start in site.pods]
+    kept = [obj for obj in plan.inventory.others if obj not in plan.deleted_others]
+    final = {_objects.short_title(obj): obj for obj in (*kept, *(change.after for change in plan.changes))}
+    others = [(title, [*needs.of_object(obj, pods)]) for title, obj in final.items()]
+    if wanted.python_programs:
+        from kube32.cli.python import _sizing  # slow to import
+
+        others += [(pod.title, pod.code_needs) for pod in _sizing.pods_of(wanted) if pod.title in titles]
+    if (program := plan.program) and (title := _objects.short_title(program.main)) in titles:
+        has_limit = program.main["kind"] == "Device" or bool(_program.limit_of(program, program.main))
+        name = needs.PYTHON_RUNTIME if program.script else program.file.name
+        others.append((title, [*needs.of_module(program.info, name, has_memory_limit=has_limit)]))
+    site = replace(site, others=others)
+    if resources.FLASH in site.offers and not site.board:
+        site.offers[resources.FLASH] += _stored_module_bytes(plan, site)
+    return site
+
+
+def _stored_module_bytes(plan: Plan, site: Site) -> int:
+    """The flash of the needed modules that a node already has. It does not report that as free."""
+    pods = [pod for pod in plan.inventory.pods.values() if node_of(pod) == site.node]
+    stored = {need.shared for pod in pods for need in needs.needs(pod, 0)}
+    if any(annotation(pod, NAMES.ann_python_code) for pod in pods):
+        stored.add(needs.PYTHON_RUNTIME)
+    if plan.program and plan.main and site.node in plan.main.homes:
+        stored.add(plan.program.file.name)
+    found = fit.usage({resources.FLASH: 0}, site.users)
+    return sum(size for usage in found for name, size in usage.users.items() if name in stored)
 
 
 def _is_simulated(node: Obj) -> bool:
@@ -175,73 +178,36 @@ def _is_simulated(node: Obj) -> bool:
     return labels_of(node).get(hardware.NAMES.label_simulator) == "true" and runs_legacy_abi(node)
 
 
-def _occupancies(plan: Plan, wanted: Wanted) -> Iterator[_Occupancy]:
-    """Of each simulated board on which the project has a pod."""
-    nodes = {name: node for name, node in (plan.inventory.nodes or {}).items() if _is_simulated(node)}
-    if not nodes:
-        return
-    starts, gone = capacity._turnover(plan)
-    starts = [replace(start, node=start.node or _required_board(plan, start.pod)) for start in starts]
-    alive = [pod for key, pod in plan.inventory.pods.items() if key not in gone and not is_deleting(pod)]
-    staying = [_as_start(plan, pod) for pod in alive if not is_finished(pod)]
-    own = [start for start in staying if plan.project and project_of(start.pod) == plan.project]
-    program_node = _program_node(plan)
-    used = {program_node, *(step.node for step in plan.steps), *(start.node for start in starts + own)}
-    for name in sorted(used & nodes.keys()):
-        if board := _board_of(plan, nodes[name]):
-            places = {name, ""} if name == program_node else {name}
-            pods = [start for start in staying + starts if start.node == name]
-            yield _Occupancy(name, board, pods, _python_pods(plan, wanted, places))
-
-
-def _board_of(plan: Plan, node: Obj) -> BoardLimits | None:
+def _simulated_board(plan: Plan, node: Obj) -> _board_limits.BoardLimits | None:
+    if not _is_simulated(node):
+        return None
     labels = labels_of(node)
     try:
         is_worker = NAMES.label_control_plane not in labels
         return _board_limits.named(labels.get(NAMES.label_board, ""), is_worker=is_worker)
     except BoardError as error:
-        plan.warnings.append(
+        warning = (
             f"the limits of node {name_of(node)}'s board are not checked: {error}; "
             "for a custom board, set KUBE32_BOARDS"
         )
+        if warning not in plan.warnings:
+            plan.warnings.append(warning)
         return None
 
 
-def _required_board(plan: Plan, pod: Obj) -> str:
-    """The scheduler's choice among the simulated boards, or "" if another kind of node can run the pod."""
-    nodes = list((plan.inventory.nodes or {}).values())
-    if choose(pod, [node for node in nodes if not _is_simulated(node)], ()).node:
-        return ""
-    return choose(pod, nodes, ()).node or ""
+def _required_node(plan: Plan, pod: Obj) -> str:
+    """The only node that can run the pod, or the scheduler's choice if only simulated boards can; or else ""."""
+    able = [node for node in (plan.inventory.nodes or {}).values() if choose(pod, [node], ()).node]
+    if len(able) == 1 or all(map(_is_simulated, able)):
+        return choose(pod, able, ()).node or ""
+    return ""
 
 
-def _program_node(plan: Plan) -> str:
-    if (main := plan.main) is None:
-        steps = [step for step in plan.steps if plan.program and step.manifest is plan.program.main]
-        return steps[0].node if steps else ""
-    pod = manifests.pod_of(main.after) or {}
-    metadata = {"name": name_of(main.after)} | pod.get("metadata", {})  # a template has no name
-    return main.node or _required_board(plan, pod | {"metadata": metadata})
-
-
-def _as_start(plan: Plan, pod: Obj) -> _Start:
-    """A running pod. A container without a limit takes at least one page."""
-    memory = sum(reserved_bytes(memory_limit(each), None) or K32S.page_bytes for each in containers(pod))
-    node = node_of(pod)
-    is_pinned = NAMES.ann_pinned_to in pod["metadata"].get("annotations", {})
-    if pod["metadata"].get("ownerReferences") and not is_pinned:
-        pod = pod | {"spec": spec_of(pod) | {"nodeName": ""}}
-        node = node if _required_board(plan, pod) else ""
-    return _Start(f"pod/{name_of(pod)}", pod, node, memory=memory)
-
-
-def _python_pods(plan: Plan, wanted: Wanted, nodes: set[str]) -> "list[PythonPod]":
-    if not wanted.python_programs:
-        return []
-    from kube32.cli.projects import _python_memory  # slow to import
-    from kube32.cli.python import _sizing
-
-    return [pod for pod in _sizing.pods_of(wanted) if _python_memory._place_of(plan, pod)[0] in nodes]
+def _must_stay(plan: Plan, pod: Obj) -> bool:
+    """Whether the pod would be on its node even if that had a board's limits."""
+    if not pod["metadata"].get("ownerReferences") or annotation(pod, NAMES.ann_pinned_to) is not None:
+        return True
+    return bool(_required_node(plan, pod | {"spec": spec_of(pod) | {"nodeName": ""}}))
 
 
 def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -> Plan:
@@ -272,9 +238,10 @@ def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -
     return plan
 
 
-def _missing_hardware(occupancy: _Occupancy) -> Iterator[str]:
+def _missing_hardware(site: Site) -> Iterator[str]:
     """In a cluster, the planner has already checked this against the node's own pins and parts."""
-    name, board, load = occupancy.node, occupancy.board, Load(())
+    name, board, load = site.node, site.board, Load(())
+    assert board
     offered = [*NAMES.resources_everywhere, NAMES.resource_sd, NAMES.resource_psram]
     offered += board.layout.capacity(board.pods) if board.layout else ()
     annotations = {NAMES.ann_hardware: board.layout.offer} if board.layout else {}
@@ -282,7 +249,7 @@ def _missing_hardware(occupancy: _Occupancy) -> Iterator[str]:
         "metadata": {"name": name, "annotations": annotations},
         "status": {"allocatable": dict.fromkeys(offered, str(board.pods))},
     }
-    for start in occupancy.pods:
+    for start in site.pods:
         bound = replace(start, pod=start.pod | {"spec": spec_of(start.pod) | {"nodeName": name}})
         _, cause = capacity._place(bound, {name: node}, load)
         if cause:

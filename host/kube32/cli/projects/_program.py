@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Protocol
 from kube32.cli import drivers, manifests, memory
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, needs_of, read_module
-from kube32.contract import NAMES
-from kube32.formats.footprint import memory_limit
+from kube32.contract import K32S, NAMES
+from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.objects import Obj, annotation
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.sdk.errors import SdkError
@@ -33,6 +33,10 @@ class Script(Protocol):
     minimum: MinimumMemory
     has_default_memory: bool
     """Whether `add_defaults` has chosen the memory limit."""
+
+    @property
+    def lowest_limit(self) -> int:
+        """The lowest limit that the planner may give a workload."""
 
     def fill(self, plan: "Program") -> None:
         """As the function `fill`."""
@@ -183,8 +187,10 @@ def settle_memory(program: Program, obj: Obj) -> None:
         memory.check_limit(program.name, limit_of(program, obj), minimum)
 
 
-def memory_advice(program: Program, obj: Obj) -> str:
-    """What to try if the object's pods do not fit, or ""."""
+def memory_advice(program: Program, obj: Obj, lacking: int = 0) -> str:
+    """What to try if the object's pods do not fit by `lacking` bytes, or ""."""
     if program.script and program.script.has_default_memory:  # the planner has tried the lower limits
         return ""
-    return memory.fit_advice(limit_of(program, obj), program.minimum)
+    limit = limit_of(program, obj)
+    saved = (reserved_bytes(limit, None) or K32S.page_bytes) - program.minimum.recommended
+    return "" if lacking and saved < lacking else memory.fit_advice(limit, program.minimum)

@@ -6,15 +6,15 @@ from collections.abc import AsyncIterator, Iterator
 from kube32.cli import _delivery
 from kube32.cli.cluster import Cluster
 from kube32.cli.memory import quantity
-from kube32.cli.projects import _objects, _output_settings, capacity
+from kube32.cli.projects import _board_fit, _objects, _output_settings, _sites, capacity
+from kube32.cli.projects._sites import Site
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Plan
 from kube32.cli.python import _sizing, installing
 from kube32.cli.python._sizing import PythonPod
 from kube32.controllers.load import Load
-from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import reasons_against
-from kube32.formats.objects import Obj, is_deleting, is_finished, name_of, node_of
+from kube32.formats.objects import Obj, name_of
 from kube32.python import _limits
 
 
@@ -59,54 +59,77 @@ def output_warnings(pod: PythonPod) -> Iterator[str]:
         yield from _output_settings.start_notes(pod.obj, pod.program.declared_outputs)
 
 
-async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[list[Obj]]:
-    """Lowers default limits where that makes a node's pods fit. The caller previews the yielded manifests again."""
+async def fit(cluster: Cluster, plan: Plan, wanted: Wanted, *, is_strict: bool) -> AsyncIterator[list[Obj]]:
+    """Lowers default limits where that makes a node's pods fit. The caller previews the yielded manifests again.
+
+    With `is_strict`, a simulated board also gets the limits of the real one.
+    """
     by_node: dict[str, list[PythonPod]] = {}
     for pod in _sizing.pods_of(wanted):
-        if pod.within(0) < pod.limit:
+        if pod.lowest < pod.limit:
             by_node.setdefault(_place_of(plan, pod)[0], []).append(pod)
     for node, pods in sorted(by_node.items(), reverse=True):  # those without a node come last
         if plan.inventory.is_down(node):  # it cannot report its memory, so the stored limits stay
-            board, ceilings = node, [_stored_limit(plan, pod) for pod in pods]
+            sizes = [(pod, max(pod.lowest, _stored_limit(plan, pod) or pod.limit)) for pod in pods]
+            title = f"node {node}"
         else:
-            lacking, board = await _missing_memory(cluster, plan, node)
-            ceilings = [_sizing.ceiling_for(pods, lacking)] * len(pods)
-        resized = []
-        for pod, ceiling in zip(pods, ceilings, strict=True):
-            if ceiling is not None and (size := pod.within(ceiling)) < pod.limit:
-                plan.warnings.append(
-                    f"{_objects.short_title(pod.obj)} gets {quantity(size)} of memory instead of "
-                    f"{quantity(pod.limit)}, so that it fits node {board}"
-                )
-                pod.resize(size)
-                resized.append(pod.obj)
-        yield resized
+            lacking, title = await _missing_memory(cluster, plan, node)
+            sizes = _sizing.lowered(pods, lacking)
+        yield _resize(plan, wanted, sizes, f", so that it fits {title}")
+    for site in await _board_fit.sites_of(cluster, plan, wanted) if is_strict else ():
+        if site.board:
+            yield lower_for_board(plan, wanted, site)
+
+
+def lower_for_board(plan: Plan, wanted: Wanted, site: Site) -> list[Obj]:
+    """Gives Python the memory that it gets on a real board. Returns the edited manifests."""
+    return _resize(plan, wanted, _lowered_on(wanted, site), f", as on {site.title}")
+
+
+def lower_limits_on(wanted: Wanted, site: Site) -> list[str]:
+    """Warnings for a simulated board whose pods have more memory than they get on the real one."""
+    return [
+        f"{pod.title} has {quantity(pod.limit)} of memory here, but would get only "
+        f"{quantity(size)} on {site.title}; to try it with that, add --strict"
+        for pod, size in _lowered_on(wanted, site)
+    ]
+
+
+def _lowered_on(wanted: Wanted, site: Site) -> list[tuple[PythonPod, int]]:
+    titles = {start.title for start in site.pods}
+    return _sizing.lowered(
+        [pod for pod in _sizing.pods_of(wanted) if pod.title in titles], site.lacking_bytes
+    )
+
+
+def _resize(plan: Plan, wanted: Wanted, sizes: list[tuple[PythonPod, int]], reason: str) -> list[Obj]:
+    resized = []
+    for pod, size in sizes:
+        if size < pod.limit:
+            plan.warnings.append(
+                f"{pod.title} gets {quantity(size)} of memory instead of {quantity(pod.limit)}{reason}"
+            )
+            pod.resize(size)
+            resized.append(pod.obj)
+    plan.spare_memory = {pod.title: pod.limit - pod.lowest for pod in _sizing.pods_of(wanted)}
+    return resized
 
 
 async def _missing_memory(cluster: Cluster, plan: Plan, node: str) -> tuple[int, str]:
-    """The bytes that a node lacks for the plan's final state, and its name. For "", the node that lacks the least."""
-    nodes, (starts, gone) = plan.inventory.nodes or {}, capacity._turnover(plan)
+    """The bytes that a node lacks for the plan's final state, and its title. For "", the node that lacks the least."""
+    starts, gone = capacity._turnover(plan)
     unplaced = [start for start in starts if not (node or start.node)][:1]
-    staying = {
-        key: pod
-        for key, pod in plan.inventory.pods.items()
-        if key not in gone and not is_deleting(pod) and not is_finished(pod)
-    }
     found = []
-    for name in [node] if node else _candidates(nodes, unplaced):
+    for name in [node] if node else _candidates(plan.inventory.nodes or {}, unplaced):
         arriving = [start for start in starts if start.node == name] + unplaced
-        budget = await capacity._budget(cluster, name)
-        in_pool = capacity._lacking_bytes(budget, arriving, {"/".join(key) for key in staying})
-        pods = [start.pod for start in arriving] + [pod for pod in staying.values() if node_of(pod) == name]
-        requested = sum(requests(pod).get("memory", 0) for pod in pods)
-        unschedulable = requested - allocatable(nodes.get(name, {})).get("memory", requested)
-        if (lacking := max(in_pool, unschedulable)) == 0:
-            return 0, name
-        found.append((lacking, name))
-    return min(found, default=(0, node))
+        site = _sites.of_node(plan, name, await capacity._budget(cluster, plan, name), arriving, gone)
+        if (lacking := site.lacking_bytes) == 0:
+            return 0, site.title
+        found.append((lacking, site.title))
+    return min(found, default=(0, ""))
 
 
-def _candidates(nodes: dict[str, Obj], starts: list[capacity._Start]) -> list[str]:
+def _candidates(nodes: dict[str, Obj], starts: list[_sites.Start]) -> list[str]:
     """The nodes that could run the pods if they ran nothing else and had enough memory, the largest first."""
     names = []
     for name, node in sorted(nodes.items(), key=lambda item: -_delivery.memory_of(item[1])):

@@ -115,7 +115,7 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
     if program.script and program.script.has_default_memory:  # the planner may still lower it to this
         pod = copy.deepcopy(pod)
         limits = manifests.container_of(pod, program.name)["resources"]["limits"]
-        limits["memory"] = memory.quantity(program.minimum.recommended)
+        limits["memory"] = memory.quantity(program.script.lowest_limit)
     if main.before:
         memory.check_capacity(pod, nodes, advice)
     elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):

@@ -1,36 +1,36 @@
 """Checks that the nodes have the pins, pod slots and memory for a plan, by the scheduler's own rules."""
 
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 import orjson
 
 from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _program
+from kube32.cli.projects import _objects, _program, _sites
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._deletions import prune_caveat
+from kube32.cli.projects._sites import Start as _Start
 from kube32.cli.projects.inventory import project_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.client.api import ApiError
-from kube32.contract import CONSTANTS, K32S, KUBELET, NAMES, limits_for, resource_of
+from kube32.contract import K32S, KUBELET, NAMES, limits_for, resource_of
 from kube32.contract.devices import BUILT_IN_MEMORY
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
 from kube32.controllers.load import Load
 from kube32.controllers.resources import allocatable, requests
 from kube32.controllers.scheduling import about_node, choose, reasons_against
 from kube32.formats import _findings
+from kube32.formats._capacity import fit, needs, offers, resources
 from kube32.formats.devices import driver_of
-from kube32.formats.footprint import memory_limit, pool_overhead, reserved_bytes
+from kube32.formats.footprint import pool_overhead, reserved_bytes
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import is_pin_resource, request_of
 from kube32.formats.objects import (
     Obj,
-    annotation,
     controller_of,
     is_deleting,
-    is_finished,
     key_of,
     labels_of,
     name_of,
@@ -44,21 +44,6 @@ _CAPACITY_S = 10.0
 _MOST_REPLICAS = 32  # more than a board runs
 # Earlier releases let any new pod wait for capacity, but did not have these.
 _SIGNALS = {"esp32.io/spi", "esp32.io/strip", "esp32.io/edges"}
-_ADVICE = "Drop one, or move some to another node"
-
-
-@dataclass(frozen=True, slots=True)
-class _Start:
-    """A pod that the plan starts. `node` is "" if the scheduler chooses it. `subject` begins a refusal.
-
-    One that `may_wait` for capacity gets a warning instead. `memory` is what it takes, if that is not its request.
-    """
-
-    subject: str
-    pod: Obj
-    node: str
-    may_wait: bool = False
-    memory: int = 0
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
@@ -73,11 +58,17 @@ async def check(cluster: Cluster, plan: Plan) -> None:
         raise CliError(
             f"{plan.rules_file}: node {node} runs the rules and is not Ready; try again {advice}", 1
         )
-    if not plan.project and plan.main and plan.main.kind == "Pod":  # the inventory has no pods
+    if _is_bare_pod(plan):
         return
     nodes = {start.node for start in _starts(plan)}
     nodes |= {node for change in plan.changes if change.restarts for node in (change.node, *change.homes)}
-    _fit(plan, {node: await _budget(cluster, node) for node in nodes if node and not found.is_down(node)})
+    ready = [node for node in nodes if node and not found.is_down(node)]
+    _fit(plan, {node: await _budget(cluster, plan, node) for node in ready})
+
+
+def _is_bare_pod(plan: Plan) -> bool:
+    """The inventory of such a plan has no pods."""
+    return not plan.project and plan.main is not None and plan.main.kind == "Pod"
 
 
 def _turnover(plan: Plan) -> tuple[list[_Start], set[tuple[str, str]]]:
@@ -138,10 +129,7 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
     if not (overhead := budget.get("podOverheadBytes")):
         return budget
     charges = {
-        "/".join(key): sum(
-            (reserved_bytes(memory_limit(container), None) or K32S.page_bytes) + overhead
-            for container in spec_of(pod)["containers"]
-        )
+        "/".join(key): needs.charge(pod, overhead)
         for key, pod in plan.inventory.pods.items()
         if budget["pods"].get("/".join(key)) == 0 and status_of(pod).get("phase") == "Running"
     }
@@ -153,7 +141,8 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
 
 def _refusal(plan: Plan, cause: str) -> CliError:
     parts = [cause]
-    if plan.program and plan.main and "memory" in cause:
+    is_of_scheduler = "memory" in cause and "bytes of memory" not in cause  # the others have their remedies
+    if plan.program and plan.main and is_of_scheduler:
         parts.append(_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
         parts.append(f"deploy --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
@@ -278,45 +267,44 @@ def _driver_pod(step: Step, namespace: str) -> Obj:
     return pod
 
 
-async def _budget(cluster: Cluster, node: str) -> Obj:
+async def _budget(cluster: Cluster, plan: Plan, node: str) -> Obj:
     """The node's response to GET /capacity; {} if it has none, or the user may not ask."""
-    path = resource_of("Node").object_path("", node, "proxy") + KUBELET["capacity"].path()
-    with suppress(ApiError, OSError, orjson.JSONDecodeError):
-        async with await cluster.client.raw("GET", path, timeout_s=_CAPACITY_S) as response:
-            await cluster.client.check(response)
-            return dict(orjson.loads(await response.read()))
-    return {}
+    if node not in plan.budgets:
+        plan.budgets[node] = {}
+        path = resource_of("Node").object_path("", node, "proxy") + KUBELET["capacity"].path()
+        with suppress(ApiError, OSError, orjson.JSONDecodeError):
+            async with await cluster.client.raw("GET", path, timeout_s=_CAPACITY_S) as response:
+                await cluster.client.check(response)
+                plan.budgets[node] = dict(orjson.loads(await response.read()))
+    return plan.budgets[node]
 
 
 def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budgets: dict[str, Obj]) -> str:
     """Why the pods cannot all start once those with the keys `gone` have ended; "" if they can."""
-    nodes = plan.inventory.nodes or {}
-    staying = {
-        key: pod
-        for key, pod in plan.inventory.pods.items()
-        if key not in gone and not is_deleting(pod) and not is_finished(pod)
-    }
-    if starts and (limit := _cluster_pods(nodes)) and (count := len(staying) + len(starts)) > limit:
-        return f"the cluster would have {count} pods, and its control plane holds at most {limit}"
-    load = Load(staying.values())
+    nodes, staying = plan.inventory.nodes or {}, _sites.staying(plan, gone)
+
+    def shortage(name: str, arriving: list[_Start], *among: resources.Resource) -> str:
+        site = _sites.of_node(plan, name, budgets.get(name, {}), arriving, gone)
+        return next((_sites.message(plan, site, each) for each in site.shortages(*among)), "")
+
+    all_pods = resources.Need(resources.CLUSTER_PODS, len(staying) + len(starts))
+    if starts and (excess := fit.fit(offers.of_cluster([*nodes.values()]), [("", [all_pods])])):
+        return excess[0].message("")
     for name in sorted({start.node for start in starts} - {""}):
         arriving = [start for start in starts if start.node == name]
         if plan.inventory.is_down(name):
             return f"{arriving[0].subject}: node {name} is not Ready; try again when it is back"
-        limit = allocatable(nodes[name]).get("pods", 0)
-        count = load.used(name, {}).get("pods", 0) + len(arriving)
-        if cause := _slot_shortage(f"node {name}", limit, count):
+        if cause := shortage(name, arriving, resources.PODS, resources.MEMORY):
             return cause
-        if cause := _shortage(name, budgets, arriving, staying):
-            return cause
-    placed: dict[str, list[_Start]] = {}
+    load, placed = Load(staying.values()), dict[str, list[_Start]]()
     for start in sorted(starts, key=lambda start: not start.node):
         node, cause = _place(start, nodes, load)
-        if cause:
-            return f"{start.subject}: {_explained(cause, start, nodes, staying)}"
-        load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
         placed.setdefault(node, []).append(start)
-    shortages = (_shortage(name, budgets, arriving, staying) for name, arriving in placed.items())
+        if cause:
+            of_senders = shortage(node, placed[node], resources.RMT_CHANNELS) if "RMT" in cause else ""
+            return f"{start.subject}: {of_senders or _explained(cause, start, nodes, staying)}"
+        load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
+    shortages = (shortage(name, arriving, resources.MEMORY) for name, arriving in placed.items())
     return next(filter(None, shortages), "")
 
 
@@ -328,22 +316,6 @@ def _explained(cause: str, start: _Start, nodes: dict[str, Obj], staying: dict[t
             names = {(controller_of(pod) or pod["metadata"])["name"] for pod in pods}
             return f"node {name} is occupied by {', '.join(sorted(names))}; remove one ({cause})"
     return cause
-
-
-def _slot_shortage(subject: str, limit: int, count: int) -> str:
-    if count <= limit:
-        return ""
-    return (
-        f"{subject} runs at most {limit} pods, and would need {count}: each Device, number, flag, "
-        f"rules file and program takes one. {_ADVICE}"
-    )
-
-
-def _shortage(
-    node: str, budgets: dict[str, Obj], arriving: list[_Start], staying: dict[tuple[str, str], Obj]
-) -> str:
-    lacking = _lacking_bytes(budgets.get(node, {}), arriving, {"/".join(key) for key in staying})
-    return f"node {node} lacks {lacking} bytes of memory for its new pods. {_ADVICE}" if lacking else ""
 
 
 def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
@@ -362,21 +334,3 @@ def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
     return start.node, (
         reasons and f"node {start.node} cannot run it: {', '.join(map(about_node, reasons))}"
     ) or ""
-
-
-def _lacking_bytes(budget: Obj, arriving: list[_Start], staying: set[str]) -> int:
-    """Of a node whose pods share a budget, from which each takes an overhead that the scheduler does not count."""
-    if not (overhead := budget.get("podOverheadBytes")):
-        return 0
-    free = budget["freeBytes"] + sum(held for key, held in budget["pods"].items() if key not in staying)
-    needed = sum((start.memory or requests(start.pod).get("memory", 0)) + overhead for start in arriving)
-    return max(0, int(needed - free))
-
-
-def _cluster_pods(nodes: dict[str, Obj]) -> int:
-    """The pod limit of a control plane on a board; 0 for any other."""
-    for node in nodes.values():
-        if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
-            is_large = allocatable(node).get("memory", 0) > CONSTANTS.cluster_own_memory_max_bytes
-            return CONSTANTS.cluster_large_pods if is_large else CONSTANTS.cluster_pods
-    return 0

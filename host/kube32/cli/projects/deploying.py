@@ -1,5 +1,7 @@
 """Prints the actions of a plan, or runs them."""
 
+import sys
+
 from kube32.cli import rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
@@ -27,6 +29,8 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
         return
     for action in actions.changes:
         print(action.describe(is_done=False), flush=True)
+    for line in plan.capacity:  # standard output has only the changes
+        print(line, file=sys.stderr)
 
 
 async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:

@@ -108,6 +108,12 @@ class Plan:
     page: Page | None = None
     descriptions: dict[str, Obj] = field(default_factory=dict)
     """What the project's Python drivers will describe, for those whose source makes it certain."""
+    budgets: dict[str, Obj] = field(default_factory=dict)
+    """The responses of the nodes to GET /capacity."""
+    spare_memory: dict[str, int] = field(default_factory=dict)
+    """By how much the default limit of each Python pod could still be lowered, as of "device/NAME"."""
+    capacity: list[str] = field(default_factory=list)
+    """The lines of a table of use against capacity, for each board."""
 
     @property
     def main(self) -> Change | None:

@@ -87,17 +87,15 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
     await _preview_again(cluster, plan, _default_pins.grant(plan, wanted))
     if wanted.python_programs:
-        async for resized in _python_memory.fit(cluster, plan, wanted):
+        async for resized in _python_memory.fit(cluster, plan, wanted, is_strict=options.strict):
             await _preview_again(cluster, plan, resized)
-    if options.strict:
-        await _preview_again(cluster, plan, _board_fit.lower_defaults(plan, wanted))
     try:
         await capacity.check(cluster, plan)
     except CliError as error:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
-    _check_boards(plan, wanted, options)
+    await _check_boards(cluster, plan, wanted, options)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
@@ -106,8 +104,9 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     return plan
 
 
-def _check_boards(plan: Plan, wanted: Wanted, options: Options) -> None:
-    problems = _board_fit.problems(plan, wanted)
+async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
+    verdict = _board_fit.judge(plan, wanted, await _board_fit.sites_of(cluster, plan, wanted))
+    problems, plan.capacity = verdict.problems, verdict.table
     if problems and options.strict:
         raise CliError("\n".join(problems), 1)
     warn = options.warn_of_limit or plan.warnings.append

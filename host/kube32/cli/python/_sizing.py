@@ -4,9 +4,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from kube32.cli import memory
+from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.python import devices, installing
 from kube32.contract import NAMES
+from kube32.formats._capacity.needs import of_python
+from kube32.formats._capacity.resources import Need
 from kube32.formats._programs import is_constants_runtime
 from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj, name_of, spec_of
@@ -35,12 +38,33 @@ class PythonPod:
         """Its memory limit in bytes."""
         return installing._limit_of(self.obj)
 
+    @property
+    def title(self) -> str:
+        """As in device/lamp."""
+        return short_title(self.obj)
+
+    @property
+    def code_needs(self) -> list[Need]:
+        """What it needs of a board beside that which its manifest requests."""
+        return [*of_python(len(runtime.runtime().data), *self.program.needs.pwm)]
+
+    @property
+    def can_be_lowered(self) -> bool:
+        """Whether the planner may choose a lower limit."""
+        return self.is_default and is_constants_runtime(installing._image_holder(self.obj)["image"])
+
+    @property
+    def lowest(self) -> int:
+        """The lowest limit that the planner may choose. It may not hold the buffers of the library."""
+        if not self.can_be_lowered:
+            return self.limit
+        return min(self.limit, _limits.for_code(self.program, is_device=self.is_device))
+
     def within(self, ceiling: int) -> int:
         """Its limit if defaults are lowered to `ceiling`, but not below what the program needs."""
-        if not (self.is_default and is_constants_runtime(installing._image_holder(self.obj)["image"])):
+        if not self.can_be_lowered:
             return self.limit
-        least = installing._minimum_for(self.program, is_device=self.is_device).recommended
-        return min(self.limit, max(least, ceiling))
+        return min(self.limit, max(_limits.least(self.program, is_device=self.is_device), ceiling))
 
     def resize(self, size: int) -> None:
         """Sets the limit, and gives a driver the library that fits it."""
@@ -57,17 +81,34 @@ def pods_of(wanted: Wanted) -> list[PythonPod]:
     return found
 
 
-def ceiling_for(pods: list[PythonPod], lacking: int) -> int | None:
-    """The highest ceiling that frees this many bytes. None if none are lacking, or the programs need them."""
+def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:
+    """The lower limits that free this many bytes. There are none if none are lacking, or the programs need them."""
+    if not 0 < lacking <= sum(pod.limit - pod.lowest for pod in pods):
+        return []
     for ceiling in _CEILINGS:
-        if 0 < lacking <= sum(pod.limit - pod.within(ceiling) for pod in pods):
-            return ceiling
-    return None
+        sizes = [pod.within(ceiling) for pod in pods]
+        missing = lacking - sum(pod.limit for pod in pods) + sum(sizes)
+        if missing <= 0:
+            break
+    # What is still missing comes from the space for the library's buffers, and `problems` reports that.
+    for index, pod in enumerate(pods):
+        if missing > 0:
+            size = max(pod.lowest, _limits.usable_bytes((sizes[index] - missing) // 1024 * 1024))
+            missing -= sizes[index] - size
+            sizes[index] = size
+    return [(pod, size) for pod, size in zip(pods, sizes, strict=True) if size < pod.limit]
 
 
-def reading_problems(pods: list[PythonPod]) -> Iterator[str]:
-    """Names the drivers whose default limit, or lowered one, may be too small for their readings."""
+def problems(pods: list[PythonPod]) -> Iterator[str]:
+    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings."""
     for pod in pods:
+        least = _limits.least(pod.program, is_device=pod.is_device)
+        if pod.can_be_lowered and pod.limit < least:
+            yield (
+                f"{pod.title} gets {memory.quantity(pod.limit)} of memory, but needs about {memory.quantity(least)} "
+                f"for {pod.program.largest_call.name}, which may raise MemoryError; remove a Device, "
+                "or set a lower memory for one"
+            )
         if not (pod.is_device and pod.is_default):
             continue
         is_flat = not is_constants_runtime(spec_of(pod.obj)["image"])

@@ -16,7 +16,7 @@ from kube32.contract import ABI, NAMES
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.python_pods import TICK, mount_program
-from kube32.python import archive, runtime
+from kube32.python import _limits, archive, runtime
 from kube32.python.program import MAIN, Program
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
@@ -36,6 +36,13 @@ class Script:
     """As _topics.lists_in, for the manifest as it is written."""
     has_default_memory: bool = field(default=False, init=False)
     _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
+
+    @property
+    def lowest_limit(self) -> int:
+        """The lowest limit that the planner may give a workload."""
+        if self.minimum.required > installing.MINIMUM.required:  # it has the flat runtime
+            return self.minimum.recommended
+        return _limits.for_code(self.program, is_device=False)
 
     def fill(self, plan: _program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
@@ -63,10 +70,10 @@ class Script:
             pod["metadata"]["annotations"].setdefault(NAMES.ann_tick_interval, TICK)
             resources = manifests.container_of(pod, plan.name).setdefault("resources", {})
             chosen = [*resources.setdefault("limits", {}), *(resources.get("requests") or ())]
-            self.has_default_memory = "memory" not in chosen
+            self.has_default_memory |= "memory" not in chosen  # an earlier call may have set it
             resources["limits"].setdefault("memory", default)
         else:
-            self.has_default_memory = "memory" not in plan.main["spec"]
+            self.has_default_memory |= "memory" not in plan.main["spec"]
             plan.main["spec"].setdefault("memory", default)
 
     def warnings(self, plan: _program.Program) -> list[str]:

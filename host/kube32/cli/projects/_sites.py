@@ -1,0 +1,143 @@
+"""A node with the pods that a plan leaves on it, as the input of the capacity model."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+
+from kube32.cli.memory import quantity
+from kube32.cli.projects import _program
+from kube32.cli.projects.inventory import rules_of
+from kube32.cli.projects.plan import Plan
+from kube32.contract import CONSTANTS, NAMES
+from kube32.controllers.resources import requests
+from kube32.formats import _board_limits
+from kube32.formats._capacity import offers, resources
+from kube32.formats._capacity.fit import Usage, Users, fit
+from kube32.formats._capacity.needs import needs
+from kube32.formats._capacity.resources import MEMORY, REQUESTS, Need, Offers
+from kube32.formats.footprint import pool_overhead
+from kube32.formats.objects import (
+    Obj,
+    controller_of,
+    is_deleting,
+    is_finished,
+    labels_of,
+    name_of,
+    node_of,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Start:
+    """A pod that the plan starts or keeps. `node` is "" if the scheduler chooses it. `subject` begins a refusal.
+
+    One that `may_wait` for capacity gets a warning instead. `memory` is what it reserves, if its limit does not
+    tell. `held` is what a node reports for a pod that it already has.
+    """
+
+    subject: str
+    pod: Obj
+    node: str
+    may_wait: bool = False
+    memory: int = 0
+    held: int | None = None
+
+    @property
+    def title(self) -> str:
+        """The Device, rules or workload that it belongs to, as in device/lamp."""
+        if device := labels_of(self.pod).get(NAMES.label_device):
+            return f"device/{device}"
+        return f"rules/{rules_of(self.pod)}" if rules_of(self.pod) else self.subject
+
+
+@dataclass(frozen=True, slots=True)
+class Site:
+    """`overhead` is what each container takes of the pod budget. `board` is set if the offers are from its file."""
+
+    node: str
+    title: str
+    offers: Offers
+    overhead: int
+    pods: list[Start]
+    board: _board_limits.BoardLimits | None = None
+    largest_budget: int = 0
+    """The most memory that a setting can give its pods, or 0."""
+    others: list[tuple[str, list[Need]]] = field(default_factory=list)
+    """The needs that the pods' manifests do not tell: those of their code, and of other objects."""
+
+    @property
+    def users(self) -> Users:
+        """For `fit`."""
+        for start in self.pods:
+            yield start.title, needs(start.pod, self.overhead, memory=start.memory, held=start.held)
+            yield start.title, [Need(REQUESTS, requests(start.pod).get("memory", 0))]
+        yield from self.others
+
+    def shortages(self, *among: resources.Resource) -> list[Usage]:
+        """Of those resources, in their order."""
+        return fit({each: self.offers[each] for each in among if each in self.offers}, self.users)
+
+    @property
+    def lacking_bytes(self) -> int:
+        """The memory that it lacks, by its pod budget or by the scheduler's count."""
+        return max((each.lacking for each in self.shortages(MEMORY, REQUESTS)), default=0)
+
+
+def staying(plan: Plan, gone: set[tuple[str, str]]) -> dict[tuple[str, str], Obj]:
+    """The cluster's pods that still hold their resources once those with the keys `gone` have ended."""
+    pods = plan.inventory.pods.items()
+    return {key: pod for key, pod in pods if not (key in gone or is_deleting(pod) or is_finished(pod))}
+
+
+def running(pod: Obj) -> Start:
+    """A pod of the cluster."""
+    owner = controller_of(pod) or {"kind": "Pod", "name": name_of(pod)}
+    return Start(f"{owner['kind'].lower()}/{owner['name']}", pod, node_of(pod))
+
+
+def of_node(plan: Plan, name: str, budget: Obj, arriving: list[Start], gone: set[tuple[str, str]]) -> Site:
+    """A node with its own limits. `budget` is its response to GET /capacity, or {}."""
+    node, held = (plan.inventory.nodes or {}).get(name, {}), budget.get("pods", {})
+    pods = [
+        replace(running(pod), held=held.get("/".join(key), 0))
+        for key, pod in staying(plan, gone).items()
+        if node_of(pod) == name
+    ]
+    found, overhead = offers.of_node(node, budget), budget.get("podOverheadBytes", 0)
+    largest = offers.largest_budget(node) if resources.NODE_PORTS in found else 0
+    return Site(name, f"node {name}", found, overhead, pods + arriving, None, largest)
+
+
+def of_board(name: str, board: _board_limits.BoardLimits, pods: list[Start]) -> Site:
+    """The physical board that a node stands for."""
+    overhead = pool_overhead(board.limits)
+    largest = CONSTANTS.cluster_own_memory_max_bytes if board.is_control_plane else 0
+    return Site(name, board.title, offers.offers(board), overhead, pods, board, largest)
+
+
+def message(plan: Plan, site: Site, shortage: Usage) -> str:
+    """Describes a shortage. That of memory is what remains with the lowest limits that the planner may choose."""
+    if shortage.resource not in (MEMORY, REQUESTS):
+        return shortage.message(site.title)
+    least = {name: size - plan.spare_memory.get(name, 0) for name, size in shortage.users.items()}
+    remaining = fit(
+        {shortage.resource: shortage.offered},
+        [(name, [Need(shortage.resource, size)]) for name, size in least.items()],
+    )
+    true = remaining[0] if remaining else shortage
+    remedies = "; ".join(_memory_remedies(plan, site, true, shortage.used))
+    return f"{true.message(site.title)}. {remedies}"
+
+
+def _memory_remedies(plan: Plan, site: Site, shortage: Usage, wanted_bytes: int) -> Iterator[str]:
+    """Only those that free enough. `wanted_bytes` is the use without lowered limits."""
+    yield "Remove pods of that size, or move them to another node"
+    program, main = plan.program, plan.main
+    if program and main and (advice := _program.memory_advice(program, main.manifest, shortage.lacking)):
+        yield f"{advice}, or with that limit in pod.yaml"
+    if shortage.resource is MEMORY and shortage.used <= site.largest_budget:
+        budget = -(-min(wanted_bytes, site.largest_budget) // 1024)
+        yield f"to give the pods enough, run kube32-build monitor BUDGET:{budget}Ki and reboot the board"
+    if site.board and site.board.is_control_plane:
+        worker = of_board(site.node, _board_limits.of(site.board.board, is_worker=True), site.pods)
+        if not worker.shortages(resources.PODS, MEMORY):
+            yield f"as a worker, the board has {quantity(worker.offers[MEMORY])}"

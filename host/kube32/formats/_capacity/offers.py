@@ -1,0 +1,118 @@
+"""What a board offers, from its board file or from its Node."""
+
+from kube32.contract import CONSTANTS, NAMES, limits_for
+from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.formats import _flash_storage
+from kube32.formats._board_limits import BoardLimits
+from kube32.formats._capacity import resources
+from kube32.formats._capacity.resources import Offers
+from kube32.formats.footprint import allocatable_bytes
+from kube32.formats.hardware import allocation
+from kube32.formats.needs import amounts
+from kube32.formats.objects import Obj, annotation, labels_of, status_of
+from kube32.formats.quantity import whole_quantity
+
+# A new Cardputer receives a pod with 17 KB of settings, but one with a fragmented heap fails below 10 KB.
+_POD_SETTINGS_BYTES = 6 << 10
+# Those of 0.6.0, which does not report them.
+_RELEASED_PWM_OUTPUTS = 4
+_RELEASED_BUDGET_BYTES = 512 << 10
+_WITHOUT_PSRAM: Offers = {
+    resources.CONFIG_BYTES: CONSTANTS.board_config_bytes,
+    resources.POD_SETTINGS: _POD_SETTINGS_BYTES,
+    resources.OBJECT_HEAP: limits_for("board").node_object_bytes,
+}
+_CEILINGS = {
+    "moduleBytes": resources.MODULE_BYTES,
+    "tableElements": resources.TABLE_ELEMENTS,
+    "memoryBytes": resources.DEFAULT_MEMORY,
+}
+
+
+def offers(board: BoardLimits) -> Offers:
+    """Those of a board with current firmware and default settings, in its role."""
+    limits = board.limits
+    found = {
+        resources.PODS: board.pods,
+        resources.MEMORY: board.memory_bytes,
+        resources.REQUESTS: allocatable_bytes(board.memory_bytes, limits),
+    }
+    if layout := board.layout:
+        has_ws2812 = "led" in layout.parts and not layout.has_plain_led
+        found |= _of_pins(allocation.read_offer(layout.offer), has_ws2812=has_ws2812)
+    if not board.has_card_slot:
+        found[resources.STORAGE] = board.board.flash_storage_bytes
+    if not board.has_psram:
+        found |= _WITHOUT_PSRAM
+    if board.is_control_plane:
+        found[resources.NODE_PORTS] = limits.cluster_node_ports
+        found[resources.TOPICS] = limits.pod_topics
+        found[resources.OBJECT_BYTES] = limits.store_value_bytes
+        # A worker can be drained if its flash is too small.
+        if flash := _flash_storage.modules_partition_bytes(board.board.partition_table):
+            found[resources.FLASH] = flash
+    return found | {
+        resources.LEGACY_ABI: 0,
+        resources.MODULE_BYTES: limits.module_bytes,
+        resources.TABLE_ELEMENTS: limits.pod_table_elements,
+        resources.DEFAULT_MEMORY: limits.pod_memory_default_max_bytes,
+    }
+
+
+def of_node(node: Obj, budget: Obj) -> Offers:
+    """Those of a running node. `budget` is its response to GET /capacity, or {}.
+
+    Its flash is what the modules that it already has leave free.
+    """
+    allocatable = amounts(status_of(node).get("allocatable") or status_of(node).get("capacity"))
+    found = {resources.PODS: allocatable.get("pods", 0)}
+    if budget.get("podOverheadBytes"):
+        found[resources.MEMORY] = budget["freeBytes"] + sum(budget["pods"].values())
+    if "memory" in allocatable:
+        found[resources.REQUESTS] = allocatable["memory"]
+    if pins := allocation.offer_of(node):
+        found |= _of_pins(pins, has_ws2812="LED" in pins.reserved)
+    if not annotation(node, NAMES.ann_firmware_kind):
+        return found
+    if pins and budget:
+        found[resources.PWM_OUTPUTS] = budget.get("pwmOutputs", _RELEASED_PWM_OUTPUTS)
+        found[resources.PWM_TIMERS] = budget.get("pwmTimers", _RELEASED_PWM_OUTPUTS)
+    if found.get(resources.REQUESTS, float("inf")) <= limits_for("board").node_memory_bytes:
+        found |= _WITHOUT_PSRAM
+    if NAMES.label_control_plane in labels_of(node):
+        # Its API server refuses the other excesses when the planner previews the objects.
+        found[resources.NODE_PORTS] = CONSTANTS.cluster_node_ports
+        if "flashFreeBytes" in budget:
+            found[resources.FLASH] = budget["flashFreeBytes"]
+    ceilings = budget.get("limits") or {}
+    return found | {resource: ceilings[name] for name, resource in _CEILINGS.items() if name in ceilings}
+
+
+def of_cluster(nodes: list[Obj]) -> Offers:
+    """What a control plane on a board offers to the pods of all nodes together."""
+    for node in nodes:
+        if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
+            is_large = of_node(node, {}).get(resources.REQUESTS, 0) > _RELEASED_BUDGET_BYTES
+            estimate = CONSTANTS.cluster_large_pods if is_large else CONSTANTS.cluster_pods
+            reported = whole_quantity(annotation(node, NAMES.ann_cluster_pods) or "0")
+            return {resources.CLUSTER_PODS: reported or estimate}
+    return {}
+
+
+def largest_budget(node: Obj) -> int:
+    """The most that the console setting BUDGET gives the pods of a control plane on a board."""
+    is_current = annotation(node, NAMES.ann_cluster_pods) is not None
+    return CONSTANTS.cluster_own_memory_max_bytes if is_current else _RELEASED_BUDGET_BYTES
+
+
+def _of_pins(pins: allocation.Offer, *, has_ws2812: bool) -> Offers:
+    return {
+        resources.PINS: len({*pins.pins, *pins.input, pins.battery} - {-1}),
+        resources.I2C_BUSES: sum(name.startswith("i2c") for name in pins.buses),
+        resources.UARTS: sum(name.startswith("uart") for name in pins.buses),
+        resources.PWM_OUTPUTS: HARDWARE_LIMITS.pwm_outputs,
+        resources.PWM_TIMERS: HARDWARE_LIMITS.pwm_timers,
+        resources.PULSE_COUNTERS: HARDWARE_LIMITS.pulse_counters,
+        resources.DEBOUNCED_INPUTS: HARDWARE_LIMITS.debounced_inputs,
+        resources.RMT_CHANNELS: HARDWARE_LIMITS.infrared_outputs + (not has_ws2812),
+    }

@@ -1,0 +1,117 @@
+"""The resources that a board has a limited amount of."""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Resource:
+    """`title` names its row in the table, or is "". `shortage` is a template for `Usage.message`, or "".
+
+    The amounts of a resource that `is_per_user` do not add up: each user may have all of it.
+    """
+
+    title: str
+    shortage: str = ""
+    is_bytes: bool = False
+    is_per_user: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class Need:
+    """Needs with the same `shared` name, such as a PWM frequency, take their amount only once."""
+
+    resource: Resource
+    amount: int = 1
+    shared: str = ""
+
+
+Offers = dict[Resource, int]
+"""A resource that is absent is unlimited or unknown."""
+
+_COUNT = "{place} has {offered} {title}, and would need {used}, for {users}. "
+
+MEMORY = Resource(
+    "memory",
+    "{place} lacks {lacking} bytes of memory: it has {offered} for pods, and the largest users are {users}",
+    is_bytes=True,
+)
+REQUESTS = Resource(
+    "",
+    "{place} lacks {lacking} bytes of memory: its pods may request {offered}, and the largest users are {users}",
+    is_bytes=True,
+)
+PODS = Resource(
+    "pods",
+    "{place} runs at most {offered} pods, and would need {used}: each Device, number, flag, rules file, page "
+    "and program takes one. Remove {lacking}, or move some to another node",
+)
+CLUSTER_PODS = Resource(
+    "", "the cluster would have {used} pods, and its control plane holds at most {offered}. Remove {lacking}"
+)
+
+# `hardware.allocation` grants these by number, and its refusal names the pin or the bus.
+PINS = Resource("pins")
+I2C_BUSES = Resource("I2C buses")
+UARTS = Resource("UARTs")
+
+PWM_OUTPUTS = Resource("PWM outputs", _COUNT + "Use a switch for {lacking}, or move some to another board")
+PWM_TIMERS = Resource(
+    "PWM frequencies", _COUNT + "Give more outputs the same frequency, or move some to another board"
+)
+PULSE_COUNTERS = Resource("pulse counters", _COUNT + "Move {lacking} to another board")
+DEBOUNCED_INPUTS = Resource("debounced inputs")  # a button without one samples its pin instead
+RMT_CHANNELS = Resource(
+    "RMT channels",
+    _COUNT + "Each infrared output takes one, all strips share one, and so do all 1-Wire and DHT sensors. "
+    "Move an infrared output to another board",
+)
+NODE_PORTS = Resource("NodePorts", _COUNT + "Remove a page or a program with a route, or use an Ingress")
+FLASH = Resource(
+    "flash",
+    "{place} has {offered} of flash for modules and the pods that a reboot saves, and may need {used}, mostly "
+    "for {users}. It would then refuse a reboot, and an OTA update without --restart POD. "
+    "Lower the memory limits of those pods",
+    is_bytes=True,
+)
+STORAGE = Resource("", is_bytes=True, is_per_user=True)  # for files, whose size no manifest tells
+
+
+def _ceiling(shortage: str) -> Resource:
+    return Resource("", shortage, is_per_user=True)
+
+
+TOPICS = _ceiling("{user} subscribes to {used} topics, and {place} allows {offered}")
+OBJECT_BYTES = _ceiling("{user} takes about {used} bytes, and {place} stores at most {offered}")
+CONFIG_BYTES = _ceiling(
+    "{user} takes about {used} bytes as JSON, and {place} may lack the memory for over {offered}, "
+    "so its readers may not start; remove or shorten values"
+)
+POD_SETTINGS = _ceiling(
+    "{user} has {used} bytes of variables, arguments and annotations, and {place} may lack the memory "
+    "for its Pod object; shorten them"
+)
+OBJECT_HEAP = Resource(
+    "",
+    "{place} may lack the memory for its Pod objects; shorten the variables, arguments and annotations of {users}",
+    is_bytes=True,
+)
+LEGACY_ABI = _ceiling(
+    "{user}: {place} does not run the legacy pod ABI; build the module with the current SDK"
+)
+MODULE_BYTES = _ceiling("{user}: {place} loads modules of at most {offered} bytes, and this one has {used}")
+TABLE_ELEMENTS = _ceiling("{user}: {place} allows {offered} elements in a table, and the module has {used}")
+DEFAULT_MEMORY = Resource(
+    "",
+    "{user}: {place} gives a pod without a memory limit at most {offered}; use --memory {used}",
+    is_bytes=True,
+    is_per_user=True,
+)
+
+OF_DRIVERS = {
+    "pwm_outputs": PWM_OUTPUTS,
+    "pwm_timers": PWM_TIMERS,
+    "pulse_counters": PULSE_COUNTERS,
+    "debounced_inputs": DEBOUNCED_INPUTS,
+    "rmt_channels": RMT_CHANNELS,
+}
+"""By their names under `needs` in contract/devices.yaml."""
