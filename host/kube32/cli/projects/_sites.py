@@ -139,5 +139,5 @@ def _memory_remedies(plan: Plan, site: Site, shortage: Usage, wanted_bytes: int)
         yield f"to give the pods enough, run kube32-build monitor BUDGET:{budget}Ki and reboot the board"
     if site.board and site.board.is_control_plane:
         worker = of_board(site.node, _board_limits.of(site.board.board, is_worker=True), site.pods)
-        if not worker.shortages(resources.PODS, MEMORY):
+        if not worker.shortages(resources.PODS, MEMORY, REQUESTS):
             yield f"as a worker, the board has {quantity(worker.offers[MEMORY])}"

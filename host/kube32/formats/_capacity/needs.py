@@ -49,8 +49,12 @@ def charge(pod: Obj, overhead: int, memory: int = 0) -> int:
     """What the pod takes of a pod budget. A container without a limit takes at least one page."""
     if memory:
         return memory + overhead
-    limits = map(memory_limit, containers(pod))
-    return sum((reserved_bytes(limit, None) or K32S.page_bytes) + overhead for limit in limits)
+    return sum(_reserved_by(container) + overhead for container in containers(pod))
+
+
+def _reserved_by(container: Obj) -> int:
+    max_pages = 1 if str(container.get("image")).startswith(_BUILT_IN_IMAGE) else None
+    return reserved_bytes(memory_limit(container), max_pages) or K32S.page_bytes
 
 
 def _settings_bytes(pod: Obj) -> int:

@@ -1,0 +1,161 @@
+"""The capacity model without a cluster: what it counts, what it says of a shortage, and the limits that it lowers."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _board_fit, _folder
+from kube32.cli.python import _sizing
+from kube32.contract import NAMES
+from kube32.formats._capacity import offers, resources
+from kube32.formats._capacity.fit import fit
+from kube32.formats._capacity.resources import Need
+from kube32.formats.hardware.layout import read_layouts
+from tests.python.cluster import write
+from tests.support.checking import run
+
+LOGGER = """
+    import os
+    from kube32 import route
+    open("log.txt", "a").close()
+    route("/")(lambda request: os.listdir())
+"""
+RELAYS = """
+    from kube32 import driver
+    NAMES = ("pump", "fan")
+    driver.outputs(*NAMES)(lambda index, on: None)
+"""
+
+
+def listed(*devices, **fields):
+    return {"devices.yaml": json.dumps(fields | {"devices": {f"d{n}": one for n, one in enumerate(devices)}})}
+
+
+def on_pins(driver, count, first=1, **fields):
+    pins = [*range(1, 8), *range(10, 17)][first - 1 :]
+    return [{"driver": driver, "pins": {"pin": pin}} | fields for pin in pins[:count]]
+
+
+def verdict(tmp_path, files, board="devkit", **flags):
+    return _board_fit.check(_folder.read(Path(write(tmp_path / "app", files)), "", PodFlags(**flags)), board)
+
+
+def test_shared_needs_count_once_and_others_add_up():
+    users = [("a", [Need(resources.PWM_TIMERS, 1, "50")]), ("b", [Need(resources.PWM_TIMERS, 1, "50")])]
+    assert fit({resources.PWM_TIMERS: 1}, users) == []
+    (shortage,) = fit({resources.PWM_TIMERS: 1}, [*users, ("c", [Need(resources.PWM_TIMERS, 2)])])
+    assert (shortage.used, shortage.lacking, next(iter(shortage.users))) == (3, 2, "c")
+
+
+FREQUENCIES = [on_pins("light", 1, n, config={"frequency-hz": 100 * n})[0] for n in range(1, 6)]
+
+
+@pytest.mark.parametrize(
+    ("devices", "expected"),
+    [
+        (on_pins("light", 8), ""),
+        (on_pins("light", 9), "has 8 PWM outputs, and would need 9, for device/d0, "),
+        (FREQUENCIES[:4], ""),
+        (FREQUENCIES, "has 4 PWM frequencies, and would need 5"),
+        (
+            FREQUENCIES[:3] + on_pins("light", 1, 6) + on_pins("light", 1, 7, config={"frequency-hz": 1000}),
+            "",
+        ),
+        (on_pins("pulse-meter", 4), ""),
+        (on_pins("pulse-meter", 5), "has 4 pulse counters, and would need 5"),
+        (on_pins("button", 9), ""),
+        (on_pins("strip", 4) + on_pins("ds18b20", 4, 5), ""),
+    ],
+)
+def test_the_peripherals_of_built_in_drivers_are_counted(tmp_path, devices, expected):
+    problems = verdict(tmp_path, listed(*devices)).problems
+    assert len(problems) == bool(expected) and expected in "".join(problems), problems
+
+
+@pytest.mark.parametrize(
+    ("code", "expected"),
+    [
+        ("outputs = [PWM(Pin(n), freq=50) for n in (40, 41)]", "8 PWM outputs, and would need 9"),
+        ("a = PWM(Pin(40), freq=50)\nb = PWM(40, 50)", ""),
+        ("for n in (40, 41): PWM(Pin(n)).deinit()", ""),
+    ],
+)
+def test_the_pwm_outputs_of_a_program_are_counted(tmp_path, code, expected):
+    files = listed(*on_pins("light", 7)) | {"main.py": f"from machine import PWM, Pin\n{code}"}
+    problems = verdict(tmp_path, files).problems
+    assert len(problems) == bool(expected) and expected in "".join(problems), problems
+
+
+def test_a_node_of_0_6_has_four_pwm_outputs():
+    (layout,) = read_layouts("board", {"pins": {"free": [1]}})
+    annotations = {NAMES.ann_hardware: layout.offer, NAMES.ann_firmware_kind: "esp32s3"}
+    node, budget = {"metadata": {"name": "a", "annotations": annotations}}, {"freeBytes": 0, "pods": {}}
+    assert offers.of_node(node, budget)[resources.PWM_OUTPUTS] == 4
+    assert offers.of_node(node, budget | {"pwmOutputs": 8})[resources.PWM_OUTPUTS] == 8
+
+
+def test_check_lowers_a_default_limit_and_prints_the_table(tmp_path):
+    files = listed({"driver": "chip-temp"}) | {"main.py": LOGGER + "    data = bytearray(20000)"}
+    done = run("check", write(tmp_path / "app", files), "--board", "cardputer", "--strict")
+    assert (done.exit_code, done.stdout) == (0, "0 errors, 0 warnings on the board cardputer\n")
+    assert re.search(
+        r"\n  pods +2 +8\n  memory +79Ki +134Ki +deployment/app \(70Ki\), device/d0", done.stderr
+    )
+    assert "deployment/app gets 64Ki of memory instead of 128Ki" in done.stderr
+
+
+def test_a_shortage_has_the_amount_that_must_be_freed(tmp_path):
+    def problems(kib):
+        files = listed({"driver": "relays.py"}, {"driver": "chip-temp", "memory": f"{kib}Ki"})
+        files |= {"relays.py": RELAYS, "main.py": "import kube32\nkube32.route('/')(lambda request: 1)"}
+        return verdict(tmp_path, files, "cardputer").problems
+
+    (problem,) = problems(60)
+    assert "the largest users are device/d1 (66Ki), device/d0" in problem and "--memory" not in problem
+    lacking_kib = -(-int(re.search(r"lacks (\d+) bytes", problem)[1]) // 1024)
+    assert problems(60 - lacking_kib) == [] and problems(61 - lacking_kib)
+
+
+def test_a_limit_is_advised_only_if_it_frees_enough(tmp_path):
+    def problems(count, memory):
+        files = listed(*[{"driver": "chip-temp", "memory": "40Ki"}] * count) | {"main.py": LOGGER}
+        return verdict(tmp_path, files, "cardputer", memory=memory).problems
+
+    (advised,) = re.findall(r"can run with --memory (\w+)", problems(1, "128Ki")[0])
+    assert problems(1, advised) == []
+    assert "--memory" not in problems(3, "128Ki")[0]
+
+
+def test_a_lowered_limit_covers_the_buffer_of_a_named_function(tmp_path):
+    def pod(main):
+        folder = write(tmp_path / "app", {"devices.yaml": "storage: true", "main.py": main})
+        wanted = _folder.read(Path(folder), "", PodFlags())
+        wanted.program.script.add_defaults(wanted.program)
+        return _sizing.pods_of(wanted)[0]
+
+    padding = "    data = bytearray(6000)\n"
+    lists, plain = pod(LOGGER + padding), pod(LOGGER.replace("listdir", "getcwd") + padding)
+    assert lists.within(0) >= plain.within(0) + 4096
+
+    # What 0.6.0 could lower still fits, but with a warning.
+    ((_, size),) = _sizing.lowered([lists], lists.limit - lists.lowest)
+    lists.resize(size)
+    (problem,) = _sizing.problems([lists])
+    assert "for listdir(), which may raise MemoryError" in problem
+
+
+def test_saved_state_that_exceeds_the_flash_is_a_problem(tmp_path):
+    files = {"main.py": "import kube32"}
+    assert verdict(tmp_path, files, "devkit-octal", memory="1024Ki").problems == []
+    (problem,) = verdict(tmp_path, files, "devkit-octal", memory="2048Ki").problems
+    assert "mostly for deployment/app (2064Ki), the Python runtime" in problem and "--restart" in problem
+    with_pin = {"main.py": "from machine import Pin\nPin(4, Pin.OUT)"}  # it restarts instead
+    assert verdict(tmp_path, with_pin, "devkit-octal", memory="2048Ki").problems == []
+
+
+def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
+    done = run("check", write(tmp_path / "app", listed(*[{"driver": "flag"}] * 65, page="public")))
+    assert done.exit_code == 1 and "a page shows at most 64 Devices" in done.stdout
