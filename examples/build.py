@@ -3,8 +3,9 @@
     python examples/build.py [NAME ...] [--out DIR]
 
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
-The name driver-X stands for firmware/modules/drivers/X.c, rules-engine for firmware/modules/rules, and project-page
-for firmware/modules/page. Their modules are written to the packages kube32.contract, kube32.rules and kube32._page.
+The name driver-X stands for firmware/modules/drivers/X.c, rules-engine and rules-engine-large for the two builds of
+firmware/modules/rules, and project-page for firmware/modules/page.
+Their modules are written to the packages kube32.contract, kube32.rules and kube32._page.
 """
 
 import argparse
@@ -32,7 +33,7 @@ LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
 # another, which is smaller if the linker does not reorder strings (-O0).
 DRIVER_LINK = (*LINK[:-1], "stack-size=480", "--compress-relocations", "-O0")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
-RULES = "rules-engine"
+RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
 RULES_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
 PAGE = "project-page"
@@ -43,9 +44,11 @@ def macros(constants: dict[str, object]) -> list[str]:
     return [f"-D{name}={json.dumps(value)}" for name, value in constants.items() if name.isupper()]
 
 
-def rules_macros() -> list[str]:
+def rules_macros(*, is_large: bool = False) -> list[str]:
     """The compiler's options that define the constants of the compiled form of rules."""
     constants = vars(rules_format) | {f"NOTE_{note.name}": note.value for note in Note}
+    if is_large:
+        constants["MAX_DEVICES"] = rules_format.MAX_DEVICES_LARGE
     return macros(constants)
 
 
@@ -77,9 +80,11 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
                 source, link = MODULES / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
             made[name] = (out or home) / f"{source.stem}.wasm"
-            if name == RULES:
-                source, link, options = MODULES / "rules" / "main.c", RULES_LINK, ["-Oz", *rules_macros()]
-                made[name] = (out or Path(rules_format.__file__).parent) / "rules.wasm"
+            if name in (RULES, LARGE_RULES):
+                source, link = MODULES / "rules" / "main.c", RULES_LINK
+                options = ["-Oz", *rules_macros(is_large=name == LARGE_RULES)]
+                file = "rules-large.wasm" if name == LARGE_RULES else "rules.wasm"
+                made[name] = (out or Path(rules_format.__file__).parent) / file
             if name == PAGE:
                 source, link, options = (
                     MODULES / "page" / "main.c",
@@ -113,7 +118,7 @@ def main() -> None:
         help="output directory (default: the example's folder, or kube32/contract/drivers for a driver)",
     )
     arguments = parser.parse_args()
-    known = [*names(), *DRIVERS, RULES, PAGE]
+    known = [*names(), *DRIVERS, RULES, LARGE_RULES, PAGE]
     unknown = sorted(set(arguments.names) - set(known))
     if unknown:
         parser.error(f"no such example: {', '.join(unknown)}; choose from {', '.join(known)}")

@@ -116,6 +116,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     memset(rules, 0, sizeof rules);
     utc_minute = minute = previous_minute = is_posted = refused_id = file_check_at_ms = pause_ms = 0;
     clock_offset_ms = is_estimate = 0;
+    unread_levels = settled_levels = 0;
     mounted = response = whole("");
     pod_ms = 1, wall_ms = 1774745940000, http_status = 200;
     for (int chunks = 0; size >= 3 && chunks < 24; chunks++) {

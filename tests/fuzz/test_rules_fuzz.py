@@ -7,6 +7,7 @@ import runpy
 import shutil
 import struct
 import subprocess
+from itertools import permutations
 from pathlib import Path
 
 import pytest
@@ -29,15 +30,23 @@ def report(**readings):
     return chunk(REPORT, json.dumps(members | {"readings": readings}).encode(), 4096)
 
 
+SEQUENCES = """rules:
+- {name: cycle, when: button.pressed, then: [valve on for 3s, wait 3s, fan on, wait 1s, fan off]}
+- {while: valve.on or fan.on or cycle.running, then: pump on}
+- {when: door.open, then: [stop cycle, lamp off]}
+"""
+
+
 def seeds():
-    programs = [compiled(text).program for text in (EXAMPLE, EVERYTHING)]
-    for first, second in (programs, programs[::-1]):
+    programs = [compiled(text).program for text in (EXAMPLE, EVERYTHING, SEQUENCES)]
+    for first, second in permutations(programs, 2):
         for start in (chunk(POST, first), chunk(MOUNT, base64.b64encode(first))):
             yield b"".join(
                 [
                     start,
                     report(temperature_c=29.25, presses=1, tag=None),
                     report(temperature_c=-1e-5, presses=3, tag="04a1b2"),
+                    chunk(REQUEST, b"POST /stop\n\ncycle"),
                     chunk(EVENT, b"device.button", 65536),
                     chunk(POST, second),
                     chunk(STATUS, then_ms=8),

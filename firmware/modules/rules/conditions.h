@@ -4,6 +4,7 @@
 
 #include "clock.h"
 #include "devices.h"
+#include "handovers.h"
 #include "sun.h"
 
 // In this order, "and" is the minimum and "or" the maximum. FAULT and STARTING are both unknown.
@@ -37,7 +38,7 @@ static Truth truth_of_term(const Term *term) {
             holds =
                 started_within(term, op == OP_AT ? minute - previous_minute : (uint32_t)term->value & 0xffff);
     } else {
-        int64_t left = values[term->left], right = term->right == NONE ? 0 : values[term->right];
+        int64_t left = value_of(term->left), right = term->right == NONE ? 0 : values[term->right];
         if (left == NO_VALUE || right == NO_VALUE)
             return devices[program.readings[missing_reading(term)].device].is_starting ? STARTING : FAULT;
         if (left == NO_TEXT && program.readings[term->left].kind == READING_TEXT)
@@ -53,8 +54,9 @@ static Truth truth_of_term(const Term *term) {
 // A bit for each alternative of the last condition. Those after the eighth share one.
 static uint8_t true_alternatives, false_alternatives;
 
-// A missing condition holds.
-NOINLINE static Truth truth_of(uint32_t first) {
+// The truth of a condition if the outputs with these levels were on. A missing condition holds.
+NOINLINE static Truth truth_assuming(uint32_t first, uint32_t levels_on) {
+    assumed_on = levels_on;
     true_alternatives = first == NONE, false_alternatives = 0;
     if (first == NONE)
         return YES;
@@ -71,8 +73,36 @@ NOINLINE static Truth truth_of(uint32_t first) {
     }
 }
 
+// During a handover, a condition keeps its truth if it will have the same one afterwards.
+NOINLINE static Truth truth_of(uint32_t first) {
+    const uint32_t rising = rising_levels();
+    const Truth now = truth_assuming(first, 0);
+    if (!rising)
+        return now;
+    const Truth after = truth_assuming(first, rising);
+    if (after == now || truth_assuming(first, settled_levels) != after)
+        return truth_assuming(first, 0);
+    has_bridged = 1;
+    return after;
+}
+
+// Whether a condition reads the state of a sequence.
+NOINLINE static int reads_sequence(uint32_t first) {
+    for (uint32_t i = first; i != NONE; i = program.terms[i].op & TERM_LAST ? NONE : i + 1) {
+        const Term *term = &program.terms[i];
+        if ((term->op & TERM_OP) == OP_TRUE && program.readings[term->left].kind == READING_RUNNING)
+            return 1;
+    }
+    return 0;
+}
+
 static void put_reading(uint32_t index) {
     const Reading *reading = &program.readings[index];
+    if (reading->kind == READING_RUNNING) {
+        put(text(reading->name));
+        put(FLASH(".running"));
+        return;
+    }
     put_device("", reading->device);
     put(".");
     put(text(reading->name));

@@ -51,6 +51,7 @@ NOINLINE static void store_readings(uint32_t device) {
         const Reading *reading = &program.readings[i];
         if (reading->device != device)
             continue;
+        unread_levels &= ~(1u << i);
         Text value = member_of(member_of(report, "live"), text(reading->name));
         if (!value.length || !readings.length)
             value = member_of(levels, text(reading->name));
@@ -97,7 +98,10 @@ static void log_outside_change(uint32_t device, int has_restarted, int is_new_co
 static void follow_outside_change(uint32_t device, int has_restarted, int is_new_command) {
     Sent *last = &sent[device];
     const int has_expired = last->mode == TIMED && is_due(last->renew_at_ms - RETRY_MS);
+    const int is_own_command = is_new_command && last->mode % BRIDGED == TIMED && devices[device].is_on;
     leave_alone(device);
+    if (!is_own_command)
+        forget_manual_timer(device);
     if (is_new_command || (last->mode % BRIDGED == TIMED && !has_expired))
         suspend_holds(device, 1);
     if (devices[device].is_on)

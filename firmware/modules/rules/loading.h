@@ -58,6 +58,7 @@ NOINLINE static void carry_over(const Program *next) {
     rearrange(devices, sizeof *devices, device_from, MAX_DEVICES);
     rearrange(sent, sizeof *sent, device_from, MAX_DEVICES);
     renumber_requests(rule_from, device_from);
+    settled_levels = unread_levels = 0; // the readings get new numbers
 }
 
 // Takes the program from the start of `inbox`. Returns 0, and changes nothing, if it is invalid.

@@ -140,7 +140,23 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
     return 0;
 }
 
-// A node's pod port has no authentication, so a POST must name the pod's UID, which only API clients know.
+NOINLINE static int is_pod_uid(const char *word, uint32_t length) {
+    char uid[48];
+    uid[variable("POD_UID", uid, sizeof uid - 1)] = 0;
+    return *uid && text_is((Text){word, length}, uid);
+}
+
+// Returns whether a sequence has the name, which is in `inbox`.
+NOINLINE static int stop_by_request(const char *name, uint32_t length) {
+    if (length >= MAX_PROGRAM_BYTES)
+        return 0;
+    __builtin_memmove(inbox, name, length); // out of the way of the log line
+    inbox[length] = 0;
+    return text_length(inbox) == length && stop_sequences(inbox, 0);
+}
+
+// A node's pod port has no authentication, so a new program must come with the pod's UID, which only API
+// clients know. A stop needs none, like the commands that the Devices take on that port.
 K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length) {
     Text body = {request, length}, target = cut(&body, '\n');
     Text method = cut(&target, ' ');
@@ -148,11 +164,14 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
         ;
     enter();
     const int with_reasons = text_is(target, "/why");
-    if (!text_is(method, "GET")) {
-        char uid[48];
-        uid[variable("POD_UID", uid, sizeof uid - 1)] = 0;
+    const int is_post = text_is(method, "POST");
+    if (is_post && text_is(target, FLASH("/stop"))) {
+        if (!stop_by_request(body.at, body.length))
+            return refuse(404, FLASH("no sequence has this name\n"));
+        run();
+    } else if (!text_is(method, "GET")) {
         cut(&target, '/');
-        if (!text_is(method, "POST") || !*uid || !text_is(target, uid))
+        if (!is_post || !is_pod_uid(target.at, target.length))
             return refuse(403, FLASH("use kube32-cli rules apply\n"));
         __builtin_memmove(inbox, body.at, body.length);
         if (!load(body.length))

@@ -32,6 +32,15 @@ NOINLINE static int send_speed(uint32_t device, uint32_t percent, int32_t *statu
     return *status == 200 || *status == 503;
 }
 
+// After a confirmed command. The level of a named output is a reading of its Device, which has another entry.
+NOINLINE static void await_levels(uint32_t device, int is_on) {
+    const uint32_t levels = levels_of(device);
+    unread_levels = is_on ? unread_levels | levels : unread_levels & ~levels;
+    for (uint32_t i = 0; i < program.header.readings; i++)
+        if (levels >> i & 1 && (values[i] != 0) != is_on)
+            devices[program.readings[i].device].poll_at_ms = now_ms;
+}
+
 // Returns the HTTP status or an error. A driver without `has_control` only gets "set".
 NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, uint32_t limit_ms) {
     Observed *seen = &devices[device];
@@ -60,6 +69,7 @@ NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, ui
     } else if (status == 200) {
         seen->is_manual = is_manual || (seen->is_manual && !is_on && !seen->is_on);
         seen->is_on = is_on;
+        await_levels(device, is_on);
         if (is_manual)
             seen->manual_at_ms = now_ms;
         if (is_on && command.brightness)

@@ -53,7 +53,9 @@ static void forget_stale_events(void) {
         RuleState *state = &rules[i];
         if (!has_flag(i, RULE_FIRES_AT_START))
             state->armed = 0;
-        if (!state->progress || has_flag(i, RULE_HOLDS) || pause_ms > MAX_SEQUENCE_PAUSE_MS)
+        if (state->is_old)
+            state->at_s -= pause_ms / 1000;
+        else if (!state->progress || has_flag(i, RULE_HOLDS) || pause_ms > MAX_SEQUENCE_PAUSE_MS)
             state->at_ms -= pause_ms;
     }
 }

@@ -30,8 +30,8 @@ typedef struct {
     int32_t value;
 } Term;
 
-// `argument` is a brightness, the text to send, the reading to add to, or OFF_ENDS_OWN. `value` is a duration
-// in milliseconds, a number in thousandths, or SEND_IS_OFF.
+// `argument` is a brightness, the text to send, the reading to add to, the name of the sequence to stop, or
+// OFF_ENDS_OWN. `value` is a duration in milliseconds, a number in thousandths, or SEND_IS_OFF.
 typedef struct {
     uint8_t kind, device, argument, text;
     int32_t value;
@@ -42,6 +42,8 @@ typedef struct {
     uint8_t name, interlocks, lease_s;
 } Device;
 
+// With READING_RUNNING, `name` is that of a sequence, and `device` is NONE. The level of an output has the
+// kind READING_LEVEL plus the number of that output's entry.
 typedef struct {
     uint8_t name, device, kind;
 } Reading;
@@ -62,6 +64,10 @@ typedef struct {
     const Change *changes;
     const char *texts, *end;
 } Program;
+
+static uint32_t kind_of(const Action *action) {
+    return action->kind & DO_STOP ? DO_STOP : action->kind & ACTION_KIND;
+}
 
 // Requires `bytes` to be aligned. Returns 0 if the tables do not fit.
 static int locate_tables(Program *program, const char *bytes, uint32_t length) {
@@ -126,14 +132,15 @@ static int read_program(Program *program, const char *bytes, uint32_t length) {
                     (term->right == NONE || term->right < h.readings);
     }
     for (const Action *action = program->actions; action < program->actions + h.actions; action++) {
-        uint32_t kind = action->kind & ACTION_KIND;
-        is_valid &= (kind == DO_WAIT || kind == DO_OVERRIDE || action->device < h.devices) &&
-                    (kind == DO_ADD ? action->argument < h.readings : action->value >= 0);
+        const uint32_t kind = kind_of(action);
+        is_valid &=
+            (kind == DO_WAIT || kind == DO_OVERRIDE || kind == DO_STOP || action->device < h.devices) &&
+            (kind == DO_ADD ? action->argument < h.readings : action->value >= 0);
     }
     for (uint32_t i = 0; i < h.devices; i++)
         is_valid &= is_device_name(text_in(program, program->devices[i].name));
-    for (uint32_t i = 0; i < h.readings; i++)
-        is_valid &= program->readings[i].device < h.devices;
+    for (const Reading *reading = program->readings; reading < program->readings + h.readings; reading++)
+        is_valid &= reading->kind == READING_RUNNING ? reading->device == NONE : reading->device < h.devices;
     return is_valid;
 }
 

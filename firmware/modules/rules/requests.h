@@ -17,14 +17,13 @@ typedef struct {
     // given the last one.
     uint8_t is_new : 1, logged : 3;
     uint8_t manual_rule;
+    // The `manual` rule whose timed command is in effect. Once the driver has reported that command, it is no
+    // longer a request, but its sequence can still end it.
+    uint8_t manual_timer;
 } Requests;
 
 static Requests editable[MAX_DEVICES];
 static const Requests *const requests = editable;
-
-static uint32_t kind_of(const Action *action) {
-    return action->kind & ACTION_KIND;
-}
 
 static const Action *first_action(uint32_t index) {
     return &program.actions[program.rules[index].action];
@@ -39,7 +38,7 @@ static int has_flag(uint32_t index, uint32_t flag) {
 }
 
 static uint32_t bit_of(uint32_t index, const Action *action) {
-    return 1u << (action - first_action(index)) % 16;
+    return 1u << (action - first_action(index)) % ACTION_BITS;
 }
 
 static int is_on_mode(uint32_t mode) {
@@ -82,7 +81,7 @@ NOINLINE static uint32_t objection_to(uint32_t index, const Action *action, uint
         return NOTE_MANUAL;
     if (!is_on_mode(wish))
         return 0;
-    if (wish == TIMED && is_due(state->at_ms + action->value))
+    if (wish == TIMED && (state->is_old || is_due(state->at_ms + action->value)))
         return NOTE_EXPIRED;
     if (state->suspended & bit_of(index, action))
         return NOTE_SUSPENDED;
@@ -135,10 +134,15 @@ NOINLINE static void leave_alone(uint32_t device) {
     set_plain(device, LEAVE, requests[device].plain);
 }
 
+static void forget_manual_timer(uint32_t device) {
+    editable[device].manual_timer = 0;
+}
+
 // A manual command replaces those of the rules.
 NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logged) {
     editable[device].is_new = 1;
     editable[device].manual_rule = has_flag(index, RULE_MANUAL) ? index + 1 : 0;
+    forget_manual_timer(device);
     note_logged(device, logged);
     if (has_flag(index, RULE_MANUAL)) {
         leave_alone(device);
@@ -152,6 +156,7 @@ static void request_on(uint32_t index, const Action *action, uint32_t brightness
     open_request(index, action->device, LOGGED_ON);
     if (action->value) {
         asked->timed = command;
+        asked->manual_timer = asked->manual_rule;
         asked->timed_until_ms = now_ms + action->value;
     } else {
         set_plain(action->device, PLAIN, command);
@@ -176,6 +181,20 @@ static void request_toggle(uint32_t index, const Action *action) {
         request_on(index, action, 0);
 }
 
+// Whether a timed command of a rule without `until` is in effect for an output.
+static int has_timed_command(uint32_t index, uint32_t device) {
+    const Requests *asked = &requests[device];
+    const int is_own = asked->timed.rule == index + 1 || asked->manual_timer == index + 1;
+    return is_own && !is_due(asked->timed_until_ms);
+}
+
+// Ends a rule's timed command early. The next request then applies, as it would have after the whole time.
+static void end_timed_command(uint32_t index, uint32_t device) {
+    if (requests[device].manual_timer)
+        request_off(index, device, 0);
+    editable[device].timed.rule = 0;
+}
+
 // Ends what somebody else has set, once a rule with `until` has a say again.
 static void reclaim(uint32_t index, uint32_t device) {
     if (requests[device].plain_mode == LEAVE && !override_left_ms(index, device))
@@ -194,6 +213,8 @@ static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
                         !(mode == BLOCK && asked->is_toggled);
     if (mode >= INTERLOCK || is_due(asked->timed_until_ms))
         asked->timed.rule = 0;
+    if ((mode > PLAIN && rule != asked->manual_timer) || is_due(asked->timed_until_ms))
+        forget_manual_timer(device);
     if (mode > PLAIN && !returns)
         set_plain(device, OFF, (Command){rule, 0});
     if (mode == OFF && is_ended_by_driver(device))
@@ -211,6 +232,8 @@ static void close_requests(uint32_t device) {
 NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
     Requests *asked = &editable[device];
     const Sent *last = &sent[device];
+    if (asked->manual_timer == rule)
+        forget_manual_timer(device);
     if (asked->timed.rule == rule) {
         asked->timed.rule = 0;
         if (last->mode == TIMED && last->command.rule == rule && asked->plain_mode == OFF)
@@ -247,6 +270,7 @@ static void renumber_requests(const uint8_t *rule_from, const uint8_t *device_fr
     for (Requests *asked = editable; asked < editable + MAX_DEVICES; asked++) {
         asked->plain.rule = successor(rule_from, MAX_RULES, asked->plain.rule);
         asked->timed.rule = successor(rule_from, MAX_RULES, asked->timed.rule);
+        asked->manual_timer = successor(rule_from, MAX_RULES, asked->manual_timer);
     }
     rearrange(editable, sizeof *editable, device_from, MAX_DEVICES);
 }

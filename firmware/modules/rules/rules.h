@@ -2,12 +2,11 @@
 #ifndef RULES_H
 #define RULES_H
 
+#include "actions.h"
 #include "conditions.h"
 
-static void begin_line(uint32_t index) {
-    put_rule(index + 1);
-    put(": ");
-}
+// How many sequences can start or stop each other in one evaluation. Any further one follows in the next.
+enum { MAX_ROUNDS = 4 };
 
 static void put_trigger(const Rule *rule) {
     put_cause(rule->when);
@@ -83,140 +82,6 @@ static int is_triggered(uint32_t index) {
     return condition == YES;
 }
 
-// For a `number` whose driver has no action "add".
-static void add_to_number(const Action *action) {
-    int64_t *value = &values[action->argument];
-    if (*value == NO_VALUE) {
-        put(FLASH(" (skipped: it is unavailable)"));
-        return;
-    }
-    const uint32_t body_at = begin_command();
-    put_thousandths(FLASH("{\"action\":\"set\",\"value\":"), *value + action->value);
-    put("}");
-    const int32_t status = send_command(action->device, body_at);
-    put_failure(action->device, status);
-    if (status == 200)
-        *value += action->value;
-}
-
-// Logs the members of a `set` as KEY=VALUE. They come from its body, so that they take no space in the
-// program.
-NOINLINE static void put_members(const Action *action) {
-    if (!text_is(whole(text(action->text)), FLASH("set")))
-        return;
-    Text body = whole(text(action->argument));
-    unwrap(&body, '{', '}');
-    cut_json(&body, ',');
-    while (body.length) {
-        Text key = cut_json(&body, ':');
-        const Text value = cut_json(&body, ',');
-        unwrap(&key, '"', '"');
-        if (text_is(key, FLASH("rule")) || line_length + key.length + value.length + 2 > MAX_LOG_BYTES)
-            return;
-        put(" ");
-        for (uint32_t i = 0; i < key.length; i++)
-            line[line_length++] = key.at[i];
-        put(FLASH("="));
-        for (uint32_t i = 0; i < value.length; i++)
-            line[line_length++] = value.at[i];
-    }
-}
-
-NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
-    const uint32_t kind = kind_of(action), device = action->device;
-    put(separator);
-    if (kind != DO_WAIT) {
-        put(device_name(device));
-        put(" ");
-    }
-    put(text(action->text));
-    if (kind == DO_SEND)
-        put_members(action);
-    begin_command();
-    if (kind == DO_TOGGLE) // a lost event must not reverse it
-        poll(device);
-    if (kind == DO_ADD) {
-        add_to_number(action);
-    } else if (kind == DO_SEND) {
-        uint32_t length;
-        const Text body = whole(text(action->argument));
-        put_failure(device, body.length ? call(device, body.at, body.length, &length) : 200);
-    } else if (kind > DO_TOGGLE) {
-        return;
-    } else if (kind == DO_TOGGLE && !devices[device].has_level) {
-        put(FLASH(" (skipped: it is unavailable)"));
-    } else if (override_left_ms(index, device)) {
-        put(FLASH(" (skipped: overridden)"));
-    } else if (kind == DO_ON) {
-        request_on(index, action, action->argument);
-    } else if (kind == DO_OFF) {
-        request_off(index, device, action->argument != OFF_ENDS_OWN);
-    } else {
-        request_toggle(index, action);
-    }
-}
-
-// The sum of the waits that a sequence has completed.
-NOINLINE static uint32_t waited_ms(uint32_t index, const Action *end) {
-    uint32_t sum = 0;
-    for (const Action *action = first_action(index); action && action != end; action = next_action(action))
-        sum += kind_of(action) == DO_WAIT ? action->value : 0;
-    return sum;
-}
-
-// The wait that a sequence is in, or 0.
-NOINLINE static const Action *wait_of(uint32_t index) {
-    const uint32_t step = has_flag(index, RULE_HOLDS | RULE_SETS_STATE) ? 0 : rules[index].progress;
-    return step && program.rules[index].action + step < program.header.actions
-               ? first_action(index) + step - 1
-               : 0;
-}
-
-// Runs the actions up to the next wait, and completes the log line. A sequence that is dropped runs only its
-// remaining "off" actions.
-NOINLINE static void run_actions(uint32_t index, const Action *action, int is_dropped) {
-    RuleState *state = &rules[index];
-    const char *separator = ": ";
-    const uint32_t repeated = has_flag(index, RULE_SETS_STATE) ? state->repeated : 0;
-    state->progress = 0;
-    state->at_ms = is_dropped ? state->at_ms : now_ms - waited_ms(index, 0);
-    for (; action && !state->progress; action = next_action(action)) {
-        const int is_off =
-            kind_of(action) == DO_OFF || (kind_of(action) == DO_SEND && action->value == SEND_IS_OFF);
-        if (is_dropped ? !is_off : kind_of(action) > DO_WAIT)
-            continue;
-        if (repeated && !(repeated & bit_of(index, action)))
-            continue;
-        perform(index, action, separator);
-        separator = ", ";
-        if (kind_of(action) == DO_WAIT && next_action(action))
-            state->progress = action + 1 - first_action(index), state->at_ms = now_ms;
-    }
-    flush();
-}
-
-NOINLINE static void drop_sequence(uint32_t index) {
-    const Action *wait = wait_of(index);
-    if (wait) {
-        begin_line(index);
-        put(FLASH("the rest is dropped"));
-        run_actions(index, wait + 1, 1);
-    }
-}
-
-static void continue_sequence(uint32_t index) {
-    const Action *wait = wait_of(index);
-    if (!wait || !is_due(rules[index].at_ms + wait->value))
-        return;
-    if (is_due(rules[index].at_ms + wait->value + MAX_SEQUENCE_PAUSE_MS)) {
-        drop_sequence(index);
-        return;
-    }
-    begin_line(index);
-    put(FLASH("after the wait"));
-    run_actions(index, wait + 1, 0);
-}
-
 // Rules with `until`
 
 // The condition that explains the phase of the rule that `next_phase` saw last.
@@ -274,24 +139,28 @@ static void announce(uint32_t index, const Action *action, uint32_t wish, uint32
     }
 }
 
+static const ActionBitPairs BOTH_HALVES = (ActionBitPairs)1 << ACTION_BITS | 1;
+
 // A bit for each action that has a wish, and in the upper half for each that wishes for "on".
-NOINLINE static uint32_t wishes_of(uint32_t index) {
-    uint32_t found = 0;
+NOINLINE static ActionBitPairs wishes_of(uint32_t index) {
+    ActionBitPairs found = 0;
     for (const Action *action = first_action(index); action; action = next_action(action)) {
         const uint32_t wish = wish_of(index, action);
-        found |= bit_of(index, action) * (is_on_mode(wish) ? 0x10001 : wish != LEAVE);
+        found |= bit_of(index, action) * (is_on_mode(wish) ? BOTH_HALVES : wish != LEAVE);
     }
     return found;
 }
 
 NOINLINE static void follow_hold(uint32_t index) {
     RuleState *state = &rules[index];
-    const uint32_t before = state->phase, was_latched = state->is_latched, wished = wishes_of(index);
-    const uint32_t phase = state->phase = next_phase(index), changes = wished ^ wishes_of(index);
+    const uint32_t before = state->phase, was_latched = state->is_latched;
+    const ActionBitPairs wished = wishes_of(index);
+    const uint32_t phase = state->phase = next_phase(index);
+    const ActionBitPairs changes = wished ^ wishes_of(index);
     const uint32_t is_started = state->is_latched || (phase == FAILED && has_flag(index, RULE_FAILSAFE_ON));
     const int fires = state->is_latched && !was_latched, resumes = was_latched && state->is_latched;
     if (is_started && !state->is_started)
-        state->at_ms = now_ms;
+        set_time(state, now_ms);
     if (fires || is_started != state->is_started)
         state->suspended = 0;
     state->is_started = is_started;
@@ -309,7 +178,7 @@ NOINLINE static void follow_hold(uint32_t index) {
             continue;
         const Observed *output = &devices[action->device];
         const uint32_t wish = wish_of(index, action), is_block = kind_of(action) == DO_BLOCK;
-        const int has_changed = changes & bit_of(index, action) * 0x10001 || (fires && wish) ||
+        const int has_changed = changes & bit_of(index, action) * BOTH_HALVES || (fires && wish) ||
                                 (before == UNSURE && phase != UNSURE && !is_block);
         const int has_lapsed = output->is_manual && phase != UNSURE && find_action(index, DO_OVERRIDE);
         if (is_block) // an earlier pod of these rules may have left it
@@ -326,29 +195,71 @@ NOINLINE static void follow_hold(uint32_t index) {
     line_length = 0;
 }
 
-// All rules without `until` decide before any acts, and no output changes before all have made their
-// requests.
-NOINLINE static void evaluate(void) {
-    uint64_t firing = 0;
-    advance_clock();
+// One evaluation
+
+static int follows_sequence(uint32_t index) {
+    const Rule *rule = &program.rules[index];
+    return reads_sequence(rule->when) || reads_sequence(rule->until) || reads_sequence(rule->condition);
+}
+
+// All rules without `until` decide before any acts. The first round also follows the other rules, except for
+// those that read the state of a sequence. Returns a bit for each of those.
+NOINLINE static uint64_t run_round(int is_first) {
+    uint64_t firing = 0, postponed = 0;
     for (uint32_t i = 0; i < program.header.rules; i++)
         if (!has_flag(i, RULE_HOLDS) && is_triggered(i))
             firing |= 1ull << i;
+    for (uint64_t rest = firing; rest; rest &= rest - 1)
+        expect_step(first_action(__builtin_ctzll(rest)));
     for (uint32_t i = 0; i < program.header.rules; i++) {
-        if (now_ms - rules[i].at_ms > MAX_AGE_MS)
-            rules[i].at_ms = now_ms - MAX_AGE_MS;
-        if (has_flag(i, RULE_HOLDS)) {
-            follow_hold(i);
-        } else if (firing >> i & 1) {
+        age_rule(&rules[i]);
+        if (firing >> i & 1) {
             rules[i].fired++;
             begin_line(i);
             put_trigger(&program.rules[i]);
-            run_actions(i, first_action(i), 0);
-        } else {
+            run_actions(i, first_action(i));
+        } else if (!has_flag(i, RULE_HOLDS)) {
             continue_sequence(i);
+        } else if (follows_sequence(i)) {
+            postponed |= 1ull << i;
+        } else if (is_first) {
+            follow_hold(i);
         }
     }
-    settle();
+    return postponed;
+}
+
+NOINLINE static void follow_holds(uint64_t set) {
+    for (; set; set &= set - 1)
+        follow_hold(__builtin_ctzll(set));
+}
+
+// A rule that reads the state of a sequence sees what this evaluation has made of it, wherever it is in the
+// file.
+static void follow_rules(void) {
+    store_running(0);
+    const uint64_t postponed = run_round(1);
+    for (uint32_t round = 1; store_running(0) && round < MAX_ROUNDS; round++)
+        run_round(0);
+    if (!postponed)
+        return;
+    follow_holds(postponed);
+    decide();
+    if (store_running(1))
+        follow_holds(postponed);
+}
+
+// No output changes before all rules have made their requests. If the next step's output then stays off, the
+// rules that have waited for it are followed again at once.
+NOINLINE static void evaluate(void) {
+    advance_clock();
+    for (uint32_t attempts = 2; attempts; attempts--) {
+        begin_handovers();
+        follow_rules();
+        settle();
+        if (!end_handovers())
+            return;
+    }
 }
 
 // Shows the rules each press that a button has counted, also if it was over before the button was read. A

@@ -52,20 +52,35 @@ enum { WAITING, TIMING, DONE };
 // GUARDED while `if` is false, and FAILED while its failsafe applies.
 enum { UNSURE, IDLE, ACTIVE, GUARDED, FAILED };
 
-typedef struct {
-    // When `for` began. When the rule last fired, or when its present wait began.
-    uint32_t since_ms, at_ms;
-    uint16_t fired;
+// A bit for each action of a rule, and two such sets in one number.
+#if MAX_DEVICES > 16
+typedef uint32_t ActionBits;
+typedef uint64_t ActionBitPairs;
+#else
+typedef uint16_t ActionBits;
+typedef uint32_t ActionBitPairs;
+#endif
+enum { ACTION_BITS = 8 * sizeof(ActionBits) };
+
+typedef struct __attribute__((packed, aligned(2))) {
+    // When `for` began.
+    uint32_t since_ms;
+    // When the rule last fired, or when its present wait began. Before the milliseconds wrap, the time is
+    // converted to seconds, and `is_old` is set.
     union {
-        uint16_t progress;  // of a sequence: the number of the action after the present wait, or 0
-        uint16_t suspended; // with RULE_HOLDS: a bit for each action that another command has suspended
-        uint16_t repeated;  // with RULE_SETS_STATE: a bit for each action whose output has lost its level
+        uint32_t at_ms, at_s;
+    };
+    uint32_t fired;
+    union {
+        ActionBits progress;  // of a sequence: the number of the action after the present wait, or 0
+        ActionBits suspended; // with RULE_HOLDS: a bit for each action that another command has suspended
+        ActionBits repeated;  // with RULE_SETS_STATE: a bit for each action whose output has lost its level
     };
     // `armed` has a bit for each alternative of `when` that has been false since it was last true.
     uint8_t armed, rank;
     uint8_t edge : 2, phase : 3, outcome : 2, was_evaluated : 1;
     // The latch is set from `when` to `until`, and lasts through faults. `is_started`: its time limits run.
-    uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1;
+    uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1, is_old : 1;
 } RuleState;
 
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];
@@ -74,6 +89,8 @@ static RuleState rules[MAX_RULES];
 static Observed devices[MAX_DEVICES];
 static Sent sent[MAX_DEVICES];
 static int64_t values[MAX_READINGS];
+// A bit for each reading whose output has confirmed an "on" since that reading was stored.
+static uint32_t unread_levels;
 
 enum { LINE_BYTES = 320, MAX_LOG_BYTES = 200 };
 // Holds a request, an event, a report or a new program, one at a time. Only a request can reach into its end.
@@ -96,6 +113,15 @@ static const char *text(uint32_t number) {
 
 static const char *device_name(uint32_t device) {
     return text(program.devices[device].name);
+}
+
+// A bit for each reading that is the level of an output.
+NOINLINE static uint32_t levels_of(uint32_t device) {
+    uint32_t found = 0;
+    for (uint32_t i = 0; i < program.header.readings; i++)
+        if (program.readings[i].kind == READING_LEVEL + device)
+            found |= 1u << i;
+    return found;
 }
 
 static Text whole(const char *string) {
@@ -155,6 +181,11 @@ NOINLINE static void put_rule(uint32_t number) {
         put(text(program.rules[number - 1].name));
     else
         put_number("rule ", number);
+}
+
+static void begin_line(uint32_t index) {
+    put_rule(index + 1);
+    put(": ");
 }
 
 // Makes one of `count` ranks, which lie `stride` bytes apart, the highest. The others keep their order.

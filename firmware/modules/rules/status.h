@@ -1,6 +1,6 @@
-// The response to GET /. For GET /why, each rule also has "why": its cause, a note, a time in milliseconds,
-// the age of its last firing, and a Device and a rule that the note is about. formats/rule_reasons.py
-// words it.
+// The response to GET /. A sequence has "running". For GET /why, each rule also has "why": its cause, a note,
+// a time in milliseconds, the age of its last firing, and a Device and a rule that the note is about.
+// formats/rule_reasons.py words it.
 #ifndef STATUS_H
 #define STATUS_H
 
@@ -56,6 +56,12 @@ NOINLINE static void explain(uint32_t index, Reason *reason) {
         reason->state = "waiting", reason->note = NOTE_WAIT,
         reason->left_ms = state.at_ms + wait->value - now_ms;
     if (!has_flag(index, RULE_HOLDS)) {
+        const uint32_t timed = last_timed_output(index, 0);
+        if (!wait && !is_timing && timed != NONE) {
+            reason->note = NOTE_RUNNING;
+            reason->device = timed;
+            reason->left_ms = requests[timed].timed_until_ms - now_ms;
+        }
         const int lacks_when = is_unknown(truth_of(rule->when));
         if (lacks_when || is_unknown(truth_of(rule->condition)))
             reason->state = "unknown", reason->condition = lacks_when ? rule->when : rule->condition;
@@ -76,12 +82,11 @@ NOINLINE static void explain(uint32_t index, Reason *reason) {
 }
 
 static void put_reason(uint32_t index, const Reason *reason) {
-    const Action *wait = wait_of(index);
     put(FLASH(",\"why\":[\""));
     put_cause(reason->condition);
     put_number("\",", reason->note);
     put_number(",", (int32_t)reason->left_ms);
-    put_number(",", now_ms - rules[index].at_ms + (wait ? waited_ms(index, wait) : 0));
+    put_number(",", age_ms_of(index));
     put_number(",", reason->device);
     put_number(",", reason->rule);
     put("]");
@@ -104,6 +109,7 @@ NOINLINE static void answer_status(int with_reasons) {
         }
     put(FLASH("],\"rules\":["));
     decide();
+    store_running(0);
     for (uint32_t i = 0; i < program.header.rules; i++) {
         Reason reason = {.state = "unknown"};
         if (is_current)
@@ -112,6 +118,10 @@ NOINLINE static void answer_status(int with_reasons) {
         put(FLASH("{\"state\":\""));
         put(reason.state);
         put_number(FLASH("\",\"fired\":"), rules[i].fired);
+        if (is_sequence(i)) {
+            put(FLASH(",\"running\":"));
+            put(is_running(i) ? "true" : "false");
+        }
         if (is_current && with_reasons)
             put_reason(i, &reason);
         put("}");

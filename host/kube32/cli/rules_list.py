@@ -5,10 +5,16 @@ import sys
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.client import rules as remote
-from kube32.formats.objects import name_of
+from kube32.formats.objects import Obj, name_of
 from kube32.formats.rule_reasons import duration_text
 
 _CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override", "manual")
+
+
+def _state_of(rule: Obj) -> str:
+    if rule["state"] == "idle" and rule.get("running"):
+        return "running"
+    return "guarded" if rule["state"] == "blocked" else str(rule["state"])
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:
@@ -38,7 +44,7 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
                 item["name"],
                 item["node"] or "<none>",
                 rule["name"],
-                "guarded" if rule["state"] == "blocked" else rule["state"],
+                _state_of(rule),
                 fired,
                 last,
                 definition,

@@ -111,6 +111,24 @@ def log(context: click.Context, name: str | None, follow: bool) -> None:
     run_in_cluster(context.obj, verb)
 
 
+@rules.command("stop")
+@click.argument("sequence")
+@click.option("--rules", "rule_set", metavar="NAME", help="The rules that have it, if several do.")
+@click.pass_context
+def _stop(context: click.Context, sequence: str, rule_set: str | None) -> None:
+    """Stop a running sequence, which is a rule with a `wait` or a timed "on".
+
+    Its timed commands end, and its remaining "off" actions are sent. SEQUENCE is the rule's name in `rules list`.
+    """
+    from kube32.cli import _rules_stop
+
+    async def verb(cluster: Cluster) -> int:
+        await _rules_stop.stop(cluster, sequence, rule_set)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
 @rules.command("delete")
 @click.argument("name", metavar="NAME|FILE")
 @click.pass_context

@@ -24,6 +24,11 @@ async def load(client: ApiClient, pod: Obj, program: bytes) -> Obj:
     return await _send(client, pod, "POST", uid_of(pod), program)
 
 
+async def _stop(client: ApiClient, pod: Obj, sequence: str) -> Obj:
+    """Stops the sequences with this name. Returns the pod's status."""
+    return await _send(client, pod, "POST", "stop", sequence.encode())
+
+
 async def summaries(client: ApiClient, namespace: str) -> list[Obj]:
     """The ConfigMap of each rules file. Its pod has the same name."""
     return (await client.list("ConfigMap", namespace, label_selector=LABEL)).items
@@ -32,7 +37,8 @@ async def summaries(client: ApiClient, namespace: str) -> list[Obj]:
 async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
     """The `name`, `node` and `rules` of one of `summaries`, and a `message` about any problem.
 
-    Each rule has its `state` with a `reason`, how often it has `fired`, and `firedSecondsAgo`.
+    Each rule has its `state` with a `reason`, how often it has `fired`, and `firedSecondsAgo`. A sequence also
+    has `running`.
     """
     data = summary.get("data") or {}
     found, message = {}, "its pod is gone; apply the file again"

@@ -7,7 +7,7 @@ from kube32.formats.objects import Obj
 
 
 class Note(IntEnum):
-    """What the module adds to a rule's cause. From MANUAL on, the rule is overridden. It has each as NOTE_NAME."""
+    """What the module adds to a rule's cause. It has each as NOTE_NAME. MANUAL to INTERLOCK mean "overridden"."""
 
     FIRED = 1
     SKIPPED = 2
@@ -23,6 +23,7 @@ class Note(IntEnum):
     OUTRANKED = 12
     BLOCKED = 13
     INTERLOCK = 14
+    RUNNING = 15
 
 
 _NOTES = {
@@ -40,6 +41,7 @@ _NOTES = {
     Note.OUTRANKED: "{rule} decides the brightness of {device}",
     Note.BLOCKED: "{device} is blocked by {rule}",
     Note.INTERLOCK: "{device} is interlocked with {partner}, which is on",
+    Note.RUNNING: "{device} stays on for {left} more",
 }
 
 

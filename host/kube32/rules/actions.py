@@ -5,6 +5,7 @@ import math
 
 from kube32.formats import _outputs
 from kube32.formats.objects import Obj
+from kube32.rules import _sequences
 from kube32.rules import format as fmt
 from kube32.rules._commands import Command, parse
 from kube32.rules.catalog import Known
@@ -39,7 +40,11 @@ def _actions(words: Words) -> list[Action]:
         return [Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())]
     if name == "block" and (name not in words.devices or words.next.partition(".")[0] in words.devices):
         return _block(words)
-    device = words.device(name.partition(".")[0], "wait", "block")
+    if name == "stop" and _sequences.follows_stop(words):
+        return [_sequences.stop_action(words)]
+    if name not in words.devices and name in _sequences.names_in(words):
+        raise RulesError(f"{name} is a rule, not a Device; to end its sequence, write 'stop {name}'")
+    device = words.device(name.partition(".")[0], "wait", "block", "stop")
     lacks_verb = words.next in _SWITCHING and words.next not in _verbs(device)
     if "." not in name and not (device.outputs and lacks_verb):
         return _of_command(words, device)

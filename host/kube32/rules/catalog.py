@@ -91,6 +91,9 @@ class Known:
 class _Catalog(dict[str, Known]):
     """The Devices by name. It also finds DEVICE.OUTPUT, without listing it."""
 
+    rule_names: tuple[str, ...] = ()
+    """Those of the file that is being read, for `stop NAME` and `NAME.running`."""
+
     def __missing__(self, name: str) -> Known:
         device, _, output = name.partition(".")
         if not output:

@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 
+from kube32.rules import _sequences
 from kube32.rules import format as fmt
 from kube32.rules._sun import Moment, SunTerm, moment_in
 from kube32.rules.model import ALL_DAYS, Condition, Reading, RulesError, Term, quoted, unknown
@@ -128,6 +129,8 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
     word = words.take("a reading such as air.temperature_c")
     if "=" in word:
         raise RulesError(f"{quoted(word)}: write '==' to compare")
+    if running := _sequences.running_reading(word, words):
+        return running, "bool"
     name, _, key = word.partition(".")
     if (
         name not in words.devices
@@ -190,7 +193,7 @@ def _comparison(words: Words) -> Term:
     readings = left + [(-factor, reading, unit) for factor, reading, unit in right]
     for _, reading, unit in readings:
         if unit == "bool" or unit in _TEXT_UNITS:
-            name = f"{reading.device}.{reading.name}"
+            name = f"{reading.device}.{reading.name}" if reading.device else f"{reading.name}.running"
             usage = f"'{name}' or 'not {name}'" if unit == "bool" else f'{name} == "TEXT"'
             raise RulesError(f"{name} is not a number; write {usage}")
     plus, minus = ([each[1] for each in readings if each[0] == factor] for factor in (1, -1))

@@ -7,6 +7,8 @@ PROGRAM_PATH: Final = "/rules/program"
 MAX_PROGRAM_BYTES: Final = 2048
 MAX_RULES: Final = 48
 MAX_DEVICES: Final = 16
+# What the module's large build has in place of MAX_DEVICES.
+MAX_DEVICES_LARGE: Final = 32
 MAX_OUTPUT_NAME: Final = 24
 MAX_READINGS: Final = 32
 NONE: Final = 255
@@ -36,5 +38,11 @@ ON_SETS_SPEED: Final = 128
 # The value of a DO_SEND that turns something off, so that a dropped sequence still sends it.
 SEND_IS_OFF: Final = 1
 ACTION_KIND, ACTION_LAST = 7, 8
+# A further kind. It has no Device, so a module that only knows those in ACTION_KIND refuses the program.
+DO_STOP: Final = 16
 
 READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)
+# Whether a sequence runs. It has no Device either.
+READING_RUNNING: Final = 4
+# Added to the number of an output's entry, it is the kind of that output's level. An older module reads a number.
+READING_LEVEL: Final = 128

@@ -45,7 +45,7 @@ def unknown(what: str, word: str, known: Collection[str], owner: str = "") -> Ru
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A reading of a Device."""
+    """A reading of a Device. With READING_RUNNING, `device` is empty and `name` is that of a sequence."""
 
     device: str
     name: str
@@ -70,7 +70,7 @@ Condition = tuple[tuple[Term, ...], ...]
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """`argument` is a brightness, a request body or a reading. `text` is for the log, without the Device."""
+    """`argument` is a brightness, a body, a reading or a sequence. `text` is for the log, without the Device."""
 
     kind: int
     device: str
@@ -100,9 +100,10 @@ class Rule:
 
     @property
     def readings(self) -> list[Reading]:
-        """What it needs to read."""
+        """What it needs to read from Devices."""
         found = [each for term in self.terms for each in (term.left, term.right)]
-        return [each for each in (*found, *(a.argument for a in self.actions)) if isinstance(each, Reading)]
+        used = (*found, *(action.argument for action in self.actions))
+        return [each for each in used if isinstance(each, Reading) and each.device]
 
 
 @dataclass(frozen=True, slots=True)

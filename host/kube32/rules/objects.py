@@ -17,12 +17,13 @@ from kube32.formats.text_files import TextError, read_text
 from kube32.rules import reader
 from kube32.rules._project_zone import zone_beside
 from kube32.rules.catalog import known
-from kube32.rules.format import PROGRAM_PATH
+from kube32.rules.format import MAX_DEVICES, PROGRAM_PATH
 from kube32.rules.model import RulesError, RuleSet
 from kube32.rules.program import encode, id_of
 
 FILE_BYTES = 32 << 10
 MEMORY = "8Ki"
+_LARGE_MEMORY = "9Ki"
 PROGRAM_ANNOTATION = NAMES.ann_rules_program
 SPEC_ANNOTATION = NAMES.ann_rules_spec
 """A hash of what cannot change in a running pod."""
@@ -53,6 +54,13 @@ class Compiled:
 def module() -> bytes:
     """The WebAssembly module, compiled from firmware/modules/rules."""
     return files("kube32.rules").joinpath("rules.wasm").read_bytes()
+
+
+def _module_and_memory(rule_set: RuleSet) -> tuple[bytes, str]:
+    """Only a file with many Devices and outputs pays for the larger tables of the module's second build."""
+    if len(rule_set._endpoints) <= MAX_DEVICES:
+        return module(), MEMORY
+    return files("kube32.rules").joinpath("rules-large.wasm").read_bytes(), _LARGE_MEMORY
 
 
 def pod_name(name: str) -> str:
@@ -177,11 +185,12 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
     The control plane makes the summary its owner, and replaces it through the scheduler if it is deleted.
     """
     path = PurePosixPath(PROGRAM_PATH)
+    wasm, memory = _module_and_memory(rule_set)
     container = {
         "name": "rules",
         "image": f"{NAMES.image_inline}rules",
         "env": [{"name": "POD_UID", "valueFrom": {"fieldRef": {"fieldPath": "metadata.uid"}}}],
-        "resources": {"limits": {"memory": MEMORY}},
+        "resources": {"limits": {"memory": memory}},
         "securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}},
         "volumeMounts": [{"name": "rules", "mountPath": str(path.parent)}],
     }
@@ -203,9 +212,9 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
             if node
             else {NAMES.ann_checkpoint_interval: "10s"}
         ),
-        SPEC_ANNOTATION: sha256(json.dumps(spec).encode() + module()).hexdigest()[:12],
+        SPEC_ANNOTATION: sha256(json.dumps(spec).encode() + wasm).hexdigest()[:12],
         PROGRAM_ANNOTATION: base64.b64encode(program).decode(),
-        NAMES.ann_wasm_base64: base64.b64encode(module()).decode(),
+        NAMES.ann_wasm_base64: base64.b64encode(wasm).decode(),
     }
     metadata = _metadata(rule_set, pod_name(rule_set.name)) | {"annotations": annotations}
     metadata["labels"][COMPONENT] = RULES_COMPONENT  # the drivers of its numbers also have LABEL

@@ -6,6 +6,7 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Generic, TypeVar
 
+from kube32.formats import _outputs
 from kube32.formats.text_files import TextError
 from kube32.rules import format as fmt
 from kube32.rules._sun import SunTerm, halves
@@ -47,7 +48,7 @@ def _key(value: object, size: int) -> int:
 class _Encoder:
     def __init__(self, endpoints: str) -> None:
         self.texts = _Table[str]("names and texts")
-        self.devices = _Table[str](endpoints, fmt.MAX_DEVICES)
+        self.devices = _Table[str](endpoints, fmt.MAX_DEVICES_LARGE)
         self.readings = _Table[Reading]("readings", fmt.MAX_READINGS)
         self.terms = _Table[bytes]("comparisons")
         self.actions = _Table[bytes]("actions")
@@ -64,6 +65,15 @@ class _Encoder:
         return _RULE.pack(
             _key(rule, 4), rule.for_ms, actions_key, name, rule.flags, *conditions, first_action
         )
+
+    def reading_record(self, reading: Reading) -> bytes:
+        name = self.texts.index(reading.name)
+        if reading.kind == fmt.READING_RUNNING:
+            return bytes([name, fmt.NONE, reading.kind])
+        output = reading.device if reading.name == _outputs.MAIN else f"{reading.device}.{reading.name}"
+        is_level = reading.kind == fmt.READING_NUMBER and output in self.devices.entries
+        kind = fmt.READING_LEVEL + self.devices.index(output) if is_level else reading.kind
+        return bytes([name, self.devices.index(reading.device), kind])
 
     def _reading(self, reading: Reading | None) -> int:
         return fmt.NONE if reading is None else self.readings.index(reading)
@@ -112,10 +122,7 @@ def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
             bytes([tables.texts.index(name), _groups(rule_set, name), devices[name].lease_s])
             for name in tables.devices.entries
         ],
-        [
-            bytes([tables.texts.index(each.name), tables.devices.index(each.device), each.kind])
-            for each in tables.readings.entries
-        ],
+        [tables.reading_record(each) for each in tables.readings.entries],
         [struct.pack("<Hb", *change) for change in changes],
     )
     body = b"".join(record for section in sections for record in section)

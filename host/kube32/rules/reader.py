@@ -15,7 +15,7 @@ from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
-from kube32.rules import _sun, meaning, traps
+from kube32.rules import _sequences, _sun, meaning, traps
 from kube32.rules import format as fmt
 from kube32.rules._zone_database import newest_zone
 from kube32.rules.actions import parse_actions
@@ -150,8 +150,8 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
             found[name] = {"driver": key.removesuffix("s")}  # lets the rules be checked after an error
             with _findings.tolerated():
                 found[name] = spec_of(name, entry)
-            if len(found) > fmt.MAX_DEVICES:
-                raise error_at(entry, f"there are more than {fmt.MAX_DEVICES} numbers and flags")
+            if len(found) > fmt.MAX_DEVICES_LARGE:
+                raise error_at(entry, f"there are more than {fmt.MAX_DEVICES_LARGE} numbers and flags")
     return found
 
 
@@ -184,7 +184,7 @@ def _number(name: str, node: yaml.Node) -> Obj:
 
 def _interlock(node: yaml.Node, devices: Mapping[str, Known]) -> tuple[str, ...]:
     names: list[str] = []
-    for item in _list(node, "an interlock, such as [lawn, beds],", fmt.MAX_DEVICES):
+    for item in _list(node, "an interlock, such as [lawn, beds],", fmt.MAX_DEVICES_LARGE):
         with _at(item):
             for output in Words("", devices)._outputs(_text(item, "a Device's name")):
                 if output.name in names:
@@ -396,6 +396,8 @@ class _RuleReader:
             raise RulesError(f"the rule both blocks {action.device} and turns it on")
         if action.kind == fmt.DO_BLOCK:
             return
+        if action.kind == fmt.DO_STOP:
+            raise RulesError("'stop' is only a moment; use it in a rule with 'when' and without 'until'")
         if action.kind not in (fmt.DO_ON, fmt.DO_OFF):
             text = quoted(f"{action.device} {action.text}".strip())
             raise RulesError(
@@ -422,7 +424,15 @@ class _RuleReader:
             device, body = self._devices[action.device], json.loads(str(action.argument))
             turned_on = [device._output(key) for key, value in body.items() if value is True]
             return "for_s" not in body and not any("max-on-s" in each.config for each in turned_on)
-        return action.kind == fmt.DO_OFF or (action.kind == fmt.DO_SEND and action.text.startswith("set "))
+        sets_number = action.kind == fmt.DO_SEND and action.text.startswith("set ")
+        return sets_number or action.kind in (fmt.DO_OFF, fmt.DO_STOP)
+
+
+def _rule_names(nodes: list[yaml.Node]) -> tuple[str, ...]:
+    """A rule may name a later one. Mistakes are reported when each rule is read."""
+    fields = [field for node in nodes if isinstance(node, yaml.MappingNode) for field in node.value]
+    names = [value for key, value in fields if key.value == "name" and isinstance(value, yaml.ScalarNode)]
+    return tuple(dict.fromkeys(filter(None, (node.value.strip() for node in names))))
 
 
 def _rules(nodes: list[yaml.Node], devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> list[Rule]:
@@ -477,6 +487,7 @@ def read(
             interlocks.append((group, _interlock(group, devices)))
     rule_set = replace(rule_set, interlocks=tuple(names for _, names in interlocks))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
+    devices.rule_names = _rule_names(nodes)
     written = _rules(nodes, devices, rule_set, text)
     warnings = [
         (node.start_mark.line + 1, warning)
@@ -492,6 +503,11 @@ def read(
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
+        for mistake in _sequences.mistakes_in(rule, rules):
+            _findings.report(TextError(mistake, rule.source["line"]))
+        warnings += [
+            (rule.source["line"], _findings.Note(each)) for each in _sequences.undone_offs(rule, rules)
+        ]
     rule_set = replace(rule_set, rules=rules)
     if _findings.error_count() == errors:  # a faulty rule may turn an output off
         warnings += [

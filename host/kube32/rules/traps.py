@@ -81,7 +81,8 @@ def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Know
     if rule.condition and fmt.DO_WAIT in kinds:
         later = [each.device for each in rule.actions[kinds.index(fmt.DO_WAIT) :] if each.kind == fmt.DO_ON]
         blocked = {each.device for other in rules for each in other.actions if each.kind == fmt.DO_BLOCK}
-        if later := [name for name in later if name not in blocked]:
+        stopped = {each.argument for other in rules for each in other.actions if each.kind == fmt.DO_STOP}
+        if rule.name not in stopped and (later := [name for name in later if name not in blocked]):
             yield f"'if' does not stop a sequence that has begun; add a 'while' rule with 'block {later[0]}'"
     for terms in rule.when:
         for term in terms:

@@ -66,6 +66,25 @@ def becomes(desk, pin, level):
     desk.cluster.until(f"GPIO {pin} is {level}", lambda: desk.level(pin) == level)
 
 
+def test_a_command_stops_a_sequence(desk, rules):
+    def stop(*words, code=0):
+        return desk.cluster.cli("rules", "stop", *words, code=code)
+
+    cycle = "{name: wet lawn, when: button.pressed, then: [valve on for 1s, wait 1s, relay on for 1h]}"
+    rules("apply", f"rules: [{cycle}, {{name: pump, while: valve.on or relay.on, then: fan on}}]")
+    assert stop("wet lawn") == "rules/rules: wet lawn was not running\n"
+    click(desk)
+    becomes(desk, RELAY, 1)
+    assert re.search(r"wet lawn +running .*\n.*relay stays on for", rules("list"))
+    assert "did you mean 'wet lawn'?" in stop("wet-lawn", code=1)
+    assert "it is not a sequence" in stop("pump", code=1)
+    assert "has no rules 'other'" in stop("wet lawn", "--rules", "other", code=1)
+    assert "fan off" not in rules("log").split("fan on", 1)[1]
+    assert stop("wet lawn", "--rules", "rules") == "rules/rules: wet lawn stopped\n"
+    assert desk.level(RELAY) == 0
+    becomes(desk, FAN, 0)
+
+
 def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     assert rules("check", EXAMPLE).endswith("is valid: 3 rules, on node card, also offline\n")
     assert "No rules found" in rules("list", code=None)

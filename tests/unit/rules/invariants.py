@@ -7,6 +7,8 @@
    neither restarts a time limit nor loses a hysteresis.
 5. Nothing fires for a stale event, or from a program that was replaced. A block cancels pulses and toggles.
 
+sequence_cases.py has two more, for sequences and for the outputs that follow them.
+
 The observer does not decide outputs. It keeps who may have asked for one, and who certainly has. A wrong level
 counts against 4 or 5 if a sensor's fault or the end of a pause has led to it.
 """
@@ -319,7 +321,7 @@ class Observer:
 
     def watch(self, steps, samples, *, refuses=True):
         """Raises ViolationError. `refuses`: the drivers know blocks, so that no command gets through."""
-        for self.at, ((operation, target, value, seconds), (after, at_end, rose)) in enumerate(
+        for self.at, ((operation, target, value, seconds), (after, at_end, rose, _)) in enumerate(
             zip(steps, samples, strict=True)
         ):
             self.may_be_asked, self.must_be_on, self.is_in_gap, self.gap = [False] * 3, [False] * 3, False, 0

@@ -9,7 +9,7 @@ import random
 from collections import Counter
 
 import pytest
-from tests.unit.rules import cases, world
+from tests.unit.rules import cases, sequence_cases, world
 from tests.unit.rules.invariants import Observer, ViolationError
 from tests.unit.rules.rig import DEVICES, compiled, device
 
@@ -32,7 +32,7 @@ def program_for(rig, text):
     if not rig.is_python:
         return compiled(text, PULSED if rig.has_pulse else DEVICES).program
     fan = device("fan", "own", **({"zone.max-on-s": cases.PULSE_S} if rig.has_pulse else {}))
-    return compiled(text.replace("fan", "fan.zone"), [*DEVICES, fan]).program
+    return compiled(text.replace("fan.on", "fan").replace("fan", "fan.zone"), [*DEVICES, fan]).program
 
 
 def violations(rig, count, *, is_released=False):
@@ -79,3 +79,23 @@ def test_they_hold_for_python_outputs_whose_sensors_fail(node):
     found, reports, checks = violations(rig, count)
     assert not found, "\n\n".join([str(found), *reports.values()])
     assert checks > 2 * count
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("drivers", ["built-in", "python"])
+def test_sequences_stop_and_their_followers_do_not_drop_out(node, drivers):
+    switch = driver_module("switch") if drivers == "built-in" else None
+    rig = world.World(node, objects.module(), switch, driver_module("light"))
+    count, seen = CASES // 2 if switch else min(CASES // 20, 2000), Counter()
+    for number in range(count // HISTORIES_PER_FILE):
+        dice = random.Random(SEED * 1_000_000 + number)
+        file = sequence_cases.file(dice)
+        rig.load([program_for(rig, text) for text in file.texts])
+        for _ in range(HISTORIES_PER_FILE):
+            steps, events_first = sequence_cases.history(dice), dice.random() < 0.5
+            samples = rig.play(steps, dice.random() < 0.7, with_log=True, events_first=events_first)
+            try:
+                sequence_cases.Expected(file, seen).watch(steps, samples)
+            except ViolationError as error:
+                pytest.fail(f"{error}, in file {number}\n{file.texts[0]}\n{steps}{rig.log}")
+    assert min(seen["handovers"], seen["stops"]) > count // 2

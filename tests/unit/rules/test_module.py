@@ -2,15 +2,17 @@
 
 import base64
 import runpy
+from functools import cache
 from pathlib import Path
 
 import pytest
-from tests.unit.rules.rig import DEVICES, EVERYTHING, EXAMPLE, MEMORY_BYTES, Rig, compiled, device
+import wasmtime
+from tests.unit.rules.rig import DEVICES, ENGINE, EVERYTHING, EXAMPLE, Rig, compiled, device
 
-from kube32.contract import ABI, LIMITS
+from kube32.contract import ABI, LIMITS, NAMES
+from kube32.formats import quantity
 from kube32.formats.wasm_module import parse_module
 from kube32.rules import format as fmt
-from kube32.rules import objects
 from kube32.wasm.code import bodies, instructions, leb, locals_of
 
 TIMEOUT = ABI.errors["K32_ERR_TIMEOUT"]
@@ -545,9 +547,19 @@ def test_a_program_that_adds_to_a_buttons_reading_cannot_prolong_a_press():
 # The module itself
 
 
-def test_the_module_fits_its_memory_and_its_stack():
+def module_and_memory(device_count):
+    names = [f"s{number}" for number in range(device_count)]
+    text = f"interlocks: [[{', '.join(names)}]]"
+    pod = compiled(text, [device(name, "switch") for name in names]).pod
+    wasm = base64.b64decode(pod["metadata"]["annotations"][NAMES.ann_wasm_base64])
+    return wasm, int(quantity.parse(pod["spec"]["containers"][0]["resources"]["limits"]["memory"]))
+
+
+@pytest.mark.parametrize(("device_count", "kib"), [(16, 8), (17, 9), (32, 9)])
+def test_the_module_fits_its_memory_and_its_stack(monkeypatch, device_count, kib):
     call, global_get, code_section, global_section = 0x10, 0x23, 10, 6
-    wasm = objects.module()
+    wasm, memory_bytes = module_and_memory(device_count)
+    assert memory_bytes == kib << 10
     info = parse_module(wasm, LIMITS)
     sections = {section.id: section for section in info.sections}
     code, frames, callees = sections[code_section], {}, {}
@@ -558,19 +570,22 @@ def test_the_module_fits_its_memory_and_its_stack():
         frames[index] = sum(leb(wasm, after + 1)[0] for op, _, after in listed if op == global_get)
         callees[index] = [leb(wasm, at + 1)[0] for op, at, _ in listed if op == call]
 
+    @cache
     def depth(index):
         return frames.get(index, 0) + max(map(depth, callees.get(index, ())), default=0)
 
     assert max(map(depth, frames)) < leb(wasm, sections[global_section].payload_offset + 4)[0]
+    monkeypatch.setattr("tests.unit.rules.rig._module", lambda: wasmtime.Module(ENGINE, wasm))
     rig = Rig(EXAMPLE)
-    assert rig.exports["__heap_base"].value(rig.store) <= MEMORY_BYTES - 512  # the margin for fixes
+    assert rig.exports["__heap_base"].value(rig.store) <= memory_bytes - 512  # the margin for fixes
 
 
-def test_the_source_compiles_to_a_module_with_the_same_interface(tmp_path):
+@pytest.mark.parametrize(("name", "device_count"), [("rules-engine", 16), ("rules-engine-large", 17)])
+def test_the_source_compiles_to_a_module_with_the_same_interface(tmp_path, name, device_count):
     build = runpy.run_path(str(Path(__file__).parents[3] / "examples/build.py"))["build"]
     new, committed = (
         parse_module(wasm, LIMITS)
-        for wasm in (build(["rules-engine"], tmp_path)["rules-engine"].read_bytes(), objects.module())
+        for wasm in (build([name], tmp_path)[name].read_bytes(), module_and_memory(device_count)[0])
     )
     assert ({*new.exports}, {i.name for i in new.imports}) == (
         {*committed.exports},

@@ -6,12 +6,14 @@ import struct
 from urllib.parse import urlsplit
 
 import pytest
+import wasmtime
 from tests.devices.drivers import DIMMERS, FANS, GARDEN, dimmer_levels
 from tests.devices.rig import Board
-from tests.unit.rules.rig import DEVICES, Rig, compiled, device
+from tests.unit.rules.rig import DEVICES, ENGINE, Fake, Rig, compiled, device
 
 from kube32.cli._entity_checks import unguarded
 from kube32.cli.device_actions import action_of
+from kube32.contract import NAMES
 from kube32.rules import RulesError, objects
 
 SET = {"action": "set"}
@@ -178,3 +180,78 @@ def test_all_is_not_rendered_without_the_running_driver(tmp_path):
     (file := tmp_path / "rules.yaml").write_text("rules: [{while: door.open, then: block garden.all}]")
     with pytest.raises(RulesError, match="name each of them"):
         objects.render(file, [*DEVICES, OWN])
+
+
+ZONES = [f"z{number}" for number in range(1, 17)]
+YARD = f"""
+    from kube32 import driver
+
+    @driver.outputs(*{ZONES}, type="valve")
+    def switch(index, on):
+        pass
+"""
+
+
+class Yard(Garden):
+    """Runs the module that the compiler has chosen, for a Device with 16 outputs."""
+
+    def __init__(self, text, monkeypatch):
+        described = {
+            "readings": dict.fromkeys(ZONES, "bool"),
+            "actions": {"set": dict.fromkeys(ZONES, "bool") | {"for_s": "s"}},
+            "entities": {name: {"type": "valve"} for name in ZONES},
+            "outputs": ZONES,
+            "has_control": True,
+        }
+        self.compiled = compiled(text, [*DEVICES, OWN], {"garden": described})
+        wasm = base64.b64decode(self.compiled.pod["metadata"]["annotations"][NAMES.ann_wasm_base64])
+        monkeypatch.setattr("tests.unit.rules.rig._module", lambda: wasmtime.Module(ENGINE, wasm))
+        monkeypatch.setattr("tests.unit.rules.rig.MEMORY_BYTES", 9 << 10)
+        self.driver = Board(YARD)
+        Rig.__init__(self, text, start=False)
+        self.fakes["rain"] = Fake({"on": False})
+        self.start()
+
+    def mount(self, text):
+        self.file = base64.b64encode(self.compiled.program)
+
+    def open_valves(self):
+        return [name for name, is_on in self.driver.request("GET /")["readings"].items() if is_on]
+
+
+def test_sixteen_outputs_share_a_file_with_flags_and_numbers(monkeypatch):
+    steps = ", wait 1s, ".join(f"garden.{name} on for 1s" for name in ZONES).replace(", wait", "\n  - wait")
+    rig = Yard(
+        f"""
+flags: [rain]
+numbers: {{setpoint: {{max: 30}}}}
+interlocks: [[garden.all]]
+rules:
+- {{name: wet, while: rain, then: [block garden.all, block relay]}}
+- {{while: {" or ".join(f"garden.{name}" for name in ZONES)}, then: pump on}}
+- {{when: door.open, then: stop cycle}}
+- name: cycle
+  when: button.pressed and air.temperature_c > setpoint
+  then:
+  - {steps}
+""",
+        monkeypatch,
+    )
+    rig.click()
+    rig.tick()
+    for name in ZONES:
+        assert (rig.open_valves(), rig.changes) == ([name], [(0, "pump", True)])
+        rig.run(1)
+    rig.run(1)
+    assert (rig.open_valves(), rig.is_on("pump")) == ([], False)
+    rig.set("relay", on=True)
+    rig.set("rain", on=True)
+    assert (rig.driver.send(SET, z16=True)["error"], rig.is_on("relay")) == ("blocked by wet", False)
+    rig.set("rain", on=False)
+    rig.click()
+    rig.run(2)
+    rig.restore(rig.snapshot())
+    assert rig.open_valves() == ["z3"]
+    rig.set("door", open=True)
+    rig.run(5)
+    assert (rig.open_valves(), rig.is_on("pump")) == ([], False)

@@ -155,8 +155,8 @@ def test_limits_name_the_first_rule_that_exceeds_them():
         int(re.match(r"line (\d+): the rules exceed 2048 bytes", refusal(file(48, "fan on for {n}s")))[1]) - 2
     )
     assert len(Rig(file(fits, "fan on for {n}s")).states()) == fits
-    many = [*DEVICES, *(device(f"s{n}", "switch") for n in range(1, 20))]
-    assert refusal(file(19, "s{n} on"), many).startswith("line 17: the rules exceed 16 Devices")
+    many = [*DEVICES, *(device(f"s{n}", "switch") for n in range(1, 36))]
+    assert refusal(file(35, "s{n} on"), many).startswith("line 33: the rules exceed 32 Devices")
 
 
 def test_actions_that_aliases_multiply_are_refused_at_the_first_rule():
@@ -300,4 +300,4 @@ def test_the_examples_of_the_manual_compile():
     manual = "".join((ROOT / "docs" / page).read_text() for page in ("guide/rules.md", "reference/rules.md"))
     blocks = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
     devices = [*DEVICES, *(device(name, "switch") for name in ("lawn", "beds", "opener"))]
-    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 9
+    assert [compiled(block, devices).rule_set.warnings for block in blocks] == [()] * 10

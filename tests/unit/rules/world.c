@@ -16,16 +16,33 @@ enum {
     STARTING = -2
 };
 // The same order as in world.py.
-enum { SENSE, PRESS, COMMAND, EDIT, FREEZE, THAW, CHECKPOINT, FAILOVER, RESTART, POWER_CUT, DRIVER, MIGRATE };
+enum {
+    SENSE,
+    PRESS,
+    COMMAND,
+    EDIT,
+    FREEZE,
+    THAW,
+    CHECKPOINT,
+    FAILOVER,
+    RESTART,
+    POWER_CUT,
+    DRIVER,
+    MIGRATE,
+    STOP
+};
+// In a sample's `fell`: the relay and the fan have been on at once.
+enum { OVERLAPPED = 1 << OUTPUTS };
 
 typedef struct {
     int8_t operation, target, value, unused;
     int32_t seconds;
 } Step;
 
-// The outputs' brightness after a step and at the end of its time, and a bit for each that has gone on.
+// The outputs' brightness after a step and at the end of its time, and a bit for each that has gone on or
+// off.
 typedef struct {
-    uint8_t after[OUTPUTS], at_end[OUTPUTS], rose, unused;
+    uint8_t after[OUTPUTS], at_end[OUTPUTS], rose, fell;
 } Sample;
 
 typedef struct {
@@ -46,7 +63,7 @@ static struct {
 
 static const char *const names[] = {"relay", "fan", "lamp", "air", "attic", "button"};
 static char pristine[PODS][PAGE_BYTES], checkpoint[MEMORY_BYTES], out[4096], reply[2048], word[64];
-static uint32_t pod, out_length, reply_length, pending, rose, presses, version, mounted, unread;
+static uint32_t pod, out_length, reply_length, pending, rose, fell, presses, version, mounted, unread;
 static uint32_t has_clock, has_pulse, is_frozen, is_logging, was_started;
 static int32_t status, http_status, sensed[DEVICES];
 static int64_t now, boot[DEVICES + 1], checkpoint_pod_ms, frozen_at, mount_at;
@@ -109,7 +126,9 @@ static void deliver(uint32_t to, int is_event) {
 
 static void set_level(uint32_t brightness) {
     rose |= (brightness && !level[pod]) << pod;
+    fell |= (!brightness && level[pod]) << pod;
     level[pod] = (uint8_t)brightness;
+    fell |= level[0] && level[FAN] ? OVERLAPPED : 0;
 }
 
 static void report_of_input(uint32_t device) {
@@ -335,6 +354,10 @@ static void perform(Step step) {
         out_length += shared.programs[version].length;
         deliver(RULES, 0);
         break;
+    case STOP:
+        put("POST /stop\n\ncycle");
+        deliver(RULES, 0);
+        break;
     case FREEZE:
         is_frozen = 1, frozen_at = now;
         break;
@@ -366,8 +389,9 @@ void *EXPORT(shared_memory)(void) {
     return &shared;
 }
 
-// The first step must be a power cut.
-void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32_t with_pulse) {
+// The first step must be a power cut. With `events_first`, the drivers' events arrive before the rules' tick.
+void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32_t with_pulse,
+                  uint32_t events_first) {
     has_pulse = with_pulse;
     for (uint32_t which = 0; which < PODS && !was_started; which++)
         SLOT(Read, which, READ)(pristine[which], 0, PAGE_BYTES);
@@ -375,7 +399,7 @@ void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32
     now = version = pending = shared.log_length = 0, sensed[AIR] = sensed[ATTIC] = 22;
     for (uint32_t i = 0; i < count; i++) {
         Sample *sample = &shared.samples[i];
-        rose = 0;
+        rose = fell = 0;
         perform(shared.steps[i]);
         deliver_events();
         tick_rules();
@@ -385,9 +409,12 @@ void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32
             mounted = now >= mount_at && !is_frozen ? version : mounted;
             for (pod = 0; pod < OUTPUTS; pod++)
                 SLOT(Call1, pod, TICK)(0);
+            if (events_first)
+                deliver_events();
             tick_rules();
         }
         __builtin_memcpy(sample->at_end, level, OUTPUTS);
         sample->rose = (uint8_t)rose;
+        sample->fell = (uint8_t)fell;
     }
 }

@@ -15,6 +15,8 @@ FAULTY, STARTING = -1, -2
 SENSE, PRESS, COMMAND, EDIT, FREEZE, THAW, CHECKPOINT, FAILOVER, RESTART, POWER_CUT, DRIVER, MIGRATE = range(
     12
 )
+STOP = 12
+OVERLAPPED = 1 << len(OUTPUTS)
 _ENTRIES = ("k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_event", "k32_restored", "read", "write")
 _FIRST_SLOT, _MAX_STEPS = 8, 128
 _PROGRAM, _STEP = struct.Struct("<II2048s2752s"), struct.Struct("<bbbxi")
@@ -90,13 +92,13 @@ class World:
             file = base64.b64encode(program)
             _PROGRAM.pack_into(self._programs, number * _PROGRAM.size, len(program), len(file), program, file)
 
-    def play(self, steps, has_clock, *, with_log=False):
+    def play(self, steps, has_clock, *, with_log=False, events_first=False):
         """A step is (operation, target, value, seconds). Returns world.c's Sample for each."""
         self._steps[: 8 * len(steps)] = b"".join([_STEP.pack(*step) for step in steps])
-        self._play(self.store, len(steps), has_clock, with_log, self.has_pulse)
+        self._play(self.store, len(steps), has_clock, with_log, self.has_pulse, events_first)
         samples = bytes(self._samples[: 8 * len(steps)])
         return [
-            (samples[at : at + 3], samples[at + 3 : at + 6], samples[at + 6])
+            (samples[at : at + 3], samples[at + 3 : at + 6], samples[at + 6], samples[at + 7])
             for at in range(0, len(samples), 8)
         ]
 

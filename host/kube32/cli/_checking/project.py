@@ -172,7 +172,8 @@ class _Checker:
             plan.rules = compile_text(
                 self._wanted.rules_text, file, list(self._devices.values()), plan.descriptions
             )
-            plan.warnings += [f"{file}:{line}: {text}" for line, text in plan.rules.rule_set.warnings]
+            for line, text in plan.rules.rule_set.warnings:
+                plan.warnings.append(type(text)(f"{file}:{line}: {text}"))  # a Note stays one
             plan.inventory.devices.update((name_of(number), number) for number in plan.rules.numbers)
         if plan.rules is None:
             self._add_faulty_devices(file.name)

@@ -1,0 +1,181 @@
+// Runs the actions of the rules without `until`, and continues, drops and stops their sequences.
+#ifndef ACTIONS_H
+#define ACTIONS_H
+
+#include "devices.h"
+#include "sequences.h"
+
+// For a `number` whose driver has no action "add".
+static void add_to_number(const Action *action) {
+    int64_t *value = &values[action->argument];
+    if (*value == NO_VALUE) {
+        put(FLASH(" (skipped: it is unavailable)"));
+        return;
+    }
+    const uint32_t body_at = begin_command();
+    put_thousandths(FLASH("{\"action\":\"set\",\"value\":"), *value + action->value);
+    put("}");
+    const int32_t status = send_command(action->device, body_at);
+    put_failure(action->device, status);
+    if (status == 200)
+        *value += action->value;
+}
+
+// Logs the members of a `set` as KEY=VALUE. They come from its body, so that they take no space in the
+// program.
+NOINLINE static void put_members(const Action *action) {
+    if (!text_is(whole(text(action->text)), FLASH("set")))
+        return;
+    Text body = whole(text(action->argument));
+    unwrap(&body, '{', '}');
+    cut_json(&body, ',');
+    while (body.length) {
+        Text key = cut_json(&body, ':');
+        const Text value = cut_json(&body, ',');
+        unwrap(&key, '"', '"');
+        if (text_is(key, FLASH("rule")) || line_length + key.length + value.length + 2 > MAX_LOG_BYTES)
+            return;
+        put(" ");
+        for (uint32_t i = 0; i < key.length; i++)
+            line[line_length++] = key.at[i];
+        put(FLASH("="));
+        for (uint32_t i = 0; i < value.length; i++)
+            line[line_length++] = value.at[i];
+    }
+}
+
+NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
+    const uint32_t kind = kind_of(action), device = action->device;
+    put(separator);
+    if (kind != DO_WAIT) {
+        put(device_name(device));
+        put(" ");
+    }
+    put(text(action->text));
+    if (kind == DO_SEND)
+        put_members(action);
+    begin_command();
+    if (kind == DO_TOGGLE) // a lost event must not reverse it
+        poll(device);
+    if (kind == DO_ADD) {
+        add_to_number(action);
+    } else if (kind == DO_SEND) {
+        uint32_t length;
+        const Text body = whole(text(action->argument));
+        put_failure(device, body.length ? call(device, body.at, body.length, &length) : 200);
+    } else if (kind > DO_TOGGLE) {
+        return;
+    } else if (kind == DO_TOGGLE && !devices[device].has_level) {
+        put(FLASH(" (skipped: it is unavailable)"));
+    } else if (override_left_ms(index, device)) {
+        put(FLASH(" (skipped: overridden)"));
+    } else if (kind == DO_ON) {
+        request_on(index, action, action->argument);
+    } else if (kind == DO_OFF) {
+        request_off(index, device, action->argument != OFF_ENDS_OWN);
+    } else {
+        request_toggle(index, action);
+    }
+}
+
+// Of the rest of a sequence, runs only the "off" actions. Completes the log line.
+NOINLINE static void skip_rest(uint32_t index) {
+    const Action *wait = wait_of(index);
+    const char *separator = ": ";
+    if (wait) {
+        rules[index].progress = 0;
+        rules[index].at_ms -= waited_ms(index, wait);
+    }
+    for (const Action *action = wait; action; action = next_action(action))
+        if (kind_of(action) == DO_OFF || (kind_of(action) == DO_SEND && action->value == SEND_IS_OFF)) {
+            perform(index, action, separator);
+            separator = ", ";
+        }
+    flush();
+}
+
+NOINLINE static void drop_sequence(uint32_t index) {
+    if (wait_of(index)) {
+        begin_line(index);
+        put(FLASH("the rest is dropped"));
+        skip_rest(index);
+    }
+}
+
+// Requires an empty log line. An unnamed rule has the name that the log gives it.
+NOINLINE static int has_name(uint32_t index, const char *name) {
+    put_rule(index + 1);
+    const Text own = {line, line_length};
+    line_length = 0;
+    return text_is(own, name);
+}
+
+// Stops each sequence with this name, and returns whether there is one. `stopper` is the number of the rule
+// that asks for it, or 0 for a client.
+NOINLINE static int stop_sequences(const char *name, uint32_t stopper) {
+    int exists = 0;
+    for (uint32_t index = 0; index < program.header.rules; index++) {
+        if (!is_sequence(index) || !has_name(index, name))
+            continue;
+        exists = 1;
+        if (!is_running(index))
+            continue;
+        for (uint32_t device = 0; device < program.header.devices; device++)
+            if (has_timed_command(index, device))
+                end_timed_command(index, device);
+        begin_line(index);
+        put(FLASH("stopped by "));
+        if (stopper)
+            put_rule(stopper);
+        else
+            put(FLASH("a command"));
+        skip_rest(index);
+    }
+    return exists;
+}
+
+// Runs the actions up to the next wait, and completes the log line.
+NOINLINE static void run_actions(uint32_t index, const Action *action) {
+    RuleState *state = &rules[index];
+    const char *separator = ": ";
+    const uint32_t repeated = has_flag(index, RULE_SETS_STATE) ? state->repeated : 0;
+    state->progress = 0;
+    set_time(state, now_ms - waited_ms(index, 0));
+    for (; action && !state->progress; action = next_action(action)) {
+        const uint32_t kind = kind_of(action);
+        if ((kind > DO_WAIT && kind != DO_STOP) || (repeated && !(repeated & bit_of(index, action))))
+            continue;
+        if (!*separator) // the log line of a stopped sequence has come in between
+            begin_line(index);
+        if (kind == DO_STOP) {
+            put(separator);
+            put(text(action->text));
+            flush();
+            stop_sequences(text(action->argument), index + 1);
+            separator = "";
+            continue;
+        }
+        perform(index, action, separator);
+        separator = ", ";
+        if (kind == DO_WAIT && next_action(action)) {
+            state->progress = action + 1 - first_action(index);
+            set_time(state, now_ms);
+        }
+    }
+    flush();
+}
+
+static void continue_sequence(uint32_t index) {
+    const Action *wait = wait_of(index);
+    if (!wait || !is_due(rules[index].at_ms + wait->value))
+        return;
+    if (is_due(rules[index].at_ms + wait->value + MAX_SEQUENCE_PAUSE_MS)) {
+        drop_sequence(index);
+        return;
+    }
+    begin_line(index);
+    put(FLASH("after the wait"));
+    run_actions(index, wait + 1);
+}
+
+#endif

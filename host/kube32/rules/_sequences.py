@@ -1,0 +1,117 @@
+"""Reads and checks `stop NAME` and `NAME.running`. Where a Device has the same name, the Device keeps its meaning."""
+
+from collections.abc import Iterator, Sequence
+
+from kube32.rules import format as fmt
+from kube32.rules.catalog import _Catalog
+from kube32.rules.model import Action, Reading, Rule, RulesError, quoted, unknown
+from kube32.rules.words import Words
+
+_RUNNING = "running"
+_QUOTES = "\"'"
+# The actions that the rules offer for a Device, beside those of its driver.
+_VERBS = ("on", "off", "toggle", "set", "add")
+
+
+def names_in(words: Words) -> tuple[str, ...]:
+    """The names of the file's rules."""
+    return words.devices.rule_names if isinstance(words.devices, _Catalog) else ()
+
+
+def _unquoted(word: str) -> str:
+    return word[1:-1] if len(word) > 1 and word[0] in _QUOTES else word
+
+
+def _as_word(name: str) -> str:
+    is_word = Words(name, {}).next == name and "." not in name
+    return name if is_word else f"'{name}'" if '"' in name else f'"{name}"'
+
+
+def _known_name(word: str, words: Words) -> str:
+    name, names = _unquoted(word), names_in(words)
+    if name in names:
+        return name
+    if longer := [each for each in names if each.startswith(f"{name} ")]:
+        raise RulesError(f"put a name with spaces in quotes, as in {_as_word(longer[0])}")
+    if not names:
+        raise RulesError(f"no rule is called {quoted(name)}; give the sequence a 'name'")
+    raise unknown("sequence", name, names)
+
+
+def follows_stop(words: Words) -> bool:
+    """Whether the word after `stop` names a sequence, and not an action of a Device that is called `stop`."""
+    word, device = words.next, words.devices.get("stop")
+    is_rule = _unquoted(word) in names_in(words)
+    if device is None or device.actions == {}:  # such as a stop button
+        return is_rule or word not in _VERBS
+    if not is_rule or word[0] in _QUOTES:
+        return is_rule
+    may_be_command = device.actions is None or word in (*_VERBS, *device.actions)
+    return not may_be_command and word[0].isalpha() and "=" not in word
+
+
+def stop_action(words: Words) -> Action:
+    """Reads the name after `stop`. Raises RulesError."""
+    name = _known_name(words.take("the name of a sequence"), words)
+    return Action(fmt.DO_STOP, "", f"stop {name}", name)
+
+
+def running_reading(word: str, words: Words) -> Reading | None:
+    """The reading, if `word` begins NAME.running for a rule. Raises RulesError."""
+    if word[0] in _QUOTES and words.accept(f".{_RUNNING}"):
+        return Reading("", _known_name(word, words), fmt.READING_RUNNING)
+    name, _, key = word.partition(".")
+    if name not in names_in(words):
+        return None
+    if (device := words.devices.get(name)) is None:
+        if key != _RUNNING:
+            raise RulesError(f"{name} is a rule, not a Device; write '{name}.{_RUNNING}'")
+    elif key != _RUNNING or device.readings is None or key in device.readings:
+        return None
+    return Reading("", name, fmt.READING_RUNNING)
+
+
+def is_sequence(rule: Rule) -> bool:
+    """Whether a resolved rule can run for a while after it has fired."""
+    lasts = (each.kind == fmt.DO_WAIT or (each.kind <= fmt.DO_TOGGLE and each.value) for each in rule.actions)
+    return not rule.flags & fmt.RULE_HOLDS and any(lasts)
+
+
+def _stopped_by(rule: Rule) -> list[str]:
+    return [str(action.argument) for action in rule.actions if action.kind == fmt.DO_STOP]
+
+
+def mistakes_in(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
+    """The errors in the names that one of the resolved `rules` uses."""
+    read = [term.left.name for term in rule.terms if term.left and term.left.kind == fmt.READING_RUNNING]
+    if rule.name in _stopped_by(rule):
+        yield "a rule cannot stop itself; its sequence ends after its last action"
+    for name in dict.fromkeys(read + _stopped_by(rule)):
+        named = [other for other in rules if other.name == name]
+        if named and not any(map(is_sequence, named)):
+            yield (
+                f"the rule {quoted(name)} is not a sequence: that needs a 'wait' or a time limit, "
+                "and no 'until' or 'while'"
+            )
+
+
+def _turned_on_later(rule: Rule) -> set[str]:
+    kinds = [action.kind for action in rule.actions]
+    later = rule.actions[kinds.index(fmt.DO_WAIT) :] if fmt.DO_WAIT in kinds else ()
+    return {action.device for action in later if action.kind == fmt.DO_ON}
+
+
+def undone_offs(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
+    """A warning for each sequence that can undo an `off` of one of the resolved `rules`."""
+    offs = [each.device for each in rule.actions if each.kind == fmt.DO_OFF and not each.argument]
+    if rule.flags & fmt.RULE_HOLDS:
+        return
+    for other in rules:
+        undone = [name for name in dict.fromkeys(offs) if name in _turned_on_later(other)]
+        if other is rule or not undone or other.name in _stopped_by(rule):
+            continue
+        if other.name:
+            sequence, advice = quoted(other.name), f"add 'stop {_as_word(other.name)}'"
+        else:
+            sequence, advice = f"in line {other.source['line']}", "give it a 'name', and add 'stop NAME'"
+        yield f"'off' does not end the sequence {sequence}, which may turn {', '.join(undone)} on again; {advice}"
