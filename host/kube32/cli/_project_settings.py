@@ -1,66 +1,52 @@
-"""Reads the fields `timezone`, `storage`, `files` and `callbacks` of a project's devices.yaml."""
+"""Turns the settings in a project's devices.yaml into those of its Python code."""
 
 import os
 import reprlib
 import unicodedata
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
+from typing import TypeVar
 
 import yaml
 
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
-from kube32.formats import _findings, yaml_io
+from kube32.formats import _findings
+from kube32.formats._user_files import file_at
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.python._settings import Settings
 from kube32.rules import reader, zones
-from kube32.sdk import _imports
-from kube32.sdk.projects import DEVICES, Project
+from kube32.sdk._project_files import DEVICES, ProjectFiles, files_of
 
 DATA_BYTES = 32 << 10
 MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
-
-
-def given_in(folder: Path) -> dict[str, yaml.Node]:
-    """Those of these fields that the project has."""
-    text = _imports.text_of(folder / DEVICES)
-    keys = [key for key in ("timezone", "storage", "files", "callbacks") if key in text]
-    found = _imports.top_level(folder / DEVICES) if keys and Project(folder).uses(DEVICES) else {}
-    return {key: found[key] for key in keys if key in found}
+T = TypeVar("T")
 
 
 def read(folder: Path) -> Settings:
-    """Raises CliError."""
-    given = given_in(folder)
-    table, storage, files, callbacks = "", None, {}, ""
-    for key, node in given.items():
+    """Reports each mistake in the settings. Raises CliError."""
+    files = files_of(folder)
+    for problem in files.problems():
+        _findings.report(CliError(problem))
+    table = _parsed(files, "timezone", lambda node: zones._hex_table_of(reader._zone(node)))
+    data = _parsed(files, "files", partial(_files, folder))
+    is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
+    return Settings(
+        table or "", files.value("storage", None), data or {}, files.value("callbacks"), is_unread
+    )
+
+
+def _parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
+    """None if the setting is absent or invalid."""
+    if (setting := files.settings.get(name)) and not setting.problem:
         try:
-            if key == "timezone":
-                table = zones._hex_table_of(reader._zone(node))
-            elif key == "storage":
-                storage = _storage(node)
-            elif key == "callbacks":
-                callbacks = _callbacks(node)
-            else:
-                files = _files(folder, node)
+            return parse(setting.node)
         except TextError as error:
-            _findings.report(CliError(f"{folder / DEVICES}:{error.line or 1}: {error.problem}"))
-    return Settings(table, storage, files, callbacks)
-
-
-def _callbacks(node: yaml.Node) -> str:
-    if node.value not in ("wait", "interrupt"):
-        raise error_at(node, "callbacks must be wait or interrupt")
-    return str(node.value)
-
-
-def _storage(node: yaml.Node) -> bool:
-    value = yaml_io.value_of(node) if isinstance(node, yaml.ScalarNode) else None
-    if not isinstance(value, bool):
-        raise error_at(node, "storage must be true or false")
-    return value
+            _findings.report(CliError(f"{files.folder / DEVICES}:{error.line or 1}: {error.problem}"))
+    return None
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:
@@ -104,5 +90,4 @@ def _content(folder: Path, file: Path) -> bytes:
         raise TextError(f"{file.name} is not a regular file inside the project")
     if file.resolve().name.lower() in _SECRETS or file.name in _SECRETS:
         raise TextError("whoever may read the pod can read its data files; read secrets with env()")
-    with file.open("rb") as stream:
-        return stream.read(DATA_BYTES + 1)
+    return file_at(file).start(DATA_BYTES + 1)

@@ -14,10 +14,9 @@ from kube32.contract.devices import setting_key
 from kube32.formats import _findings
 from kube32.formats.devices import variable_name
 from kube32.formats.objects import Obj, labels_of, name_of
-from kube32.sdk import _imports
 from kube32.sdk import manifests as manifest_files
+from kube32.sdk._project_files import DEVICES, MANIFEST, files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, MANIFEST, Project
 
 FIELD = "defaults"
 EARLIER, CURRENT = "0.4.0", "0.5.0"
@@ -26,15 +25,15 @@ MAX_AGE, UART_WAITS, CALLBACKS_WAIT = "max-age-s", "uart-waits", "callbacks-wait
 
 def chosen_in(folder: Path) -> str:
     """The release that devices.yaml or the label of a manifest names, or "". Raises CliError."""
-    choices = {}
-    for file in (folder / name for name in (DEVICES, MANIFEST) if Project(folder).uses(name)):
-        text = _imports.text_of(file)
-        if FIELD in text and (node := _imports.top_level(file).get(FIELD)):
-            choices[str(node.value)] = f"{file}:{node.start_mark.line + 1}: {FIELD}"
-        if NAMES.label_defaults in text:
-            with suppress(SdkError):  # the file's reader reports it
-                for release in filter(None, map(label_of, manifest_files.read(file))):
-                    choices[release] = f"{file}: {NAMES.label_defaults}"
+    files, choices = files_of(folder), {}
+    for name in filter(files.uses, (DEVICES, MANIFEST)):
+        if node := files[name].fields.get(FIELD):
+            choices[str(node.value)] = f"{folder / name}:{node.start_mark.line + 1}: {FIELD}"
+        if name == DEVICES and "kind" not in files[name].fields:  # the short form has no labels
+            continue
+        with suppress(SdkError):  # the file's reader reports it
+            for release in filter(None, map(label_of, manifest_files.read(folder / name))):
+                choices[release] = f"{folder / name}: {NAMES.label_defaults}"
     for release, subject in choices.items():
         if release not in (EARLIER, CURRENT):
             _findings.report(CliError(f"{subject} must be {EARLIER} or {CURRENT}"))

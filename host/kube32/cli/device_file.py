@@ -17,19 +17,19 @@ from kube32.cli.testing import fields
 from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import _findings, yaml_io
+from kube32.formats._user_files import TEXT_BYTES, documents_in, file_at
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, spec_of
-from kube32.formats.text_files import TextError, read_text
-from kube32.formats.yaml_io.nodes import compose_all, error_at
+from kube32.formats.text_files import TextError
+from kube32.formats.yaml_io.nodes import error_at
 from kube32.rules.model import unknown
 from kube32.sdk import manifests
+from kube32.sdk._project_files import DEVICES, PYTHON_MAIN, ProjectFiles, files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import _SETTINGS, DEVICES, PYTHON_MAIN, Project
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import
 
-_FILE_BYTES = 1 << 18
 _MOST_DEVICES = 1000
 _NAME_CHARS = 63
 _TEXT_KEYS = re.compile(r"line\d|unit")
@@ -55,7 +55,7 @@ def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Ent
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
     """
     try:
-        documents = compose_all(read_text(file, _FILE_BYTES if is_project else yaml_io.FILE_BYTES))
+        documents = documents_in(file_at(file).read_text(TEXT_BYTES if is_project else yaml_io.FILE_BYTES))
         if not documents:
             raise TextError('the file is empty; it needs a mapping named "devices"', 1)
         if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
@@ -97,9 +97,9 @@ def _with_program(entry: Entry, folder: Path, defaults: str) -> Entry:
 
 def project_name(folder: Path) -> str:
     """The `name` in devices.yaml, or the project label of its first manifest, or else the folder's. Raises CliError."""
-    file = folder / DEVICES
+    file, files = folder / DEVICES, files_of(folder)
     try:
-        for root in compose_all(read_text(file, _FILE_BYTES))[:1] if Project(folder).uses(DEVICES) else ():
+        for root in documents_in(files[DEVICES].read_text(TEXT_BYTES))[:1] if files.uses(DEVICES) else ():
             if given := _child(root, "name") or _child(root, "metadata", "labels", NAMES.label_project):
                 if not is_dns_label(name := fields.text(given, "name")):
                     raise error_at(
@@ -130,11 +130,9 @@ def _as_label(written: str) -> str:
 def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
     given = fields.mapping(root, file.name, load("project.yaml")["fields"])
     with _findings.tolerated():
-        _check_program(given, Project(file.parent))
-    if given and given.keys() <= _SETTINGS:
+        _check_program(given, files_of(file.parent))
+    if "devices" not in given or _is_empty_mapping(given["devices"]):
         return []
-    if "devices" not in given:
-        raise error_at(root, 'the field "devices" is missing')
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
     devices = fields.mapping(given["devices"], "devices")
     if len(devices) > _MOST_DEVICES:
@@ -146,6 +144,10 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         with _findings.tolerated():
             entries.append(Entry(_device(name, node, home), f"{file}:{node.start_mark.line + 1}"))
     return entries
+
+
+def _is_empty_mapping(node: yaml.Node) -> bool:
+    return isinstance(node, yaml.MappingNode) and not node.value
 
 
 def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
@@ -187,9 +189,9 @@ def _check_field(device: str, key: str, value: yaml.Node) -> None:
             )
 
 
-def _check_program(given: dict[str, yaml.Node], project: Project) -> None:
+def _check_program(given: dict[str, yaml.Node], project: ProjectFiles) -> None:
     if node := given.get("program"):
-        is_true = {PYTHON_MAIN: project.is_python, "none": project.has_only_devices}
+        is_true = {PYTHON_MAIN: project.program is not None, "none": project.has_only_devices}
         if (choice := fields.text(node, "program")) not in is_true:
             raise error_at(node, f"program must be {PYTHON_MAIN} or none")
         if not is_true[choice]:

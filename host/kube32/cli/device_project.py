@@ -12,6 +12,7 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
 from kube32.formats import _findings
+from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj, spec_of
 from kube32.sdk.projects import DEVICES, MISNAMED, RULES, Project
 
@@ -47,6 +48,7 @@ class DeviceProject:
         return wanted
 
 
+@read_once()
 def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
     """With `node`, all Devices are on that node. `defaults` overrides the files' choice. Raises CliError."""
     files, defaults = Project(folder), defaults or _release_defaults.chosen_in(folder)

@@ -14,6 +14,7 @@ from kube32.cli.cluster import Cluster, run_in_cluster, run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
+from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import (
@@ -160,6 +161,7 @@ def build(folder: Path, debug: bool) -> None:
     from kube32.cli import check as checks
     from kube32.sdk.build import build as build_module
 
+    @read_once()
     def verb() -> int:
         project = Project(folder)
         if project.is_python:
@@ -348,6 +350,7 @@ def deploy(
                     raise with_other_errors(error, devices.items) from None
             raise
 
+    context.with_resource(read_once())
     if (prune or force) and source.is_file():
         raise click.UsageError("--prune and --force apply only to a project's folder")
     if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):

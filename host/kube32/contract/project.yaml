@@ -1,5 +1,7 @@
 # The top-level fields of a project's devices.yaml, each as a JSON Schema. The reader accepts exactly these.
 # The fields of a Device are in schemas/kube32.yaml, and the settings of its driver in devices.yaml.
+# A folder with one of these fields is a project with the folder's name. The other fields only configure its code.
+of_project: [devices, node, name, program, programNode, page]
 fields:
   devices: {type: object, description: The project's Devices by name.}
   node: {type: string, description: The node that the Devices are wired to.}

@@ -13,3 +13,5 @@ class Settings:
     """The data files, by their paths in the project."""
     callbacks: str = ""
     """Either "wait" or "interrupt", or "" if the file does not choose."""
+    has_unread_files: bool = False
+    """Whether a mistake in devices.yaml hides the list of data files."""

@@ -82,9 +82,13 @@ class Needs:
 
 
 def needs_of(
-    trees: Mapping[Path, ast.Module], main: Path, *, is_of_0_4: bool = False, data_files: Collection[str] = ()
+    trees: Mapping[Path, ast.Module],
+    main: Path,
+    *,
+    is_of_0_4: bool = False,
+    data_files: Collection[str] | None = (),
 ) -> Needs:
-    """Raises SdkError for code that cannot work in a pod."""
+    """`data_files` is None if any file may be one. Raises SdkError for code that cannot work in a pod."""
     for file, tree in trees.items():
         for node in nodes_of(tree, file == main):
             match node:
@@ -180,10 +184,10 @@ def _names_its_path(call: Call, parameters: set[str]) -> bool:
     return any(isinstance(node, ast.Constant) for node in given)
 
 
-def _open(needs: Needs, call: Call, folder: Path, data_files: Collection[str]) -> None:
+def _open(needs: Needs, call: Call, folder: Path, data_files: Collection[str] | None) -> None:
     reads = all("r" in mode for mode in _texts(call.get(1, "mode")))
     for path in _texts(call.get(0, "file")):
-        is_listed = _opens.name_of(path) in data_files
+        is_listed = data_files is None or _opens.name_of(path) in data_files
         if "\0" in path or (is_listed and _opens.only_reads(call)):
             continue
         if not path.startswith("/") and reads and not is_listed and (folder / path).is_file():

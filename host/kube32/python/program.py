@@ -171,7 +171,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     library = _library.modules_for(references)
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values())
-    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=settings.files)
+    data_files = None if settings.has_unread_files else settings.files
+    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=data_files)
     warnings += [
         f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails"
         for place, pin in needs.dropped_pins

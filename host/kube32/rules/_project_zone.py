@@ -7,11 +7,10 @@ from zoneinfo import ZoneInfo
 import yaml
 
 from kube32.formats import _findings
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats._user_files import file_at, members_of
+from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import compose_all
 from kube32.rules import reader
-
-_FILE_BYTES = 1 << 18
 
 
 class StandIn(ZoneInfo):
@@ -21,10 +20,9 @@ class StandIn(ZoneInfo):
 def zone_in(text: str) -> ZoneInfo | None:
     """The top-level `timezone` of a YAML text."""
     with suppress(TextError):
-        for root in compose_all(text)[:1] if "timezone" in text else ():
-            for key, value in root.value if isinstance(root, yaml.MappingNode) else ():
-                if key.value == "timezone":
-                    return _zone_of(value)
+        for root in compose_all(text)[:1]:
+            if node := members_of(root).get("timezone"):
+                return _zone_of(node)
     return None
 
 
@@ -38,8 +36,7 @@ def _zone_of(node: yaml.Node) -> ZoneInfo | None:
 
 def zone_beside(rules: Path) -> ZoneInfo | None:
     """That of the devices.yaml in the folder of a rules file."""
-    file = rules.parent / "devices.yaml"
-    with suppress(TextError, OSError):
-        if file.is_file():
-            return zone_in(read_text(file, _FILE_BYTES))
-    return None
+    file = file_at(rules.parent / "devices.yaml")
+    if file.documents is None and "timezone" in file.text and _findings.is_collecting():
+        return StandIn("UTC")
+    return _zone_of(file.fields["timezone"]) if "timezone" in file.fields else None

@@ -10,10 +10,11 @@ from pathlib import Path, PurePosixPath
 
 from kube32.contract import NAMES, limits_for
 from kube32.formats._projects import COMPONENT, RULES_COMPONENT
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj, labels_of, name_of, spec_of
 from kube32.formats.rule_sets import LABEL as LABEL
 from kube32.formats.rule_sets import SUMMARY_KEY as SUMMARY_KEY
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import TextError
 from kube32.rules import reader
 from kube32.rules._project_zone import zone_beside
 from kube32.rules.catalog import known
@@ -84,7 +85,7 @@ def name_in(path: Path, text: str | None = None) -> str:
 def read_file(path: Path) -> str:
     """Raises RulesError."""
     try:
-        return read_text(path, FILE_BYTES)
+        return file_at(path).read_text(FILE_BYTES)
     except TextError as error:
         raise _located(path, error) from None
     except OSError as error:

@@ -11,8 +11,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.formats.text_files import TextError, read_text
-from kube32.sdk._imports import TEXT_BYTES, text_of
+from kube32.formats._user_files import TEXT_BYTES, file_at
+from kube32.formats.text_files import TextError
 from kube32.sdk.errors import SdkError
 
 MAIN_PATH = "main.py"
@@ -156,12 +156,12 @@ def always_run(sources: Mapping[str, Source], first: Collection[str]) -> set[str
 def _read(file: Path) -> Source:
     source = Source(file)
     try:
-        source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", read_text(file, TEXT_BYTES)))
+        source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(TEXT_BYTES)))
     except OSError as error:
         source.read_error = SdkError(f"{file}: {error.strerror}")
     except TextError as error:
         source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
-        source.text = text_of(file)
+        source.text = file_at(file).text
     try:
         source.tree = _parenthesized(source.text)
     except SyntaxError as error:

@@ -7,8 +7,9 @@ from pathlib import Path
 from typing import Any
 
 from kube32.formats import yaml_io
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import TextError
 from kube32.sdk.errors import SdkError
 
 # A shape is an example value: a mapping of the checked fields, a list with the shape of its items, or a string.
@@ -31,7 +32,7 @@ _EXPECTED: dict[type, str] = {
 def read(file: Path) -> list[Obj]:
     """Returns the objects, with a List replaced by its items, or [] if there is no file. Raises SdkError."""
     try:
-        documents = yaml_io.load_all(read_text(file, yaml_io.FILE_BYTES))
+        documents = yaml_io.load_all(file_at(file).read_text(yaml_io.FILE_BYTES))
     except FileNotFoundError:
         return []
     except OSError as error:

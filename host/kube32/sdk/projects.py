@@ -1,63 +1,22 @@
 """Folders with a pod's source: the languages, and what is in a folder."""
 
-import re
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from kube32.sdk import _imports, _loader, manifests
+from kube32.sdk import manifests
+from kube32.sdk._languages import LANGUAGES as LANGUAGES
+from kube32.sdk._languages import Language as Language
+from kube32.sdk._project_files import DEVICES as DEVICES
+from kube32.sdk._project_files import MANIFEST as MANIFEST
+from kube32.sdk._project_files import MISNAMED as MISNAMED
+from kube32.sdk._project_files import PYTHON_MAIN as PYTHON_MAIN
+from kube32.sdk._project_files import RULES as RULES
+from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
 
-MANIFEST = "pod.yaml"
-DEVICES, RULES = "devices.yaml", "rules.yaml"
-PYTHON, PYTHON_MAIN = "python", "main.py"
+PYTHON = "python"
 """Python is not among LANGUAGES, because a project in it has no module of its own."""
-MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
-# These fields need no Devices.
-_SETTINGS = frozenset({"callbacks", "defaults", "timezone", "storage", "files"})
-# Each valid file has one of these keys, or an empty list.
-_OWN_KEYS = {
-    DEVICES: re.compile(r"""\b(?:driver|kind|defaults)["']?\s*:|\bdevices["']?\s*:\s*\{\s*\}"""),
-    RULES: re.compile(
-        r"""\b(?:when|while|then|numbers|flags|interlocks)["']?\s*:|\brules["']?\s*:\s*\[\s*\]"""
-    ),
-}
-_PYTHON_DRIVER = re.compile(r"""^[^#\n]*\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", re.MULTILINE)
-
-
-@dataclass(frozen=True, slots=True)
-class Language:
-    """What a project in a language consists of. `marks` are the files, as patterns, that tell it from others."""
-
-    title: str
-    main: str
-    abi: str
-    ignored: str
-    marks: tuple[str, ...]
-    others: tuple[str, ...] = ()
-
-
-LANGUAGES = {
-    "c": Language("C", "main.c", "runtime/k32_app_abi.h", "/build/", ("*.c",)),
-    "rust": Language(
-        "Rust",
-        "src/lib.rs",
-        "src/kube32.rs",
-        "/build/\n/target/",
-        ("Cargo.toml",),
-        ("Cargo.toml", ".cargo/config.toml"),
-    ),
-    "assemblyscript": Language(
-        "AssemblyScript",
-        "assembly/index.ts",
-        "assembly/kube32.ts",
-        "/build/\n/node_modules/",
-        ("asconfig.json",),
-        ("package.json", "asconfig.json"),
-    ),
-    "zig": Language("Zig", "main.zig", "kube32.zig", "/build/\n/.zig-cache/", ("main.zig",)),
-}
-
 LANGUAGE_NAMES = (*LANGUAGES, PYTHON)
 
 TEMPLATES = {
@@ -82,49 +41,26 @@ class Project:
     @property
     def has_devices(self) -> bool:
         """Whether it has devices.yaml or rules.yaml. A file that has only settings does not count."""
-        names, file = [RULES, *MISNAMED], self.folder / DEVICES
-        text = _imports.text_of(file)
-        given = _imports.top_level(file) if any(key in text for key in _SETTINGS) else {}
-        if not given or given.keys() - _SETTINGS:
-            names.append(DEVICES)
-        return any(map(self.uses, names))
+        return files_of(self.folder).has_devices
 
     def uses(self, name: str) -> bool:
         """Whether the folder has this file for Kube32. Beside compiled code, it may be another tool's."""
-        file = self.folder / name
-        if not file.exists():
-            return False
-        marks = (mark for kind in LANGUAGES.values() for mark in kind.marks)
-        if not any(any(self.folder.glob(mark)) for mark in marks):
-            return True
-        if name in _OWN_KEYS:
-            return bool(_OWN_KEYS[name].search(_imports.text_of(file)))
-        return name not in MISNAMED
+        return files_of(self.folder).uses(name)
 
     @property
     def is_python(self) -> bool:
-        """Whether its pod is main.py. Beside Devices, that file could also be a driver or a tool for a computer."""
-        marks = (mark for kind in LANGUAGES.values() for mark in kind.marks)
-        if not (self.folder / PYTHON_MAIN).is_file() or any(any(self.folder.glob(mark)) for mark in marks):
-            return False
-        if not self.has_devices or (self.folder / MANIFEST).exists():
-            return True
-        if chosen := _imports.setting(self.folder / DEVICES, "program"):
-            return chosen == PYTHON_MAIN
-        drivers = [self.folder / name for name in self.python_drivers]
-        sources = _loader.load(self.folder / PYTHON_MAIN, skipped=drivers).values()
-        return any(_loader.is_for_pods(name) for source in sources for name in source.imports)
+        """Whether its program is in Python. Beside Devices, main.py could also be a driver or a tool for a computer."""
+        return files_of(self.folder).program is not None
 
     @property
     def python_drivers(self) -> list[str]:
         """The Python files that devices.yaml names as drivers."""
-        return _PYTHON_DRIVER.findall(_imports.text_of(self.folder / DEVICES))
+        return list(files_of(self.folder).python_drivers)
 
     @property
     def has_only_devices(self) -> bool:
         """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
-        marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
-        return self.has_devices and not self.is_python and not any(any(self.folder.glob(m)) for m in marks)
+        return files_of(self.folder).has_only_devices
 
     @property
     def language(self) -> str:
@@ -134,9 +70,8 @@ class Project:
             raise SdkError(
                 f"{self.folder} {cause}: give a project's directory, or create one with kube32-cli new"
             )
-        for name, kind in LANGUAGES.items():
-            if any(any(self.folder.glob(mark)) for mark in kind.marks):
-                return name
+        if language := files_of(self.folder).language:
+            return language
         if self.has_only_devices:
             raise SdkError(
                 f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"

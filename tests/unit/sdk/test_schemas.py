@@ -25,6 +25,7 @@ programNode: desk
 defaults: 0.5.0
 timezone: Europe/Berlin
 storage: true
+callbacks: wait
 files: [settings.json, www]
 page: {public: true, port: 30080, history: [garden.lawn]}
 devices:

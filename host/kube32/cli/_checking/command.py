@@ -10,12 +10,14 @@ from kube32.cli.manifests import PodFlags
 from kube32.cli.testing import _neighbors
 from kube32.formats import _board_limits, boards
 from kube32.formats._findings import Finding
+from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj
 from kube32.sdk.build import _has_source, build
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, Project
 
 
+@read_once()
 def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_json: bool) -> int:
     """Returns the exit code. Raises CliError if an option is wrong."""
     try:

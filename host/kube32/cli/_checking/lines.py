@@ -2,16 +2,13 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from pathlib import Path
 
 import yaml
 
 from kube32.cli.device_file import _child
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj, name_of
-from kube32.formats.text_files import TextError
-from kube32.formats.yaml_io.nodes import compose_all
-from kube32.sdk import _imports
 
 _PATH_PART = re.compile(r"\[([^]]*)\]|([^.[]+)")
 
@@ -22,9 +19,8 @@ class Lines:
     def __init__(self, file: Path) -> None:
         self._file = file
         self._objects: dict[tuple[str, str], yaml.Node] = {}
-        with suppress(TextError):
-            for root in compose_all(_imports.text_of(file)):
-                self._objects.update(_objects_in(root))
+        for root in file_at(file).documents or ():
+            self._objects.update(_objects_in(root))
 
     @property
     def devices(self) -> list[str]:

@@ -35,10 +35,10 @@ from kube32.cli.testing.subject import _step_problems
 from kube32.contract.devices import DRIVERS
 from kube32.formats import _board_limits, _findings
 from kube32.formats._findings import Finding, tolerated, within
+from kube32.formats._user_files import file_at
 from kube32.formats.boards import BoardError
 from kube32.formats.objects import Obj, name_of, node_of, spec_of
 from kube32.rules import RulesError, compile_text
-from kube32.sdk import _imports
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, MANIFEST, Project
 
@@ -153,7 +153,7 @@ class _Checker:
             return
         names = {name for lines in self._lines.values() for name in lines.devices}
         if file != DEVICES or not names:  # any key may be a name
-            names.update(_KEY.findall(_imports.text_of(self._folder / file)))
+            names.update(_KEY.findall(file_at(self._folder / file).text))
         specs = {name_of(device): spec_of(device) for device in self._wanted.devices}
         for name in sorted(names - self._devices.keys()):
             self._faulty.add(name)

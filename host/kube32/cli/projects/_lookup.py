@@ -12,8 +12,9 @@ from kube32.formats._projects import owners_of
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import namespace_of
 from kube32.rules.model import unknown
+from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import LANGUAGES, MANIFEST, Project
+from kube32.sdk.projects import MANIFEST, Project
 
 
 def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:
@@ -21,8 +22,7 @@ def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | No
     folder, project = Path(written), Project(Path(written))
     if not folder.is_dir():
         return cluster, written.removeprefix("project/"), None
-    marks = (MANIFEST, *(mark for kind in LANGUAGES.values() for mark in kind.marks))
-    if not (project.has_devices or project.is_python or any(any(folder.glob(mark)) for mark in marks)):
+    if not (project.has_devices or project.is_python or files_of(folder).language or project.uses(MANIFEST)):
         return cluster, written if is_dns_label(written) else device_file.name_for(folder), None
     try:
         objects = project.manifests

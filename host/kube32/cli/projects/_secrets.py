@@ -16,9 +16,10 @@ from kube32.cli import drivers, manifests
 from kube32.cli.errors import CliError
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import NAMES
+from kube32.formats._user_files import file_at
 from kube32.formats.needs import config_names
 from kube32.formats.objects import Obj, annotation, name_of, spec_of
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import compose_all
 from kube32.formats.yaml_io.scalars import PREFIX
 
@@ -36,7 +37,7 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
 def read(file: Path) -> dict[str, str] | None:
     """The values as typed. None for a file with nested values, which is meant for another tool. Raises CliError."""
     try:
-        text = read_text(file, _FILE_BYTES)
+        text = file_at(file).read_text(_FILE_BYTES)
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError:

@@ -13,14 +13,13 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.contract import NAMES
 from kube32.contract.devices import DESCRIPTIONS
 from kube32.formats import _findings
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import name_of, spec_of
 from kube32.rules import zones
 from kube32.rules._project_zone import StandIn, zone_beside, zone_in
-from kube32.sdk import _imports
-from kube32.sdk.projects import DEVICES, RULES
+from kube32.sdk._project_files import DEVICES, RULES, files_of
 
 _OFFSETS = "utc-offsets"
-_STORAGE = re.compile(r"^storage:", re.MULTILINE)
 _TIME_FIELD = re.compile(r"(?<!\{)(?:\{\{)*\{time[:}]")
 
 
@@ -28,9 +27,9 @@ def apply(wanted: Wanted, folder: Path) -> None:
     """Raises CliError."""
     settings = _project_settings.read(folder)  # checks them also in a project without Python
     wanted.notes += _about_json(folder, settings.files)
-    given = _project_settings.given_in(folder)
-    places = {key: f"{folder / DEVICES}:{node.start_mark.line + 1}" for key, node in given.items()}
-    own = zone_beside(folder / RULES) if "timezone" in given else None
+    files = files_of(folder)
+    places = {name: setting.place for name, setting in files.settings.items()}
+    own = zone_beside(folder / RULES) if "timezone" in places else None
     of_rules = zone_in(wanted.rules_text)
     are_valid = not any(isinstance(zone, StandIn) for zone in (own, of_rules))
     if own and of_rules and are_valid and own.key != of_rules.key:
@@ -48,8 +47,7 @@ def apply(wanted: Wanted, folder: Path) -> None:
             for _, program in wanted.python_programs
             if program.needs.local_time
         ]
-    has_unread_storage = settings.storage is None and _STORAGE.search(_imports.text_of(folder / DEVICES))
-    if not (has_unread_storage and _findings.error_count()):
+    if not (settings.has_unread_files or any(files.problems())):
         wanted.notes += dict.fromkeys(_about_opens(wanted, folder))
     if not _findings.error_count():  # a faulty part may use any file
         wanted.notes += _about_files(wanted, folder, places)
@@ -68,7 +66,7 @@ def _set_displays(wanted: Wanted, folder: Path) -> None:
         if not is_display or spec.get("image") or not isinstance(config, dict):
             continue
         has_field = bool(_TIME_FIELD.search(str([*config.values()])))
-        messages = [wanted.rules_text, *map(_imports.text_of, sources)]
+        messages = [wanted.rules_text, *(file_at(file).text for file in sources)]
         if wanted.zone and (has_field or any(map(_TIME_FIELD.search, messages))):
             spec["config"] = config | {_OFFSETS: zones._hex_table_of(wanted.zone)}
         elif has_field and _OFFSETS not in config:

@@ -49,6 +49,8 @@ class Wanted:
     zone: ZoneInfo | None = None
     """That of devices.yaml, or else that of the rules."""
     page: PageSettings | None = None
+    home: str = ""
+    """The `node` of a devices.yaml without Devices, where everything runs that names no other."""
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
@@ -123,7 +125,7 @@ class Wanted:
         if not self.rules:
             return []
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
-        home = next(filter(None, map(node_of, self.devices)), "")
+        home = next(filter(None, map(node_of, self.devices)), self.home)
         try:
             compiled = compile_text(
                 self.rules_text, self.rules, list(known.values()), descriptions, self.node, home

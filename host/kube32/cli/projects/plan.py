@@ -114,6 +114,8 @@ class Plan:
     """By how much the default limit of each Python pod could still be lowered, as of "device/NAME"."""
     capacity: list[str] = field(default_factory=list)
     """The lines of a table of use against capacity, for each board."""
+    home: str = ""
+    """As in Wanted."""
 
     @property
     def main(self) -> Change | None:

@@ -36,11 +36,11 @@ from kube32.cli.projects.plan import Options, Plan, Step
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, text
 from kube32.formats._projects import owners_of
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespace_of, node_of, spec_of
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
-from kube32.sdk import _imports
 from kube32.sdk.projects import DEVICES, MANIFEST, RULES
 
 
@@ -62,6 +62,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         force=options.force,
         program=wanted.program,
         descriptions=wanted.descriptions,
+        home=wanted.home,
     )
     await _workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
@@ -154,7 +155,7 @@ def _warn_of_unknown_devices(plan: Plan, *, is_complete: bool = False) -> None:
 def _first_mention(name: str, files: tuple[Path, ...]) -> str:
     """The place of a string literal, as the start of a message; or ""."""
     for file in files:
-        for number, line in enumerate(_imports.text_of(file).split("\n"), 1):
+        for number, line in enumerate(file_at(file).text.split("\n"), 1):
             if f'"{name}"' in line or f"'{name}'" in line:
                 return f"{file}:{number}: "
     return ""
@@ -333,7 +334,9 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
     homes = {step.node for step in plan.steps} - {""} or _boards(found) or set(found.nodes or ())
     fallback = min(homes) if (plan.steps and homes) or len(homes) == 1 else ""
     try:
-        compiled = compile_text(plan.text, plan.rules_file, devices, descriptions, plan.node, fallback)
+        compiled = compile_text(
+            plan.text, plan.rules_file, devices, descriptions, plan.node, plan.home or fallback
+        )
     except RulesError as error:
         raise CliError(str(error)) from None
     for obj in (*compiled.numbers, compiled.summary):

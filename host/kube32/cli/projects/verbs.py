@@ -7,6 +7,7 @@ import click
 from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.output import output_option, wants_json
+from kube32.formats._user_files import read_once
 
 
 @click.command()
@@ -42,7 +43,8 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
             await removal.carry_out(cluster, await removal.find(cluster, project, force=force))
         return 0
 
-    run_in_cluster(context.obj, verb)
+    with read_once():
+        run_in_cluster(context.obj, verb)
 
 
 @click.command()

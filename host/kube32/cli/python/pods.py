@@ -13,11 +13,13 @@ from kube32.cli.projects import _objects, _program
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
 from kube32.contract import ABI, NAMES
+from kube32.formats._user_files import read_once
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.python_pods import TICK, mount_program
 from kube32.python import _limits, archive, runtime
 from kube32.python.program import MAIN, Program
+from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.wasm.minimum import MinimumMemory
@@ -90,6 +92,7 @@ class Script:
             await device_project.deploy(cluster, self.devices, quiet=quiet, options=self.options)
 
 
+@read_once()
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
     """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it has a route."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
@@ -103,7 +106,8 @@ def _read(
     beside: device_project.DeviceProject | None = None,
     defaults: str = "",
 ) -> _program.Program:
-    project, program = Project(folder), installing.read(folder / MAIN, defaults)
+    project = Project(folder)
+    program = installing.read(files_of(folder).program or folder / MAIN, defaults)
     try:
         objects = project.manifests
     except SdkError as error:
@@ -113,7 +117,7 @@ def _read(
     main = _program.main_of(objects, str(folder / MANIFEST)) if objects else {}
     if "kube32.driver" in program.needs.names and main.get("kind") != "Device":
         raise CliError(
-            f"{folder / MAIN} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
+            f"{program.file} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
     file = runtime.runtime().file
     minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")

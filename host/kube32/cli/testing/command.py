@@ -10,6 +10,7 @@ from kube32.cli.cluster import run_verb
 from kube32.cli.conformance import until_signal, write_report
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH
+from kube32.formats._user_files import read_once
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import Project
 
@@ -69,6 +70,7 @@ def run_test(
 
     results: list[Result] = []
 
+    @read_once()
     def test() -> int:
         target = context.obj
         if target.kubeconfig or target.context or target.namespace:

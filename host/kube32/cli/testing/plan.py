@@ -29,8 +29,9 @@ from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
 from kube32.formats import _findings, yaml_io
+from kube32.formats._user_files import file_at
 from kube32.formats.duration import _duration_us
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 
 FILE = "test.yaml"
@@ -161,7 +162,7 @@ class Plan:
 def read(file: Path, hardware: str = "cardputer") -> Plan:
     """`hardware` is the default of that field. Raises CliError with the file and line of the first problem."""
     try:
-        text = read_text(file, _FILE_BYTES)
+        text = file_at(file).read_text(_FILE_BYTES)
         root = yaml_io.compose(text)
         if root is None:
             raise TextError("the file is empty; it needs a list named steps", 1)
