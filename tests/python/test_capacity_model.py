@@ -143,7 +143,7 @@ def test_a_lowered_limit_covers_the_buffer_of_a_named_function(tmp_path):
     # What 0.6.0 could lower still fits, but with a warning.
     ((_, size),) = _sizing.lowered([lists], lists.limit - lists.lowest)
     lists.resize(size)
-    (problem,) = _sizing.problems([lists])
+    (problem,) = _sizing.problems([lists], [lists.title])
     assert "for listdir(), which may raise MemoryError" in problem
 
 

@@ -1,13 +1,17 @@
 """Finds the largest buffer that the library allocates for the functions that a program names."""
 
 import ast
+from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cache
 
 from kube32.python import _library
 
 _SMALL_BYTES = 1024  # the margin of every limit covers buffers up to this size
-_HEAP_PER_BUFFER_BYTE = 2  # a buffer needs one free block, and garbage splits the free heap
+# A buffer needs one free block. A logger with three times its size free still failed now and then.
+_HEAP_PER_BUFFER_BYTE = 4
+OF_OLD_NODES = "_old_node.py"
+"""The module whose functions replace the host functions of the same names on a node of 0.6.0."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +37,7 @@ def largest_call(words: frozenset[str], paths: frozenset[str]) -> Call:
         for function in _functions_in(path):
             by_name.setdefault(function.name, []).append(function)
     sizes = {name: _largest_buffer(name, by_name) for name in sorted(words & by_name.keys())}
-    name = max(sizes, key=lambda name: (sizes[name], "list" in name), default="")
+    name = max(sizes, key=lambda name: (sizes[name], name == "listdir"), default="")
     if sizes.get(name, 0) <= _SMALL_BYTES:
         return Call()
     return Call(f"{name}()", sizes[name] * _HEAP_PER_BUFFER_BYTE)
@@ -54,17 +58,27 @@ def _largest_buffer(name: str, by_name: dict[str, list[_Function]]) -> int:
 def _functions_in(path: str) -> list[_Function]:
     """Only those at the top level, because the names of methods are too common."""
     tree = ast.parse(_library.sources()[path])
-    constants = {
-        node.targets[0].id: _number(node.value, {})
-        for node in tree.body
-        if isinstance(node, ast.Assign) and isinstance(node.targets[0], ast.Name)
-    }
+    constants = _numbers_assigned(tree.body, {})
     found = []
     for function in (node for node in tree.body if isinstance(node, ast.FunctionDef)):
         calls = [node for node in ast.walk(function) if isinstance(node, ast.Call)]
         words = {str(getattr(call.func, "id", None) or getattr(call.func, "attr", "")) for call in calls}
-        sizes = [_buffer_bytes(call, constants) for call in calls]
+        variables = constants | _numbers_assigned(ast.walk(function), constants)
+        sizes = [_buffer_bytes(call, variables) for call in calls]
         found.append(_Function(function.name, max(sizes, default=0), frozenset(words)))
+    return found
+
+
+def _numbers_assigned(nodes: Iterable[ast.AST], constants: dict[str, int]) -> dict[str, int]:
+    """A loop's variable has the largest of its values."""
+    found = {}
+    for node in nodes:
+        match node:
+            case ast.Assign([ast.Name(name)], value) | ast.For(ast.Name(name), value):
+                found[name] = _number(value, constants)
+            case ast.Assign([ast.Tuple(targets)], ast.Tuple(values)):
+                for target, value in zip(targets, values, strict=False):
+                    found[getattr(target, "id", "")] = _number(value, constants)
     return found
 
 
@@ -81,6 +95,6 @@ def _number(node: ast.expr, constants: dict[str, int]) -> int:
             return value
         case ast.Name(name):
             return constants.get(name, 0)
-        case ast.IfExp(_, first, second):
-            return max(_number(first, constants), _number(second, constants))
+        case ast.Tuple(items):
+            return max((_number(item, constants) for item in items), default=0)
     return 0

@@ -42,9 +42,10 @@ def _default_for_code(program: Program, *, is_device: bool) -> int:
     return SMALL_BYTES if is_device and flat <= K32S.page_bytes else flat
 
 
-def least(program: Program, *, is_device: bool) -> int:
+def least(program: Program, *, is_device: bool, on_old_node: bool = True) -> int:
     """The smallest limit to recommend: it also holds the largest buffer of the library functions that it names."""
-    return _holding(program, program.largest_call.heap_bytes, is_device=is_device)
+    call = program.largest_call(on_old_node=on_old_node)
+    return _holding(program, call.heap_bytes, is_device=is_device)
 
 
 def for_code(program: Program, *, is_device: bool) -> int:

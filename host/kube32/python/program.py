@@ -89,10 +89,10 @@ class Program:
         """Whether it can use `Timer` or `Pin.irq`."""
         return _callbacks.are_in(self.library)
 
-    @property
-    def largest_call(self) -> _buffers.Call:
+    def largest_call(self, *, on_old_node: bool = True) -> _buffers.Call:
         """The library function that needs the most free heap, among those that it names."""
-        return _buffers.largest_call(self.words, frozenset(self.library))
+        unused = () if on_old_node else (_buffers.OF_OLD_NODES,)
+        return _buffers.largest_call(self.words, frozenset(self.library).difference(unused))
 
     @property
     def code_bytes(self) -> int:

@@ -93,7 +93,8 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 
-        problems += _sizing.problems(_sizing.pods_of(wanted))
+        on_old_nodes = {start.title for site in sites if site.is_old for start in site.pods}
+        problems += _sizing.problems(_sizing.pods_of(wanted), on_old_nodes)
     return Verdict(list(dict.fromkeys(filter(None, problems))), table)
 
 

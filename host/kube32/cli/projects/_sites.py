@@ -61,6 +61,8 @@ class Site:
     board: _board_limits.BoardLimits | None = None
     largest_budget: int = 0
     """The most memory that a setting can give its pods, or 0."""
+    is_old: bool = False
+    """Whether it is a board with the firmware of 0.6.0 or earlier."""
     others: list[tuple[str, list[Need]]] = field(default_factory=list)
     """The needs that the pods' manifests do not tell: those of their code, and of other objects."""
 
@@ -104,7 +106,9 @@ def of_node(plan: Plan, name: str, budget: Obj, arriving: list[Start], gone: set
     ]
     found, overhead = offers.of_node(node, budget), budget.get("podOverheadBytes", 0)
     largest = offers.largest_budget(node) if resources.NODE_PORTS in found else 0
-    return Site(name, f"node {name}", found, overhead, pods + arriving, None, largest)
+    return Site(
+        name, f"node {name}", found, overhead, pods + arriving, None, largest, offers.is_old(node, budget)
+    )
 
 
 def of_board(name: str, board: _board_limits.BoardLimits, pods: list[Start]) -> Site:

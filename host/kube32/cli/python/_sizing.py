@@ -1,6 +1,6 @@
 """Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from kube32.cli import memory
@@ -99,15 +99,19 @@ def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:
     return [(pod, size) for pod, size in zip(pods, sizes, strict=True) if size < pod.limit]
 
 
-def problems(pods: list[PythonPod]) -> Iterator[str]:
-    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings."""
+def problems(pods: list[PythonPod], on_old_nodes: Collection[str] = ()) -> Iterator[str]:
+    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings.
+
+    `on_old_nodes` are the titles of those that run on a node of 0.6.0.
+    """
     for pod in pods:
-        least = _limits.least(pod.program, is_device=pod.is_device)
+        is_old = pod.title in on_old_nodes
+        least = _limits.least(pod.program, is_device=pod.is_device, on_old_node=is_old)
         if pod.can_be_lowered and pod.limit < least:
             yield (
                 f"{pod.title} gets {memory.quantity(pod.limit)} of memory, but needs about {memory.quantity(least)} "
-                f"for {pod.program.largest_call.name}, which may raise MemoryError; remove a Device, "
-                "or set a lower memory for one"
+                f"for {pod.program.largest_call(on_old_node=is_old).name}, which may raise MemoryError; "
+                f"{'update the node, ' * is_old}remove a Device, or set a lower memory for one"
             )
         if not (pod.is_device and pod.is_default):
             continue

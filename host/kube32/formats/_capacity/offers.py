@@ -14,7 +14,7 @@ from kube32.formats.quantity import whole_quantity
 
 # A new Cardputer receives a pod with 17 KB of settings, but one with a fragmented heap fails below 10 KB.
 _POD_SETTINGS_BYTES = 6 << 10
-# Those of 0.6.0, which does not report them.
+# Those of 0.6.0.
 _RELEASED_PWM_OUTPUTS = 4
 _RELEASED_BUDGET_BYTES = 512 << 10
 _WITHOUT_PSRAM: Offers = {
@@ -22,6 +22,7 @@ _WITHOUT_PSRAM: Offers = {
     resources.POD_SETTINGS: _POD_SETTINGS_BYTES,
     resources.OBJECT_HEAP: limits_for("board").node_object_bytes,
 }
+_PERIPHERALS = {"pwmOutputs": resources.PWM_OUTPUTS, "pwmTimers": resources.PWM_TIMERS}
 _CEILINGS = {
     "moduleBytes": resources.MODULE_BYTES,
     "tableElements": resources.TABLE_ELEMENTS,
@@ -74,9 +75,9 @@ def of_node(node: Obj, budget: Obj) -> Offers:
         found |= _of_pins(pins, has_ws2812="LED" in pins.reserved)
     if not annotation(node, NAMES.ann_firmware_kind):
         return found
-    if pins and budget:
-        found[resources.PWM_OUTPUTS] = budget.get("pwmOutputs", _RELEASED_PWM_OUTPUTS)
-        found[resources.PWM_TIMERS] = budget.get("pwmTimers", _RELEASED_PWM_OUTPUTS)
+    if is_old(node, budget):
+        found[resources.PWM_OUTPUTS] = _RELEASED_PWM_OUTPUTS
+    found |= {resource: budget[name] for name, resource in _PERIPHERALS.items() if name in budget}
     if found.get(resources.REQUESTS, float("inf")) <= limits_for("board").node_memory_bytes:
         found |= _WITHOUT_PSRAM
     if NAMES.label_control_plane in labels_of(node):
@@ -86,6 +87,12 @@ def of_node(node: Obj, budget: Obj) -> Offers:
             found[resources.FLASH] = budget["flashFreeBytes"]
     ceilings = budget.get("limits") or {}
     return found | {resource: ceilings[name] for name, resource in _CEILINGS.items() if name in ceilings}
+
+
+def is_old(node: Obj, budget: Obj) -> bool:
+    """Whether it is a board with the firmware of 0.6.0 or earlier, which does not report its PWM outputs."""
+    is_board = annotation(node, NAMES.ann_firmware_kind) and annotation(node, NAMES.ann_hardware)
+    return bool(is_board and budget and "pwmOutputs" not in budget)
 
 
 def of_cluster(nodes: list[Obj]) -> Offers:
