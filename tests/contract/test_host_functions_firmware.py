@@ -87,6 +87,55 @@ FILES: list[tuple[Call, int]] = [
     (("k32_fs_remove", "shelf"), -2),
     (("k32_fs_remove", "/data"), -22),
 ]
+FILE, DIRECTORY = ABI.constants["K32_FS_FILE"], ABI.constants["K32_FS_DIRECTORY"]
+SPARE = 512  # an address below the results
+DIRECTORIES: list[tuple[Call, int]] = [
+    (("k32_need", "directories"), 0),
+    (("k32_fs_mkdir", "logs"), 0),
+    (("k32_fs_mkdir", "logs"), -17),
+    (("k32_fs_mkdir", ""), -17),
+    (("k32_fs_mkdir", "none/logs"), -2),
+    (("k32_fs_mkdir", "../logs"), -2),
+    (("k32_fs_mkdir", "logs/März 1"), 0),
+    (("k32_fs_open", "logs/a", BOTH | CREATE), 0),
+    (("k32_fs_write", 0, "first"), 5),
+    (("k32_fs_open", "b", BOTH | CREATE), 1),
+    (("k32_fs_stat", "logs/a", SPARE), FILE),
+    (("k32_fs_stat", "logs", SPARE), DIRECTORY),
+    (("k32_fs_stat", "logs/a/b", SPARE), -2),
+    (("k32_fs_stat", "x" * 97, SPARE), -36),
+    (("k32_fs_list_after", "logs", "", Room(64)), 11),
+    (("k32_fs_list_after", "logs", "", Room(10)), 9),
+    (("k32_fs_list_after", "logs", "", Room(8)), -7),
+    (("k32_fs_list_after", "logs", "März 1/", Room(64)), 2),
+    (("k32_fs_list_after", "logs", "a", Room(64)), 0),
+    (("k32_fs_list_after", "b", "", Room(64)), -2),
+    (("k32_fs_rename", "none", "b"), -2),
+    (("k32_fs_rename", "b", "none/b"), -2),
+    (("k32_fs_rename", "b", "logs"), -21),
+    (("k32_fs_rename", "logs", "b"), -20),
+    (("k32_fs_rename", "logs", "logs/inner"), -22),
+    (("k32_fs_rename", "shelf", "logs"), -39),
+    (("k32_fs_rename", "b", "/elsewhere/b"), -2),
+    (("k32_fs_rename", "", "b"), -22),
+    (("k32_fs_rename", "b", "./b"), 0),
+    (("k32_fs_rename", "logs", "shelf"), 0),
+    (("k32_fs_write", 0, "!"), 1),
+    (("k32_fs_rename", "shelf/a", "b"), 0),
+    (("k32_fs_size", 0), 6),
+    (("k32_fs_size", 1), -2),
+    (("k32_fs_write", 1, "lost"), -2),
+    (("k32_fs_remove", "b"), -22),
+    (("k32_fs_unlink", "shelf"), -39),
+    (("k32_fs_unlink", "b"), 0),
+    (("k32_fs_unlink", "b"), -2),
+    (("k32_fs_read", 0, Room(4)), -2),
+    (("k32_fs_seek", 0, 0, 0), -2),
+    *((("k32_fs_close", n), 0) for n in range(2)),
+    (("k32_fs_unlink", "shelf/März 1"), 0),
+    (("k32_fs_unlink", ""), -22),
+    (("k32_fs_space", "/elsewhere", SPARE), -2),
+]
 EVENTS: list[tuple[Call, int]] = [
     (("k32_event_emit", "news", b"\0payload"), 8),
     (("k32_event_emit", "news", bytes(200)), 200),
@@ -167,6 +216,11 @@ CALLS = [
 
 def test_files_are_those_of_linux_below_the_claim(engine: Engine, tmp_path: Path) -> None:
     assert told(engine, tmp_path, [c for c, _ in FILES], "put shelf/ %") == [gives for _, gives in FILES]
+
+
+def test_directories_and_renames(engine: Engine, tmp_path: Path) -> None:
+    calls, expected = zip(*DIRECTORIES, strict=True)
+    assert told(engine, tmp_path, list(calls), "put shelf/ %") == list(expected)
 
 
 def test_events_and_channels(engine: Engine, tmp_path: Path) -> None:

@@ -63,6 +63,9 @@ class CardDriver final : public hardware::CardSlot {
 
     void unmount() override { esp_vfs_fat_sdcard_unmount(root(), card_); }
     bool responds() override { return sdmmc_get_status(card_) == ESP_OK; }
+    bool measure(wasm::VolumeSpace &into) const override {
+        return esp_vfs_fat_info(root(), &into.total, &into.free) == ESP_OK;
+    }
 
   private:
     const spi_host_device_t host_;

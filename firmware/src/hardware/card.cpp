@@ -28,14 +28,17 @@ std::shared_ptr<CardJob> card_job(SlotCard &card, CardJob::Operation operation, 
 } // namespace
 
 SlotCard::SlotCard(async::Loop &loop, SlowCalls &slow, CardSlot &slot)
-    : Card(loop), slow_(slow), slot_(slot), tasks_(loop) {
+    : Card(loop), loop_(loop), slow_(slow), slot_(slot), tasks_(loop) {
     note(open_.state = slot.mount());
-    tasks_.spawn(watch(loop));
+    tasks_.spawn(watch());
 }
 
-async::Task<void> SlotCard::watch(async::Loop &loop) {
+async::Task<void> SlotCard::watch() {
     while (true) {
-        co_await loop.sleep(card_probe_ms);
+        co_await loop_.sleep(card_probe_ms);
+        std::erase_if(rewrites_, [this](const Rewrite &rewrite) {
+            return !rewrite.has_failed && loop_.now_ms() - rewrite.begun_ms > abi::file_rewrite_ms;
+        });
         co_await run(card_job(*this, &CardJob::probe, ""));
     }
 }
@@ -55,6 +58,9 @@ std::string SlotCard::absolute(std::string_view path) const {
 
 async::Task<int32_t> SlotCard::run(std::shared_ptr<CardJob> job, std::string *into) {
     const std::string path = job->path; // a job may keep its own
+    while (running_undos_ > 0) {
+        co_await loop_.sleep(1);
+    }
     for (bool runs = job->result == 0; runs; runs = job->result == abi::K32_ERR_AGAIN) {
         job->path = path;
         co_await slow_.run(job);
@@ -83,11 +89,69 @@ async::Task<int32_t> SlotCard::write(std::string_view path, uint32_t at, Bytes d
     as_text(data).copy(job->data.data(), job->data.size());
     job->at = at;
     job->is_durable = is_durable;
-    return run(std::move(job));
+    const int32_t result = co_await run(std::move(job));
+    if (Rewrite *rewrite = rewrite_of(path)) {
+        rewrite->has_failed = result == abi::K32_ERR_NOSPC;
+    }
+    co_return result;
+}
+
+// The job that writes the file's present content again. Null for a missing, empty or large file.
+async::Task<std::shared_ptr<CardJob>> SlotCard::prepare_undo(std::string_view path) {
+    const int32_t bytes = co_await size(path);
+    const bool is_small = bytes > 0 && uint32_t(bytes) <= abi::file_rewrite_bytes;
+    if (!is_small || !memory::has_room(memory::Work::queues, size_t(bytes))) {
+        co_return nullptr;
+    }
+    auto job = card_job(*this, &CardJob::restore, path);
+    const int32_t got = co_await run(card_job(*this, &CardJob::read, path, size_t(bytes)), &job->data);
+    co_return got == bytes ? std::move(job) : nullptr;
 }
 
 async::Task<int32_t> SlotCard::create(std::string_view path) {
-    return run(card_job(*this, &CardJob::create, path));
+    std::shared_ptr<CardJob> undo_job;
+    if (rewrite_of(path) == nullptr) {
+        undo_job = co_await prepare_undo(path);
+    }
+    const int32_t error = co_await run(card_job(*this, &CardJob::create, path));
+    if (error == 0 && undo_job != nullptr) {
+        rewrites_.push_back({std::string(path), std::move(undo_job), loop_.now_ms()});
+    }
+    co_return error;
+}
+
+SlotCard::Rewrite *SlotCard::rewrite_of(std::string_view path) {
+    for (Rewrite &rewrite : rewrites_) {
+        if (rewrite.path == path) {
+            return &rewrite;
+        }
+    }
+    return nullptr;
+}
+
+void SlotCard::end_rewrites(std::string_view top) {
+    std::erase_if(rewrites_, [top](const Rewrite &rewrite) { return wasm::is_within(rewrite.path, top); });
+}
+
+int32_t SlotCard::sync(std::string_view path) {
+    if (const Rewrite *rewrite = rewrite_of(path); rewrite != nullptr && !rewrite->has_failed) {
+        end_rewrites(path);
+    }
+    return 0;
+}
+
+int32_t SlotCard::close(std::string_view path) {
+    if (Rewrite *rewrite = rewrite_of(path); rewrite != nullptr && rewrite->has_failed) {
+        tasks_.spawn(undo(std::move(rewrite->undo)));
+    }
+    end_rewrites(path);
+    return 0;
+}
+
+async::Task<void> SlotCard::undo(std::shared_ptr<CardJob> job) {
+    running_undos_++;
+    co_await slow_.run(job);
+    running_undos_--;
 }
 
 async::Task<int32_t> SlotCard::make_directory(std::string_view path) {
@@ -95,13 +159,22 @@ async::Task<int32_t> SlotCard::make_directory(std::string_view path) {
 }
 
 async::Task<int32_t> SlotCard::remove(std::string_view path) {
-    return run(card_job(*this, &CardJob::remove, path));
+    const int32_t error = co_await run(card_job(*this, &CardJob::remove, path));
+    if (error == 0) {
+        end_rewrites(path);
+    }
+    co_return error;
 }
 
 async::Task<int32_t> SlotCard::rename(std::string_view from, std::string_view to) {
     auto job = card_job(*this, &CardJob::rename, to);
-    job->other = absolute(from);
-    return run(std::move(job));
+    job->set_source(from);
+    const int32_t error = co_await run(std::move(job));
+    if (error == 0) {
+        end_rewrites(from);
+        end_rewrites(to);
+    }
+    co_return error;
 }
 
 async::Task<int32_t> SlotCard::list(std::string_view path, std::string_view after, char mark, size_t most,
@@ -110,6 +183,13 @@ async::Task<int32_t> SlotCard::list(std::string_view path, std::string_view afte
     job->other = after;
     job->mark = mark;
     return run(std::move(job), &into);
+}
+
+async::Task<int32_t> SlotCard::space(wasm::VolumeSpace &into) {
+    const auto job = card_job(*this, &CardJob::measure, "");
+    const int32_t error = co_await run(job);
+    into = job->space;
+    co_return error;
 }
 
 } // namespace kube32::hardware

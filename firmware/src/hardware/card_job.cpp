@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +19,8 @@ namespace {
 
 // The zeros that one job writes into a gap, so that other jobs get their turn.
 constexpr off_t gap_step_bytes = 16384;
+// Ends the name of what a rename has set aside.
+constexpr std::string_view aside_suffix = "~new";
 
 int32_t card_error() {
     switch (errno) {
@@ -48,6 +51,11 @@ int32_t creation_error() {
     return errno == EACCES ? int32_t(abi::K32_ERR_NOSPC) : card_error();
 }
 
+bool is_on_card(const std::string &path) {
+    struct stat status{};
+    return stat(path.c_str(), &status) == 0;
+}
+
 int32_t write_whole(int file, const void *data, size_t bytes) {
     errno = ENOSPC; // for a short write
     return ::write(file, data, bytes) == ssize_t(bytes) ? 0 : card_error();
@@ -56,12 +64,24 @@ int32_t write_whole(int file, const void *data, size_t bytes) {
 } // namespace
 
 CardJob::CardJob(SlotCard &card, Operation operation, std::string_view relative_path)
-    : path(card.absolute(relative_path)), card_(card), operation_(operation), is_pinned_(card.is_pinned_) {
+    : card_(card), operation_(operation), is_pinned_(card.is_pinned_) {
+    path = locate(relative_path);
+    replacement_ = std::string(path).append(aside_suffix);
+}
+
+void CardJob::set_source(std::string_view relative_path) {
+    other = locate(relative_path);
+    data = std::string(other).append(aside_suffix);
+}
+
+// The absolute path. A name that FAT refuses keeps the job from running.
+std::string CardJob::locate(std::string_view relative_path) {
+    std::string found = card_.absolute(relative_path);
     // FAT takes a backslash for a separator.
-    if (relative_path.find('\\') != relative_path.npos || !card.slot_.apply_fat_names(path)) {
+    if (relative_path.find('\\') != relative_path.npos || !card_.slot_.apply_fat_names(found)) {
         result = abi::K32_ERR_INVAL;
     }
-    replacement_ = path + "~new";
+    return found;
 }
 
 void CardJob::work() {
@@ -111,7 +131,7 @@ int32_t CardJob::close() {
     return ::close(file) == 0 ? error : card_error();
 }
 
-// FAT cannot rename onto a file. This finishes a replacement that a power cut interrupted.
+// FAT cannot rename onto a file. This puts back a file that an interrupted rename has set aside.
 int32_t CardJob::size() {
     struct stat status{};
     if (stat(path.c_str(), &status) != 0 &&
@@ -160,7 +180,16 @@ int32_t CardJob::write() {
 
 int32_t CardJob::create() {
     const bool is_new = size() == abi::K32_ERR_NOENT;
-    return open(O_WRONLY | O_CREAT | O_TRUNC) >= 0 ? close() : is_new ? creation_error() : card_error();
+    if (open(O_WRONLY | O_CREAT | O_TRUNC) < 0) {
+        return is_new ? creation_error() : card_error();
+    }
+    path.swap(card_.open_.path); // `open` has taken it
+    return close();
+}
+
+int32_t CardJob::restore() {
+    const int32_t error = create();
+    return error != 0 ? error : write();
 }
 
 int32_t CardJob::make_directory() {
@@ -187,14 +216,56 @@ int32_t CardJob::remove() {
 }
 
 int32_t CardJob::rename() {
-    if (size() < 0) {
-        return ::rename(other.c_str(), path.c_str()) == 0 ? 0 : creation_error();
+    struct stat source{};
+    if (stat(other.c_str(), &source) != 0) {
+        return card_error();
     }
-    unlink(replacement_.c_str());
-    if (::rename(other.c_str(), replacement_.c_str()) != 0) {
+    return S_ISDIR(source.st_mode) ? rename_directory() : rename_file();
+}
+
+// The target is set aside until the source has its name, so an interruption leaves the old or the new state.
+int32_t CardJob::rename_file() {
+    const bool replaces = size() >= 0;
+    if (strcasecmp(other.c_str(), replacement_.c_str()) == 0) { // `size` renames such a source
+        const bool is_waiting = is_on_card(other);
+        return is_waiting && unlink(path.c_str()) != 0 ? card_error() : std::min<int32_t>(size(), 0);
+    }
+    if (replaces) {
+        unlink(replacement_.c_str());
+        if (::rename(path.c_str(), replacement_.c_str()) != 0) {
+            return creation_error();
+        }
+    }
+    if (::rename(other.c_str(), path.c_str()) == 0) {
+        unlink(replacement_.c_str());
+        if (strcasecmp(data.c_str(), path.c_str()) != 0) {
+            unlink(data.c_str()); // a leftover would take the place of the source
+        }
+        return 0;
+    }
+    const int32_t error = creation_error();
+    const bool is_back = size() >= 0;
+    const bool is_same_file = is_back && error == abi::K32_ERR_NOENT; // in another spelling
+    return is_same_file ? 0 : error;
+}
+
+// The source is set aside first, or FAT would move it into itself if the target spells it differently.
+int32_t CardJob::rename_directory() {
+    if (::rename(other.c_str(), data.c_str()) != 0) {
         return creation_error();
     }
-    return unlink(path.c_str()) == 0 ? std::min<int32_t>(size(), 0) : card_error();
+    int32_t error = is_on_card(path) ? remove() : 0;
+    if (error == 0 && ::rename(data.c_str(), path.c_str()) != 0) {
+        error = creation_error();
+    }
+    if (error != 0) {
+        ::rename(data.c_str(), other.c_str());
+    }
+    return error;
+}
+
+int32_t CardJob::measure() {
+    return card_.slot_.measure(space) ? 0 : int32_t(abi::K32_ERR_IO);
 }
 
 // Sorts by insertion within `data`, dropping the last names when it is full.
@@ -209,10 +280,13 @@ int32_t CardJob::list() {
     char line[258];
     while (const dirent *entry = (errno = 0, readdir(directory))) {
         size_t length = std::string_view(entry->d_name).copy(line, sizeof line - 2);
-        if (std::string_view("..").starts_with({line, length}) ||
-            std::memchr(line, '\n', length) != nullptr) {
+        if (std::string_view(line, length).ends_with(aside_suffix) && length > aside_suffix.size()) {
+            length -= aside_suffix.size(); // `size` puts it back
+        }
+        if (std::string_view("..").starts_with({line, length})) {
             continue;
         }
+        std::replace(line, line + length, '\n', '\0');
         line[length] = mark;
         length += entry->d_type == DT_DIR;
         line[length] = '\n';
@@ -222,7 +296,8 @@ int32_t CardJob::list() {
              (end = data.find('\n', place)) != data.npos && data.compare(place, end - place, name) < 0;) {
             place = end + 1;
         }
-        if (name <= other || (is_cut && place == data.size())) {
+        const bool is_listed = data.compare(place, length + 1, line, length + 1) == 0;
+        if (name <= other || is_listed || (is_cut && place == data.size())) {
             continue;
         }
         is_cut |= data.size() + length >= most;

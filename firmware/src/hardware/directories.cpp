@@ -2,13 +2,15 @@
 #include "kube32/generated/abi.hpp"
 #include "kube32/hardware/card.hpp"
 
+#include <algorithm>
+
 namespace kube32::hardware {
 
 namespace {
 
 constexpr size_t listing_bytes = 1024;
-// Sorts before every character of a name.
-constexpr char directory_mark = '\t';
+// Sorts before the characters of a name.
+constexpr char directory_mark = '\x01';
 
 } // namespace
 
@@ -45,6 +47,7 @@ async::Task<bool> CardListing::next() {
     lines_.erase(0, last_.size() + 1);
     is_directory = last_.ends_with(directory_mark);
     name = last_.substr(0, last_.size() - is_directory);
+    std::replace(name.begin(), name.end(), '\0', '\n');
     co_return true;
 }
 

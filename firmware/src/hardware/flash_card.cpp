@@ -4,6 +4,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/abi.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_card.hpp"
 
 namespace kube32::hardware {
@@ -14,6 +15,9 @@ namespace {
 constexpr size_t volume_mount_bytes = 24576, volume_operation_bytes = 2048;
 // An open file is published after 10 s. While writes are delayed it gets 60 s, to finish a rewrite.
 constexpr uint32_t draft_poll_ms = 1000, draft_age_limit = 60, draft_age_step = 6;
+static_assert(draft_age_limit / draft_age_step * draft_poll_ms == abi::file_rewrite_ms);
+// Of the entries in a renamed directory. Their records fit a sector.
+constexpr size_t moves_per_turn = 4;
 
 } // namespace
 
@@ -101,15 +105,21 @@ async::Task<int32_t> FlashCard::run(Request request) {
             co_return error;
         }
     }
-    if (request.kind < Request::remove) {
+    if (request.kind < Request::remove && !volume_->is_renaming()) {
         co_return perform(request);
     }
     int32_t result = abi::K32_ERR_AGAIN;
-    while (result == abi::K32_ERR_AGAIN) {
+    while (result == abi::K32_ERR_AGAIN || volume_->is_renaming()) {
         co_await loop_.turn_of_others(); // or a busy writer would always be first
         const async::Turn::Taken turn = co_await writer_.take();
         co_await prepare_write();
-        result = perform(request);
+        if (volume_->is_renaming()) {
+            if (const int32_t error = volume_->continue_rename(moves_per_turn)) {
+                co_return error;
+            }
+        } else if (result == abi::K32_ERR_AGAIN) {
+            result = perform(request);
+        }
     }
     co_return result;
 }
@@ -129,7 +139,7 @@ int32_t FlashCard::perform(const Request &request) {
     case Request::remove:
         return volume_->remove(request.path);
     case Request::rename:
-        return volume_->rename(request.path, request.other);
+        return volume_->rename(request.path, request.other, moves_per_turn);
     case Request::write:
         return volume_->write(request.path, request.at, as_bytes(request.other));
     case Request::create:
@@ -160,6 +170,10 @@ int32_t FlashCard::sync(std::string_view path) {
     return volume_ == nullptr ? 0 : volume_->sync(path);
 }
 
+int32_t FlashCard::close(std::string_view path) {
+    return volume_ == nullptr ? 0 : volume_->close(path);
+}
+
 async::Task<int32_t> FlashCard::make_directory(std::string_view path) {
     return run({Request::make_directory, path});
 }
@@ -175,6 +189,15 @@ async::Task<int32_t> FlashCard::rename(std::string_view from, std::string_view t
 async::Task<int32_t> FlashCard::list(std::string_view path, std::string_view after, char mark, size_t most,
                                      std::string &into) {
     return run({Request::list, path, after, 0, most, &into, mark});
+}
+
+// A pod's directory has been made, so the volume is mounted.
+async::Task<int32_t> FlashCard::space(wasm::VolumeSpace &into) {
+    if (volume_ == nullptr) {
+        co_return abi::K32_ERR_IO;
+    }
+    into = {limits::flash_storage_bytes, volume_->free_bytes()};
+    co_return 0;
 }
 
 async::Task<int32_t> FlashCard::erase_foreign() {

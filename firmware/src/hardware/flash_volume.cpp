@@ -2,8 +2,9 @@
 // before the entry that refers to them, and deleted after it.
 #include "kube32/hardware/flash_volume.hpp"
 
+#include "flash_records.hpp"
+
 #include "kube32/generated/abi.hpp"
-#include "kube32/generated/limits.hpp"
 
 #include <algorithm>
 
@@ -11,12 +12,9 @@ namespace kube32::hardware {
 
 namespace {
 
+using namespace k32f;
+
 constexpr std::string_view version_key = "V", volume_version = "K32F 1";
-constexpr char entry_tag = 'E', block_tag = 'B';
-constexpr size_t entry_header_bytes = 8, block_key_bytes = 7, longest_path = 255;
-constexpr uint32_t block_bytes = limits::flash_storage_block_bytes;
-constexpr uint32_t largest_record =
-    k32l::record_header::bytes + 1 + longest_path + entry_header_bytes + block_bytes;
 // Entries count as blocks.
 constexpr uint32_t volume_blocks = limits::flash_storage_bytes / block_bytes;
 // For the old version of a file that is rewritten on a full volume. One more would double the log's index.
@@ -25,10 +23,6 @@ constexpr uint32_t volume_gap_bytes = 1024; // filled by one call
 constexpr size_t deletions_per_commit = 32;
 // A power cut during the first mount can leave anything in these.
 constexpr uint32_t first_mount_sectors = 4;
-
-std::string entry_key(std::string_view path) {
-    return std::string(1, entry_tag).append(path);
-}
 
 // The key of a block is the first bytes of this number.
 uint64_t block_number(uint32_t id, uint32_t index) {
@@ -119,7 +113,7 @@ Result<std::unique_ptr<FlashVolume>> FlashVolume::mount(Flash &flash) {
     }
     auto volume = std::make_unique<FlashVolume>(std::move(*log));
     const int32_t error = has_version ? 0 : volume->commit(version_key, volume_version);
-    if (error != 0 || volume->sweep() != 0) {
+    if (error != 0 || volume->continue_rename() != 0 || volume->sweep() != 0) {
         return Error(ErrorKind::io, "it cannot be written");
     }
     return volume;
@@ -183,12 +177,19 @@ int32_t FlashVolume::read(std::string_view path, uint32_t at, size_t most, std::
     return error != 0 ? error : int32_t(into.size());
 }
 
-FlashVolume::Draft &FlashVolume::draft_of(std::string_view path) {
-    std::string key = entry_key(path);
+FlashVolume::Draft *FlashVolume::find_draft(std::string_view key) {
     for (Draft &draft : drafts_) {
         if (draft.key == key) {
-            return draft;
+            return &draft;
         }
+    }
+    return nullptr;
+}
+
+FlashVolume::Draft &FlashVolume::draft_of(std::string_view path) {
+    std::string key = entry_key(path);
+    if (Draft *draft = find_draft(key)) {
+        return *draft;
     }
     drafts_.emplace_back().key = std::move(key);
     return drafts_.back();
@@ -220,10 +221,29 @@ int32_t FlashVolume::reserve(std::string_view path, uint32_t blocks) {
     if ((blocks > 0 && exceeds_blocks) || log_.live_bytes() + pending_bytes > log_.capacity()) {
         return abi::K32_ERR_NOSPC;
     }
-    return needed > volume_blocks + spare_blocks ? sync(path) : 0;
+    const Draft *own = find_draft(key);
+    return needed > volume_blocks + spare_blocks && own != nullptr ? publish(*own) : 0;
+}
+
+// The versions that drafts will replace count as free.
+uint32_t FlashVolume::free_bytes() const {
+    size_t used = log_.live_keys() - 1;
+    for (const Draft &draft : drafts_) {
+        used += log_.live_size(draft.key) == 0 ? 1 : 0;
+        used -= std::min<size_t>(draft.replaced_blocks, used);
+    }
+    return uint32_t(volume_blocks - std::min<size_t>(used, volume_blocks)) * block_bytes;
 }
 
 int32_t FlashVolume::write(std::string_view path, uint32_t at, Bytes data) {
+    const int32_t result = write_draft(path, at, data);
+    if (Draft *draft = find_draft(entry_key(path))) {
+        draft->has_failed = draft->is_rewrite && result == abi::K32_ERR_NOSPC;
+    }
+    return result;
+}
+
+int32_t FlashVolume::write_draft(std::string_view path, uint32_t at, Bytes data) {
     Entry entry;
     if (const int32_t found = find(path, entry); found < 0) {
         return found;
@@ -289,16 +309,25 @@ int32_t FlashVolume::store(std::string_view key, const Entry &entry) {
     return error;
 }
 
+int32_t FlashVolume::publish(const Draft &draft) {
+    const bool frees_blocks = draft.replaced_blocks > 0;
+    const int32_t error = store(std::string(draft.key), draft.entry);
+    return error == 0 && frees_blocks ? sweep() : error;
+}
+
 int32_t FlashVolume::sync(std::string_view path) {
+    const Draft *draft = find_draft(entry_key(path));
+    return draft == nullptr || draft->has_failed ? 0 : publish(*draft);
+}
+
+int32_t FlashVolume::close(std::string_view path) {
     const std::string key = entry_key(path);
-    for (const Draft &draft : drafts_) {
-        if (draft.key == key) {
-            const bool frees_blocks = draft.replaced_blocks > 0;
-            const int32_t error = store(key, draft.entry);
-            return error == 0 && frees_blocks ? sweep() : error;
-        }
+    const Draft *draft = find_draft(key);
+    if (draft == nullptr || !draft->has_failed) {
+        return sync(path);
     }
-    return 0;
+    drop_draft(key);
+    return sweep();
 }
 
 void FlashVolume::age_drafts(uint32_t step, uint32_t limit) {
@@ -332,7 +361,9 @@ int32_t FlashVolume::create(std::string_view path) {
     Draft &draft = draft_of(path);
     const bool frees_blocks = draft.entry.size >= block_bytes;
     Entry stored;
-    draft.replaced_blocks = load(draft.key, stored) ? stored.size / block_bytes : 0;
+    draft.is_rewrite = load(draft.key, stored) && stored.size > 0;
+    draft.has_failed = false;
+    draft.replaced_blocks = draft.is_rewrite ? stored.size / block_bytes : 0;
     draft.entry = {++last_id_, 0, {}};
     return frees_blocks ? sweep() : 0;
 }
@@ -365,22 +396,6 @@ int32_t FlashVolume::remove(std::string_view path) {
     return error != 0 ? error : sweep();
 }
 
-int32_t FlashVolume::rename(std::string_view from, std::string_view to) {
-    Entry entry;
-    if (const int32_t found = find(from, entry); found < 0) {
-        return found;
-    }
-    int32_t error = size(to) == abi::K32_ERR_ISDIR ? int32_t(abi::K32_ERR_ISDIR) : check_new(to);
-    if (error != 0) {
-        return error;
-    }
-    const std::string key = entry_key(from);
-    drop_draft(key);
-    error = commit(key, std::nullopt);
-    error = error != 0 ? error : store(entry_key(to), entry);
-    return error != 0 ? error : sweep();
-}
-
 int32_t FlashVolume::list(std::string_view path, std::string_view after, char mark, size_t most,
                           std::string &into) const {
     into.clear();
@@ -389,10 +404,11 @@ int32_t FlashVolume::list(std::string_view path, std::string_view after, char ma
     }
     const std::string prefix = entry_key(path).append(path.empty() ? "" : "/");
     const auto add = [&](std::string_view key) {
-        if (!key.starts_with(prefix) || key.find_first_of("/\n", prefix.size()) != key.npos) {
+        if (!key.starts_with(prefix) || key.find('/', prefix.size()) != key.npos) {
             return;
         }
         std::string name(key.substr(prefix.size()));
+        std::replace(name.begin(), name.end(), '\n', '\0');
         name.append(size(key.substr(1)) == abi::K32_ERR_ISDIR ? 1 : 0, mark);
         if (name > after) {
             insert_line(into, name);

@@ -189,7 +189,10 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     std::shared_ptr<Run> run;
     memory::as_records([&] {
         log = std::make_shared<Log>(node_.loop, std::string());
-        log->on_failure = [this](std::string_view cause) { pod_.tell(part(), events::HandlerFailed, cause); };
+        log->on_notice = [this](Log::Notice notice, std::string_view text) {
+            const bool is_failure = notice == Log::Notice::handler_failed;
+            pod_.tell(part(), is_failure ? events::HandlerFailed : events::VolumeNearlyFull, text);
+        };
         run = std::make_shared<Run>(node_.loop, node_.surroundings, module, *log,
                                     node_.surroundings.publisher(pod_.space(), pod_.uid()),
                                     std::move(settings));

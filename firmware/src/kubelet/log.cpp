@@ -55,9 +55,9 @@ Log::~Log() {
 
 void Log::write(std::string_view text) {
     const bool is_failure = text.starts_with(names::handler_failed_prefix) && is_utf8(text);
-    if (is_failure && on_failure && loop_.now_ms() >= failure_due_ms_) {
+    if (is_failure && on_notice && loop_.now_ms() >= failure_due_ms_) {
         failure_due_ms_ = loop_.now_ms() + limits::pod_failure_event_ms;
-        on_failure(text.substr(names::handler_failed_prefix.size()));
+        on_notice(Notice::handler_failed, text.substr(names::handler_failed_prefix.size()));
     }
     while (!text.empty() && text.back() == '\n') {
         text.remove_suffix(1);

@@ -76,8 +76,9 @@ class Log {
 
     async::Signal news; // cleared by who waits for it
     std::string container_id;
-    // Gets the cause from a line that reports a handler's exception.
-    std::function<void(std::string_view)> on_failure;
+    // For Events. It gets the cause from a line that reports a handler's exception, or the path of a volume.
+    enum class Notice : uint8_t { handler_failed, volume_nearly_full };
+    std::function<void(Notice, std::string_view)> on_notice;
     // The last lines, of so many bytes together.
     std::vector<LogLine> last(size_t bytes) const;
     // Lines of before, which a moved pod brought with it.

@@ -195,7 +195,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::optional<int32_t> chip_milli_degrees() override;
     bool has_device(abi::Grant grant) override;
     std::optional<int32_t> call_device(const wasm::DeviceCall &call) override;
-    bool call_storage(const wasm::DeviceCall &call, std::string_view path) override;
+    bool call_storage(const wasm::DeviceCall &call, std::string_view path, std::string_view target) override;
+    void note_nearly_full(const wasm::Mount &mount) override;
     wasm::Trap poll() override;
 
     // --- wasm::Carried ---

@@ -179,9 +179,17 @@ void Run::release_outputs() {
     }
 }
 
-bool Run::call_storage([[maybe_unused]] const DeviceCall &call, [[maybe_unused]] std::string_view path) {
+void Run::note_nearly_full(const wasm::Mount &mount) {
+    if (!std::exchange(mount.is_reported_full, true) && log_.on_notice) {
+        log_.on_notice(Log::Notice::volume_nearly_full, mount.path);
+    }
+}
+
+bool Run::call_storage([[maybe_unused]] const DeviceCall &call, [[maybe_unused]] std::string_view path,
+                       [[maybe_unused]] std::string_view target) {
     if constexpr (board::has_node_storage) {
-        if (auto task = settings_.storage ? settings_.storage->start(call, path, host_) : std::nullopt) {
+        if (auto task =
+                settings_.storage ? settings_.storage->start(call, path, target, host_) : std::nullopt) {
             device_call_ = std::move(*task);
             return true;
         }

@@ -29,6 +29,11 @@ class Part final : public wasm::Volume {
     int32_t list(std::string_view path, std::vector<std::string> &names) override {
         return whole_.list(below(path), names);
     }
+    int32_t make_directory(std::string_view path) override { return whole_.make_directory(below(path)); }
+    int32_t rename(std::string_view from, std::string_view to) override {
+        return whole_.rename(below(from), below(to));
+    }
+    wasm::VolumeSpace space() override { return whole_.space(); }
 
   private:
     std::string below(std::string_view path) const {

@@ -111,7 +111,7 @@ int32_t FileTable::check_open(std::string_view path, uint32_t flags) const {
     return first_free() < abi::files ? 0 : int32_t(K32_ERR_MFILE);
 }
 
-int32_t FileTable::open(std::string_view path, uint32_t flags) {
+int32_t FileTable::open(std::string_view path, uint32_t flags, uint32_t now_ms) {
     if (const int32_t error = check_open(path, flags)) {
         return error;
     }
@@ -136,7 +136,7 @@ int32_t FileTable::open(std::string_view path, uint32_t flags) {
             return error;
         }
     }
-    return add({std::move(file), std::string(path), place.mount->volume, std::move(place.path), flags, 0});
+    return add({std::move(file), std::string(path), place.mount, std::move(place.path), flags, 0, now_ms});
 }
 
 int32_t FileTable::add(Open opened) {
@@ -151,7 +151,7 @@ int32_t FileTable::add(Open opened) {
 
 bool FileTable::is_open(const Volume *volume, std::string_view place) const {
     for (const Open &file : open_) {
-        if (!file.path.empty() && file.volume == volume && file.place == place) {
+        if (!file.path.empty() && !file.is_removed && file.mount->volume == volume && file.place == place) {
             return true;
         }
     }
@@ -167,15 +167,24 @@ int32_t FileTable::read(uint32_t descriptor, MutableBytes into) {
     if (file == nullptr || (file->flags & access) == K32_FS_O_WRONLY) {
         return K32_ERR_BADF;
     }
+    if (file->is_removed) {
+        return K32_ERR_NOENT;
+    }
     const int32_t count = into.empty() ? 0 : file->file->read(file->position, into);
     file->position += count > 0 ? uint32_t(count) : 0;
     return count;
 }
 
-int32_t FileTable::write(uint32_t descriptor, Bytes data) {
+int32_t FileTable::write(uint32_t descriptor, Bytes data, uint32_t now_ms) {
     Open *file = find(descriptor);
     if (file == nullptr || (file->flags & access) == K32_FS_O_RDONLY) {
         return K32_ERR_BADF;
+    }
+    if (file->is_removed) {
+        return K32_ERR_NOENT;
+    }
+    if (data.empty() || now_ms - file->opened_ms > file_rewrite_ms) {
+        file->file->end_rewrite();
     }
     const uint32_t start = file->flags & K32_FS_O_APPEND ? file->file->size() : file->position;
     if (start + uint64_t(data.size()) > largest) {
@@ -187,8 +196,8 @@ int32_t FileTable::write(uint32_t descriptor, Bytes data) {
 }
 
 int32_t FileTable::seek(uint32_t descriptor, int32_t offset, uint32_t origin) {
-    Open *file = find(descriptor);
-    return file == nullptr ? int32_t(K32_ERR_BADF) : file->seek(offset, origin, file->file->size());
+    const int32_t end = size(descriptor);
+    return end < 0 ? end : find(descriptor)->seek(offset, origin, uint32_t(end));
 }
 
 int32_t FileTable::Open::seek(int32_t offset, uint32_t origin, uint32_t size) {
@@ -205,7 +214,11 @@ int32_t FileTable::Open::seek(int32_t offset, uint32_t origin, uint32_t size) {
 
 int32_t FileTable::size(uint32_t descriptor) {
     Open *file = find(descriptor);
-    return file == nullptr ? int32_t(K32_ERR_BADF) : int32_t(std::min<uint64_t>(file->file->size(), largest));
+    if (file == nullptr) {
+        return K32_ERR_BADF;
+    }
+    return file->is_removed ? int32_t(K32_ERR_NOENT)
+                            : int32_t(std::min<uint64_t>(file->file->size(), largest));
 }
 
 int32_t FileTable::close(uint32_t descriptor) {
@@ -223,15 +236,11 @@ int32_t FileTable::remove(std::string_view path) {
         return K32_ERR_INVAL;
     }
     const Place place = resolve(path);
-    if (place.mount == nullptr) {
-        return K32_ERR_NOENT;
+    if (const int32_t error = check_change(place)) {
+        return error;
     }
-    if (place.mount->read_only) {
-        return K32_ERR_PERM;
-    }
-    return is_open(place.mount->volume, place.path) || place.path.empty()
-               ? int32_t(K32_ERR_INVAL)
-               : place.mount->volume->remove(place.path);
+    return is_open(place.mount->volume, place.path) ? int32_t(K32_ERR_INVAL)
+                                                    : place.mount->volume->remove(place.path);
 }
 
 int32_t FileTable::list(std::string_view path, std::vector<std::string> &names) {

@@ -26,6 +26,11 @@ class MemoryVolume::Opened final : public File {
   public:
     Opened(const MemoryVolume &volume, std::shared_ptr<Content> file)
         : volume_(volume), file_(std::move(file)) {}
+    ~Opened() override {
+        if (has_failed_ && replaced_ != nullptr) {
+            *file_ = std::move(replaced_);
+        }
+    }
     uint32_t size() override { return uint32_t((*file_)->size()); }
     int32_t read(uint32_t at, MutableBytes into) override {
         return at >= size() ? 0
@@ -35,6 +40,7 @@ class MemoryVolume::Opened final : public File {
         Content &content = *file_;
         const size_t size = std::max<size_t>(content->size(), at + data.size());
         const size_t more = size - content->size();
+        has_failed_ = true;
         if (more != 0 && (volume_.bytes() + more > volume_.most_bytes_ || !volume_.fits_snapshot(more))) {
             return abi::K32_ERR_NOSPC;
         }
@@ -48,16 +54,27 @@ class MemoryVolume::Opened final : public File {
         }
         content->resize(size);
         std::copy(data.begin(), data.end(), content->begin() + at);
+        has_failed_ = false;
         return int32_t(data.size());
     }
     int32_t truncate() override {
+        if (size() > 0 && size() <= abi::file_rewrite_bytes) {
+            replaced_ = *file_;
+        }
         *file_ = std::make_shared<std::string>();
         return 0;
+    }
+    void end_rewrite() override {
+        if (!has_failed_) {
+            replaced_.reset();
+        }
     }
 
   private:
     const MemoryVolume &volume_;
     std::shared_ptr<Content> file_;
+    Content replaced_;        // during a rewrite
+    bool has_failed_ = false; // the last write
 };
 
 void MemoryVolume::join(std::shared_ptr<Group> group, size_t entry_bytes) {
@@ -150,6 +167,46 @@ int32_t MemoryVolume::list(std::string_view path, std::vector<std::string> &name
         }
     }
     return 0;
+}
+
+int32_t MemoryVolume::make_directory(std::string_view path) {
+    const bool has_free_entry = entries_.size() - files() < most_files_;
+    const size_t heap_bytes = (entries_.size() + 1) * 2 * sizeof(Entry);
+    if (!has_free_entry || !fits_snapshot(entry_bytes_ + path.size()) ||
+        !memory::has_room(memory::Work::grows, heap_bytes)) {
+        return abi::K32_ERR_NOSPC;
+    }
+    entries_.push_back({std::string(path), true, nullptr});
+    return 0;
+}
+
+int32_t MemoryVolume::rename(std::string_view from, std::string_view to) {
+    int64_t growth = 0; // of the snapshot
+    for (const Entry &entry : entries_) {
+        if (entry.path == to) {
+            growth -= int64_t(entry_bytes_ + to.size() + (entry.directory ? 0 : (*entry.content)->size()));
+        } else if (is_within(entry.path, to)) {
+            return abi::K32_ERR_NOTEMPTY;
+        } else if (is_within(entry.path, from)) {
+            const size_t path_bytes = entry.path.size() - from.size() + to.size();
+            if (path_bytes > abi::file_path_bytes) {
+                return abi::K32_ERR_NAMETOOLONG;
+            }
+            growth += int64_t(path_bytes) - int64_t(entry.path.size());
+        }
+    }
+    if (growth > 0 && !fits_snapshot(uint64_t(growth))) {
+        return abi::K32_ERR_NOSPC;
+    }
+    remove(to);
+    for (Entry &entry : entries_) {
+        follow_rename(entry.path, from, to);
+    }
+    return 0;
+}
+
+VolumeSpace MemoryVolume::space() {
+    return {most_bytes_, most_bytes_ - std::min(bytes(), most_bytes_)};
 }
 
 void MemoryVolume::put(std::string_view path, std::string_view content) {

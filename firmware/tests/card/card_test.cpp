@@ -188,3 +188,47 @@ TEST_CASE("a replaced file is old or new after a power cut in any write") {
         CHECK(board.list("d") == "module.wasm\n");
     }
 }
+
+TEST_CASE("a rename keeps both files or is complete after a power cut in any write") {
+    for (int32_t writes = 0, result = K32_ERR_IO; result == K32_ERR_IO; writes++) {
+        CAPTURE(writes);
+        Booted board;
+        board.put("d/log", "new");
+        board.put("d/old", "old");
+        slot::pull_after_writes(writes);
+        result = board.run(board.card->rename("d/log", "d/old"));
+        board.reboot();
+        const bool is_done = board.list("d") == "old\n";
+        CHECK(board.get("d/old") == (is_done ? "new" : "old"));
+        CHECK((is_done || (board.list("d") == "log\nold\n" && board.get("d/log") == "new")));
+    }
+}
+
+TEST_CASE_FIXTURE(Booted, "another spelling of a name loses no file") {
+    put("d/log", "kept");
+    CHECK(run(card->rename("d/log", "d/LOG")) == 0);
+    CHECK(list("d") == "LOG\n");
+    CHECK(run(card->rename("d", "D/inner")) == K32_ERR_NOENT);
+    CHECK(run(card->rename("d\\LOG", "outside")) == K32_ERR_INVAL);
+    CHECK(run(card->rename("d", "e")) == 0);
+    CHECK(get("e/log") == "kept");
+    put("e/log~new", "next");
+    CHECK(run(card->rename("e/log~new", "e/log")) == 0);
+    CHECK(get("e/log") == "next");
+}
+
+TEST_CASE_FIXTURE(Booted, "a full card rewrites a small file, or keeps it if the new one does not fit") {
+    put("d/settings", "old");
+    put("large", "x");
+    while (write("large", std::string(512, 'x')) > 0) {
+    }
+    wasm::VolumeSpace space;
+    CHECK(run(card->space(space)) == 0);
+    CHECK((space.total == slot::card_bytes && space.free == 0));
+    put("d/settings", "new");
+    CHECK(card->close("d/settings") == 0);
+    put("d/settings", "start");
+    CHECK(write("d/settings", std::string(600, 'x')) == K32_ERR_NOSPC);
+    CHECK(card->close("d/settings") == 0);
+    CHECK(get("d/settings") == "new");
+}

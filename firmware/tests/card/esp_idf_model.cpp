@@ -186,6 +186,12 @@ esp_err_t esp_vfs_fat_sdspi_mount(const char *, const sdmmc_host_t *, const sdsp
     return ESP_OK;
 }
 
+esp_err_t esp_vfs_fat_info(const char *, uint64_t *total, uint64_t *free) {
+    *total = card_bytes;
+    *free = free_bytes();
+    return is_initialized ? ESP_OK : ESP_FAIL;
+}
+
 esp_err_t esp_vfs_fat_sdcard_unmount(const char *, sdmmc_card_t *card) {
     CHECK((is_mounted && card != nullptr && files.empty()));
     is_mounted = false;
@@ -309,7 +315,7 @@ int __wrap_rmdir(const char *path) {
     return __wrap_unlink(path);
 }
 
-// Of files only. It never replaces one.
+// It never replaces anything.
 int __wrap_rename(const char *from, const char *to) {
     const std::string key = ascii_lower(from);
     if (const int error = look_up(key)) {
@@ -317,7 +323,14 @@ int __wrap_rename(const char *from, const char *to) {
     }
     const int result = add(to, entries[key]);
     if (result == 0) {
+        CHECK(!ascii_lower(to).starts_with(key + "/")); // FatFs would lose the directory
         entries.erase(key);
+        for (auto inside = entries.lower_bound(key + "/");
+             inside != entries.end() && inside->first.starts_with(key + "/");) {
+            auto moved = entries.extract(inside++);
+            moved.key().replace(0, key.size(), ascii_lower(to));
+            entries.insert(std::move(moved));
+        }
     }
     return result;
 }

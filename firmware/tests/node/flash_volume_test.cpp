@@ -63,14 +63,19 @@ struct Disk {
         return error != 0 ? error : append(path, data);
     }
 
-    Contents contents() const {
+    // The path of a directory ends with a slash.
+    Contents contents(const std::string &directory = "") const {
         Contents found;
         std::string name, piece;
-        for (std::string last; volume->list("", last, '/', 16, name) > 0;) {
+        const std::string listed = directory.substr(0, directory.size() - 1);
+        for (std::string last; volume->list(listed, last, '/', 16, name) > 0;) {
             last = name.substr(0, name.find('\n'));
-            std::string &content = found[last];
-            while (volume->read(last, uint32_t(content.size()), 4096, piece) > 0) {
+            std::string &content = found[directory + last];
+            while (volume->read(directory + last, uint32_t(content.size()), 4096, piece) > 0) {
                 content += piece;
+            }
+            if (last.ends_with('/')) {
+                found.merge(contents(directory + last));
             }
         }
         return found;
@@ -165,6 +170,90 @@ TEST_CASE("flash volume: a power cut in any operation leaves each file old or ne
     CHECK(cuts > 4 * steps);
     if (told != nullptr) {
         MESSAGE(cuts, " cuts");
+    }
+}
+
+// Fills the volume with files of which "log" takes over half, and a directory.
+void fill_for_renames(Disk &disk) {
+    Random random(3);
+    REQUIRE(disk.boot());
+    REQUIRE(disk.volume->make_directory("days/empty") == 0);
+    for (const char *path : {"log.old", "days/1", "days/2"}) {
+        REQUIRE(disk.put(path, noise(random, 700)) == 0);
+    }
+    REQUIRE(disk.put("log", noise(random, 100 * 1024)) == 0);
+    REQUIRE(disk.put("rest", std::string(disk.volume->free_bytes() - 1, 'r')) == 0);
+    REQUIRE(disk.volume->free_bytes() == 0);
+}
+
+TEST_CASE("flash volume: a power cut in any operation of a rename leaves the old state or the new one") {
+    Disk disk;
+    fill_for_renames(disk);
+    for (const auto &[from, to] :
+         {std::pair("days", "weeks"), {"log", "weeks/log"}, {"weeks/log", "log.old"}}) {
+        CAPTURE(from);
+        const Contents before = disk.contents();
+        Contents after;
+        for (auto [path, content] : before) {
+            const bool is_replaced = path == to;
+            std::string moved = path;
+            wasm::follow_rename(moved, from, to);
+            if (!is_replaced) {
+                after[moved] = content;
+            }
+        }
+        const MemoryFlash::Saved saved = disk.flash.save();
+        const FlashVolume mounted = *disk.volume;
+        uint64_t cut_at = 1;
+        for (;; cut_at++) {
+            CAPTURE(cut_at);
+            disk.flash.load(saved, cut_at);
+            disk.flash.cut_after(cut_at);
+            disk.volume = std::make_unique<FlashVolume>(mounted);
+            const int32_t error = disk.volume->rename(from, to);
+            if (!disk.flash.is_off()) {
+                REQUIRE(error == 0);
+                break;
+            }
+            check_recovery(disk, before, after);
+        }
+        disk.flash.cut_after(0);
+        CHECK(cut_at > 4);
+        CHECK((disk.contents() == after));
+    }
+}
+
+TEST_CASE("flash volume: the intent of a rename does not touch files that have changed since") {
+    Disk disk;
+    REQUIRE(disk.boot());
+    REQUIRE(disk.put("log", "newer") == 0);
+    REQUIRE(disk.put("old", "older") == 0);
+    const LogChange intent{"BR", std::string_view("Elog\0Eold", 9)};
+    REQUIRE(!disk.volume->log().commit(std::span(&intent, 1)));
+    REQUIRE(disk.volume->is_renaming());
+    REQUIRE(disk.boot());
+    CHECK(!disk.volume->is_renaming());
+    CHECK((disk.contents() == Contents{{"log", "newer"}, {"old", "older"}}));
+}
+
+TEST_CASE("flash volume: a rewrite that finds no space leaves the old file, unless a later write fits") {
+    Disk disk;
+    fill_for_renames(disk);
+    const Contents before = disk.contents();
+    const std::string piece(1000, 'n');
+    for (const bool retries : {false, true}) {
+        REQUIRE(disk.volume->create("days/1") == 0);
+        REQUIRE(disk.volume->write("days/1", 0, as_bytes(piece)) == 1000);
+        REQUIRE(disk.volume->write("days/1", 1000, as_bytes(piece)) == abi::K32_ERR_NOSPC);
+        disk.volume->age_drafts(1, 1);
+        REQUIRE(disk.volume->sync("days/1") == 0);
+        if (retries) {
+            REQUIRE(disk.volume->remove("log") == 0);
+            REQUIRE(disk.volume->write("days/1", 1000, as_bytes(piece)) == 2000);
+        }
+        REQUIRE(disk.volume->close("days/1") == 0);
+        REQUIRE(disk.boot());
+        CHECK((disk.contents().at("days/1") == (retries ? piece + piece : before.at("days/1"))));
     }
 }
 

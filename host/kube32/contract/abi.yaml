@@ -14,12 +14,15 @@ errors:
   K32_ERR_FAULT:       {value: -14,  text: "bad pointer"}
   K32_ERR_BUSY:        {value: -16,  text: "busy"}
   K32_ERR_EXIST:       {value: -17,  text: "already exists"}
+  K32_ERR_XDEV:        {value: -18,  text: "the paths are in different volumes"}
   K32_ERR_NODEV:       {value: -19,  text: "no such device on this node"}
+  K32_ERR_NOTDIR:      {value: -20,  text: "not a directory"}
   K32_ERR_ISDIR:       {value: -21,  text: "is a directory"}
   K32_ERR_INVAL:       {value: -22,  text: "invalid argument"}
   K32_ERR_MFILE:       {value: -24,  text: "too many open handles"}
   K32_ERR_NOSPC:       {value: -28,  text: "storage full"}
   K32_ERR_NAMETOOLONG: {value: -36,  text: "the name is too long"}
+  K32_ERR_NOTEMPTY:    {value: -39,  text: "the directory is not empty"}
   K32_ERR_LOOP:        {value: -40,  text: "call loop detected"}
   K32_ERR_TLS:         {value: -71,  text: "TLS failed"}
   K32_ERR_NOTSUP:      {value: -95,  text: "not supported in this cluster"}
@@ -49,6 +52,10 @@ limits:
   files: 4
   file_path_bytes: 96
   file_piece_bytes: 4096   # of one read, write or list
+  file_rewrite_bytes: 7168 # the largest file that always survives a rewrite which meets -28
+  file_rewrite_ms: 10000   # a file that has been open for longer is no longer a rewrite
+  file_full_percent: 90    # of a volume, for the Event VolumeNearlyFull
+  storage_path_bytes: 248  # in a node's storage API, for the files of PVCs
   method_bytes: 16         # of k32_http_call
   url_bytes: 512
   call_headers_bytes: 2048
@@ -107,6 +114,9 @@ constants:
   K32_EDGE_BYTES: 12
   K32_EDGES_MAX_CAPACITY: 2048
   K32_SPEAKER_MAX_PCT: 25
+  # The results of k32_fs_stat.
+  K32_FS_FILE: 0x8000
+  K32_FS_DIRECTORY: 0x4000
   K32_BLOB_MAX_OPEN: 4
   K32_BLOB_NAME_MAX: 47
   K32_NEED_MOVING: 1
@@ -436,3 +446,15 @@ functions:
     doc: "Takes the oldest edges and returns their count, or 0 after timeout_ms, at most 1,000. Each has 12 bytes: the low 32 bits of esp32_get_time_us, the pin, and a bit for the level of each of the pod's GPIOs, lowest first. K32_ERR_IO marks where a full queue lost edges."}
   k32_shift_in: {type: i(iiii), extension: true, group: device, grant: gpio, params: "clock:i data:i bits:u when_low:u",
     doc: "Sends 1 to 31 high pulses of 1 µs on the output clock, and reads the input data after each. Returns these bits, the first as the highest. No interrupt can stretch a pulse. With when_low, it sends nothing and gives K32_ERR_AGAIN while data is high. Nodes up to 0.5.0 trap on it."}
+  k32_fs_stat: {type: i(iii), extension: true, group: files, params: "path:s path_len:u size:w",
+    doc: "Returns K32_FS_FILE or K32_FS_DIRECTORY, and stores the size of a file, or 0."}
+  k32_fs_rename: {type: i(iiii), extension: true, group: files, params: "path:s path_len:u target:s target_len:u",
+    doc: "Renames a file or a directory within its volume, and replaces a file or an empty directory at the target. It needs no space for the data. Descriptors follow the file."}
+  k32_fs_mkdir: {type: i(ii), extension: true, group: files, params: "path:s path_len:u",
+    doc: "Creates a directory, whose parent must exist."}
+  k32_fs_unlink: {type: i(ii), extension: true, group: files, params: "path:s path_len:u",
+    doc: "Removes an empty directory, or a file even if it is open. Its descriptors then give K32_ERR_NOENT until they are closed."}
+  k32_fs_list_after: {type: i(iiiiii), extension: true, group: files, params: "dir:s dir_len:u after:s after_len:u out:c cap:u",
+    doc: "Stores the next names of a directory that sort after the given one, each with a NUL, and returns their bytes, or 0 at the end. Directory names end with /. K32_ERR_TOOBIG if the next name does not fit."}
+  k32_fs_space: {type: i(iii), extension: true, group: files, params: "path:s path_len:u out:o",
+    doc: "Stores two 64-bit byte counts: the capacity of the path's volume, and its free space."}

@@ -107,6 +107,7 @@ module_refusals:
 storage:
   none:              "node {node} has no storage; a board needs a microSD card"
   path:              "\"{path}\" is not a valid path: use names of letters, digits, \".\", \"_\" and \"-\", with \"/\" between them, {limit} bytes at most"
+  volume_path:       "\"{path}\" is not a valid path in a volume: use names other than \".\" and \"..\", with \"/\" between them, {limit} bytes at most"
   missing:           "\"{path}\" is not on the storage of node {node}"
   folder:            "\"{path}\" is a directory, or one of its parents is a file"
   not_empty:         "the directory \"{path}\" is not empty"
@@ -181,6 +182,7 @@ events:
   FailedMount:      {type: Warning, message: "MountVolume.SetUp failed for volume \"{volume}\" : {cause}"}
   DeadlineExceededPod: {reason: DeadlineExceeded, message: "{cause}"}
   HandlerFailed:    {type: Warning, message: "{cause}"}
+  VolumeNearlyFull: {type: Warning, message: "The volume at {path} is nine tenths full; delete old files, or writes will fail"}
   FailedPostStartHook: {type: Warning, message: "PostStartHook failed: {cause}"}
   FailedPreStopHook:   {type: Warning, message: "PreStopHook failed: {cause}"}
   KillingUnhealthy: {reason: Killing, message: "{cause}"}

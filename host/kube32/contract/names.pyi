@@ -37,6 +37,7 @@ class Names:
     program_reference_prefix: Final = "python-sha256:"
     program_module: Final = "python-program"
     ann_stored_programs: Final = "kube32.io/stored-programs"
+    need_directories: Final = "directories"
     ann_constant_segments: Final = "kube32.io/constant-segments"
     constants_section: Final = "kube32.constants"
     constants_runtime_prefix: Final = "python-v2-"

@@ -776,6 +776,7 @@ names:
   program_reference_prefix: "python-sha256:"     # with a digest, what the API server leaves in its place
   program_module: python-program                 # the Module name under which nodes download it
   ann_stored_programs: kube32.io/stored-programs # of a Node that resolves such references: its kubeletVersion
+  need_directories: directories # for k32_need: the node has k32_fs_stat and the functions after it
   ann_constant_segments: kube32.io/constant-segments # of a Node that runs modules with one: its kubeletVersion
   constants_section: kube32.constants            # the custom section that marks a constant segment
   constants_runtime_prefix: python-v2-           # of the Module name of a Python runtime that has one

@@ -46,6 +46,7 @@ EventName: TypeAlias = Literal[
     "FailedMount",
     "DeadlineExceededPod",
     "HandlerFailed",
+    "VolumeNearlyFull",
     "FailedPostStartHook",
     "FailedPreStopHook",
     "KillingUnhealthy",
@@ -242,6 +243,8 @@ class Card:
         """the microSD card cannot be initialized ({code}); reinsert it, or try another card"""
     def full(self) -> str:
         """the microSD card is full"""
+    def fat_name(self, *, path: object) -> str:
+        """a microSD card cannot have the name \"{path}\""""
     def failed(self, *, code: object) -> str:
         """the microSD card returned error {code}"""
     def flash_full(self) -> str:
@@ -1198,6 +1201,8 @@ class Storage:
         """node {node} has no storage; a board needs a microSD card"""
     def path(self, *, path: object, limit: object) -> str:
         """\"{path}\" is not a valid path: use names of letters, digits, \".\", \"_\" and \"-\", with \"/\" between them, {limit} bytes at most"""
+    def volume_path(self, *, path: object, limit: object) -> str:
+        """\"{path}\" is not a valid path in a volume: use names other than \".\" and \"..\", with \"/\" between them, {limit} bytes at most"""
     def missing(self, *, path: object, node: object) -> str:
         """\"{path}\" is not on the storage of node {node}"""
     def folder(self, *, path: object) -> str:

@@ -9,6 +9,7 @@ import os
 import stat
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -96,6 +97,30 @@ def remove(root: Path, parts: Sequence[str], *, folder: bool = False) -> None:
         (os.rmdir if folder else os.unlink)(name, dir_fd=parent)
     finally:
         _close(parent)
+
+
+def make_folder(root: Path, parts: Sequence[str], mode: int) -> None:
+    """Creates a folder, whose parent must exist."""
+    name, parent = _locate(root, parts)
+    try:
+        os.mkdir(name, mode, dir_fd=parent)
+    finally:
+        _close(parent)
+
+
+def rename(root: Path, source: Sequence[str], target: Sequence[str]) -> None:
+    """Renames a file or a folder. It replaces a file, or an empty folder."""
+    with ExitStack() as opened:
+        old, old_parent = _locate(root, source)
+        opened.callback(_close, old_parent)
+        new, new_parent = _locate(root, target)
+        opened.callback(_close, new_parent)
+        if sys.platform == "win32":
+            if Path(old).is_dir() and Path(new).is_dir():  # Windows replaces no folder
+                Path(new).rmdir()
+            files.replace(Path(old), Path(new))
+        else:
+            os.replace(old, new, src_dir_fd=old_parent, dst_dir_fd=new_parent)
 
 
 def entries(root: Path, parts: Sequence[str]) -> list[tuple[str, bool]]:

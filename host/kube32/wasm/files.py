@@ -3,26 +3,30 @@
 import errno
 import os
 import stat
+import time
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from contextlib import suppress
 
-from kube32.contract import ABI, Limits, text
-from kube32.system.files import read_into, write_at
-from kube32.wasm.mounts import Mount, MountTable, NoRoom, NoSuchPath, Place, Room
+from kube32.contract import ABI, CONSTANTS, Limits, text
+from kube32.system.files import read_at, read_into
+from kube32.wasm import _file_tree
+from kube32.wasm._open_file import LARGEST as _LARGEST
+from kube32.wasm._open_file import OpenFile as _File
+from kube32.wasm.mounts import Mount, MountTable, NoRoom, NoSuchPath, Place
 
 __all__ = ["FileTable", "Mount"]
 
 _ERRORS = ABI.errors
 _NOENT, _BADF, _INVAL = _ERRORS["K32_ERR_NOENT"], _ERRORS["K32_ERR_BADF"], _ERRORS["K32_ERR_INVAL"]
 _MFILE, _NOSPC = _ERRORS["K32_ERR_MFILE"], _ERRORS["K32_ERR_NOSPC"]
-_READ_ONLY, _WRITE_ONLY, _BOTH, _CREATE, _EXCLUSIVE, _TRUNCATE, _APPEND = (
-    ABI.file_flags[f"K32_FS_O_{n}"] for n in ("RDONLY", "WRONLY", "RDWR", "CREAT", "EXCL", "TRUNC", "APPEND")
+_READ_ONLY, _WRITE_ONLY, _BOTH, _CREATE, _EXCLUSIVE, _TRUNCATE = (
+    ABI.file_flags[f"K32_FS_O_{n}"] for n in ("RDONLY", "WRONLY", "RDWR", "CREAT", "EXCL", "TRUNC")
 )
 _ACCESS = _WRITE_ONLY | _BOTH
 _OPENINGS = {_READ_ONLY: os.O_RDONLY, _WRITE_ONLY: os.O_WRONLY, _BOTH: os.O_RDWR}
 _ALL_FLAGS = sum(ABI.file_flags.values())
 _SET, _CURRENT, _END = (ABI.seek[f"K32_SEEK_{n}"] for n in ("SET", "CUR", "END"))
-_LARGEST = 0x7FFFFFFF
+_BLOCK_BYTES = CONSTANTS.flash_storage_block_bytes
 _FILE_MODE = 0o600
 _ERRNO = {
     errno.ENOENT: _NOENT,
@@ -40,38 +44,29 @@ _ERRNO = {
 }
 
 
-@dataclass(slots=True)
-class _File:
-    """An open file. `fd` is the OS's; `position` is the pod's."""
-
-    fd: int
-    room: Room
-    path: str
-    flags: int
-    position: int = 0
-
-    @property
-    def reads(self) -> bool:
-        return self.flags & _ACCESS != _WRITE_ONLY
-
-    @property
-    def writes(self) -> bool:
-        return self.flags & _ACCESS != _READ_ONLY
-
-    @property
-    def identity(self) -> tuple[int, int]:
-        found = os.fstat(self.fd)
-        return found.st_dev, found.st_ino
+def _monotonic_ms() -> int:
+    return time.monotonic_ns() // 1_000_000
 
 
 class FileTable:
     """The files of one container run. `close_all` at its end; the mounts' files stay.
 
-    Paths begin with the path of a mount. Results below zero are the ABI's errors.
+    Paths begin with the path of a mount. Results below zero are the ABI's errors. `on_nearly_full` gets the path of
+    a mount, once, when a write finds it nine tenths full. A computer's own disk is not watched.
     """
 
-    def __init__(self, limits: Limits, mounts: Iterable[Mount] = ()) -> None:
+    def __init__(
+        self,
+        limits: Limits,
+        mounts: Iterable[Mount] = (),
+        *,
+        now_ms: Callable[[], int] = _monotonic_ms,
+        on_nearly_full: Callable[[str], None] | None = None,
+    ) -> None:
         self._limits = limits
+        self._now_ms = now_ms
+        self._on_nearly_full = on_nearly_full
+        self._nearly_full: set[str] = set()
         self.max_open = ABI.limits["files"]
         self._open: dict[int, _File] = {}
         self.mount(mounts)
@@ -98,6 +93,8 @@ class FileTable:
         file = self._open.get(descriptor)
         if file is None or not file.reads:
             return _BADF
+        if file.is_removed:
+            return _NOENT
 
         def read() -> int:
             count = read_into(file.fd, into, file.position) if len(into) else 0
@@ -111,13 +108,17 @@ class FileTable:
         file = self._open.get(descriptor)
         if file is None or not file.writes:
             return _BADF
-        return self._guarded(lambda: _write(file, data))
+        if file.is_removed:
+            return _NOENT
+        return self._guarded(lambda: self._write(file, data))
 
     def seek(self, descriptor: int, offset: int, whence: int) -> int:
         """Moves the position and returns it. It may be past the end; before the beginning is -22."""
         file = self._open.get(descriptor)
         if file is None:
             return _BADF
+        if file.is_removed:
+            return _NOENT
         if whence not in (_SET, _CURRENT, _END):
             return _INVAL
         start = {_SET: 0, _CURRENT: file.position}.get(whence)
@@ -130,15 +131,21 @@ class FileTable:
     def size(self, descriptor: int) -> int:
         """The file's size in bytes."""
         file = self._open.get(descriptor)
-        return _BADF if file is None else min(os.fstat(file.fd).st_size, _LARGEST)
+        if file is None:
+            return _BADF
+        return _NOENT if file.is_removed else min(os.fstat(file.fd).st_size, _LARGEST)
 
     def close(self, descriptor: int) -> int:
         """Closes a file. 0, or -9 for a bad descriptor."""
         file = self._open.pop(descriptor, None)
         if file is None:
             return _BADF
-        os.close(file.fd)
-        return 0
+
+        def close() -> int:
+            file.close()
+            return 0
+
+        return self._guarded(close)
 
     def remove(self, path: str) -> int:
         """Removes a file or an empty directory. -22 if the file is open, or the directory is not empty."""
@@ -157,6 +164,64 @@ class FileTable:
 
         return self._guarded(read) or sorted(found)
 
+    def stat(self, path: str) -> "tuple[int, int] | int":
+        """K32_FS_FILE and the size, or K32_FS_DIRECTORY and 0."""
+        facts: list[int] = []
+
+        def look() -> int:
+            found = _file_tree.status_of(self._mounts.resolve(path))
+            if _file_tree.is_folder(found):
+                facts.extend((ABI.constants["K32_FS_DIRECTORY"], 0))
+            elif found:
+                facts.extend((ABI.constants["K32_FS_FILE"], min(found.st_size, _LARGEST)))
+            return 0 if found else _NOENT
+
+        return self._guarded(look) or (facts[0], facts[1])
+
+    def space(self, path: str) -> "tuple[int, int] | int":
+        """The capacity of the path's volume, and its free bytes."""
+        facts: list[int] = []
+
+        def measure() -> int:
+            facts.extend(self._mounts.resolve(path).room.space())
+            return 0
+
+        return self._guarded(measure) or (facts[0], facts[1])
+
+    def make_directory(self, path: str) -> int:
+        """Its parent must exist."""
+
+        def make() -> int:
+            place = self._mounts.resolve(path)
+            _file_tree.make_folder(place)
+            _report_change(place)
+            return 0
+
+        return self._guarded(make)
+
+    def unlink(self, path: str) -> int:
+        """Removes an empty directory, or a file even if it is open."""
+
+        def unlink() -> int:
+            self._note_removal(_file_tree.unlink(self._mounts.resolve(path)))
+            return 0
+
+        return self._guarded(unlink)
+
+    def rename(self, path: str, target: str) -> int:
+        """Replaces a file or an empty directory at `target`."""
+
+        def rename() -> int:
+            source = self._mounts.resolve(path)
+            _file_tree.check_change(source)
+            place = self._mounts.resolve(target)
+            if replaced := _file_tree.rename(source, place):
+                self._note_removal(replaced)
+            _report_change(place)
+            return 0
+
+        return self._guarded(rename)
+
     def blockers(self) -> list[str]:
         """The open files as the specification's blockers, by descriptor."""
         return [text.blockers.open_file(path=self._open[fd].path, fd=fd) for fd in sorted(self._open)]
@@ -164,7 +229,33 @@ class FileTable:
     def close_all(self) -> None:
         """Closes all files when the container has ended."""
         while self._open:
-            os.close(self._open.popitem()[1].fd)
+            with suppress(OSError):
+                self._open.popitem()[1].close()
+
+    def _note_removal(self, removed: os.stat_result) -> None:
+        for file in self._open.values():
+            if file.is_same(removed):
+                file.note_removal()
+
+    def _write(self, file: _File, data: memoryview) -> int:
+        count = file.write(data, self._now_ms())
+        room = file.place.room
+        has_filled_block = file.position % _BLOCK_BYTES < count
+        if has_filled_block:
+            _report_change(file.place)
+        is_measured = room.is_limited or (has_filled_block and room.mount.measure is not None)
+        if count and is_measured and file.place.names:
+            self._check_fill(file.place)
+        return count
+
+    def _check_fill(self, place: Place) -> None:
+        path = place.room.mount.path
+        if self._on_nearly_full is None or path in self._nearly_full:
+            return
+        total, free = place.room.space()
+        if (total - free) * 100 >= total * ABI.limits["file_full_percent"]:
+            self._nearly_full.add(path)
+            self._on_nearly_full(path)
 
     def _add(self, file: _File) -> int:
         descriptor = next(n for n in range(len(self._open) + 1) if n not in self._open)
@@ -179,6 +270,8 @@ class FileTable:
             return _NOENT
         except NoRoom:
             return _NOSPC
+        except _file_tree.Refusal as refusal:
+            return refusal.code
         except OSError as fault:
             return _ERRNO.get(fault.errno or 0, _INVAL)
 
@@ -193,10 +286,13 @@ class FileTable:
             found = os.fstat(fd)
             if not stat.S_ISREG(found.st_mode):
                 raise IsADirectoryError(errno.EISDIR, path)
+            file = _File(fd, place, path, flags, self._now_ms())
             if flags & _TRUNCATE:
+                if 0 < found.st_size <= ABI.limits["file_rewrite_bytes"]:
+                    file.replaced = _content_of(place, found.st_size)
                 os.ftruncate(fd, 0)
                 room.resize(found.st_size, 0)
-            return _File(fd, room, path, flags)
+            return file
         except BaseException:
             os.close(fd)
             raise
@@ -212,7 +308,7 @@ class FileTable:
         if not stat.S_ISREG(found.st_mode):
             return _INVAL
         # Its bytes would stay until the last descriptor closes, uncounted.
-        if any(f.identity == (found.st_dev, found.st_ino) for f in self._open.values()):
+        if any(f.is_same(found) for f in self._open.values()):
             return _INVAL
         place.remove()
         place.room.remove_file(found.st_size, place.names)
@@ -232,27 +328,22 @@ def _create(place: Place, access: int, exclusive: bool) -> int:
         os.close(found)
         raise FileExistsError(errno.EEXIST, place.names[-1:])
     try:
-        return place.open(access | os.O_CREAT | os.O_EXCL, _FILE_MODE)
+        made = place.open(access | os.O_CREAT | os.O_EXCL, _FILE_MODE)
     except BaseException:
         place.room.remove_file(0, place.names)
         raise
+    _report_change(place)
+    return made
 
 
-def _write(file: _File, data: memoryview) -> int:
-    size = os.fstat(file.fd).st_size
-    start = size if file.flags & _APPEND else file.position
-    end = start + len(data)
-    if end > _LARGEST:
-        raise OSError(errno.ENOSPC, file.path)
-    if not len(data):
-        return 0
-    file.room.resize(size, max(size, end))
+def _content_of(place: Place, size: int) -> bytes:
+    fd = place.open(os.O_RDONLY, 0)
     try:
-        written = write_at(file.fd, data, start)
-    except OSError:
-        file.room.resize(max(size, end), size)
-        raise
-    if written < len(data):
-        file.room.resize(max(size, end), max(size, start + written))
-    file.position = start + written
-    return written
+        return read_at(fd, size, 0)
+    finally:
+        os.close(fd)
+
+
+def _report_change(place: Place) -> None:
+    if observer := place.room.mount.on_change:
+        observer(place.names)

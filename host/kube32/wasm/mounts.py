@@ -2,9 +2,10 @@
 
 import errno
 import os
+import shutil
 import stat
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.system import confined
@@ -38,6 +39,7 @@ class VolumeQuotas:
     snapshot: Quota
     root: Path
     entry_bytes: int = 0
+    folders: Quota = field(default_factory=Quota)
 
 
 @dataclass(slots=True)
@@ -45,7 +47,8 @@ class Mount:
     """A volume in a container. `path` is where the pod sees it; `quota` is in bytes, None for no limit.
 
     `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`. `on_growth` gets the bytes and
-    the number of the files whenever one of them rises.
+    the number of the files whenever one of them rises. `on_change` gets the path below the mount after a new name,
+    and after a write that has filled a block. `measure` gives the capacity and the free bytes of a simulated board.
     """
 
     path: str
@@ -55,6 +58,8 @@ class Mount:
     claim: bool = False
     shared: VolumeQuotas | None = None
     on_growth: Callable[[int, int], None] | None = None
+    on_change: Callable[[tuple[str, ...]], None] | None = None
+    measure: Callable[[], tuple[int, int]] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +92,7 @@ class Place:
         if not self.names:
             raise PermissionError(errno.EINVAL, "the mount itself")
         confined.remove(self.room.mount.source, self.names, folder=True)
+        self.room.remove_folder(self.names)
 
 
 class Room:
@@ -94,8 +100,10 @@ class Room:
 
     def __init__(self, mount: Mount, files_limit: int) -> None:
         self.mount = mount
-        files = Quota(None if mount.quota is None else files_limit)
-        self._quotas = mount.shared or VolumeQuotas(Quota(mount.quota), files, Quota(), mount.source)
+        most = None if mount.quota is None else files_limit
+        self._quotas = mount.shared or VolumeQuotas(
+            Quota(mount.quota), Quota(most), Quota(), mount.source, folders=Quota(most)
+        )
         self._below = tuple(map(shown, mount.source.relative_to(self._quotas.root).parts))
         if mount.shared is None and (mount.quota is not None or mount.on_growth):
             self._count(mount.source)
@@ -106,18 +114,59 @@ class Room:
 
     def add_file(self, names: tuple[str, ...] = ()) -> None:
         """Counts a new file at this path below the mount. Raises NoRoom if it does not fit."""
-        self._charge(0, 1, self._entry_bytes(names))
+        self._charge(0, 1, self.entry_bytes(names))
 
     def remove_file(self, size: int, names: tuple[str, ...] = ()) -> None:
         """Counts a file of `size` bytes less."""
-        self._charge(-size, -1, -self._entry_bytes(names))
+        self._charge(-size, -1, -self.entry_bytes(names))
 
-    def _entry_bytes(self, names: tuple[str, ...]) -> int:
-        return self._quotas.entry_bytes + len(os.fsencode("/".join((*self._below, *names)) or "."))
+    def add_folder(self, names: tuple[str, ...]) -> None:
+        """Counts a new folder. Raises NoRoom if it does not fit."""
+        self._charge(0, 0, self.entry_bytes(names), folders=1)
 
-    def _charge(self, content: int, files: int, entry: int) -> None:
+    def remove_folder(self, names: tuple[str, ...]) -> None:
+        """Counts a folder less."""
+        self._charge(0, 0, -self.entry_bytes(names), folders=-1)
+
+    def recount(self, content: int = 0, paths: int = 0) -> None:
+        """Counts a change in the bytes of contents and of paths that has happened, whatever the limits are."""
+        self._quotas.content.used += content
+        self._quotas.snapshot.used += content + paths
+
+    def fits_snapshot(self, more: int) -> bool:
+        """Whether the volume can grow by so many bytes of a snapshot."""
+        snapshot = self._quotas.snapshot
+        return more <= 0 or snapshot.limit is None or snapshot.used + more <= snapshot.limit
+
+    @property
+    def is_limited(self) -> bool:
+        """Whether it has a quota, as an emptyDir does."""
+        return self._quotas.content.limit is not None
+
+    def space(self) -> tuple[int, int]:
+        """The capacity and the free bytes. Raises OSError."""
+        content = self._quotas.content
+        if self.mount.measure:
+            return self.mount.measure()
+        if content.limit is not None:
+            return content.limit, max(content.limit - content.used, 0)
+        if self.mount.read_only and not self.mount.claim:
+            return 0, 0
+        disk = shutil.disk_usage(self.mount.source)
+        return disk.used + disk.free, disk.free
+
+    def path_bytes(self, names: tuple[str, ...]) -> int:
+        """The length of a path in the whole volume."""
+        return len(os.fsencode("/".join((*self._below, *names)) or "."))
+
+    def entry_bytes(self, names: tuple[str, ...]) -> int:
+        """What a file or a folder takes of a snapshot, beside its content."""
+        return self._quotas.entry_bytes + self.path_bytes(names)
+
+    def _charge(self, content: int, files: int, entry: int, folders: int = 0) -> None:
         quotas = self._quotas
-        charges = (quotas.content, content), (quotas.files, files), (quotas.snapshot, content + entry)
+        charges = [(quotas.content, content), (quotas.files, files), (quotas.folders, folders)]
+        charges.append((quotas.snapshot, content + entry))
         if any(more > 0 and q.limit is not None and q.used + more > q.limit for q, more in charges):
             raise NoRoom
         for quota, more in charges:
@@ -134,6 +183,8 @@ class Room:
             if stat.S_ISREG(found.status.st_mode):
                 self._quotas.files.used += 1
                 self._quotas.content.used += found.status.st_size
+            elif stat.S_ISDIR(found.status.st_mode):
+                self._quotas.folders.used += 1
 
 
 class MountTable:

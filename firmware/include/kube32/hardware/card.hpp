@@ -7,8 +7,10 @@
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/bytes.hpp"
 #include "kube32/hardware/slow_calls.hpp"
+#include "kube32/wasm/files.hpp"
 
 #include <string>
+#include <vector>
 
 namespace kube32::hardware {
 
@@ -22,6 +24,8 @@ class CardSlot {
     virtual State mount() = 0;
     virtual void unmount() = 0;
     virtual bool responds() = 0;
+    // False if it fails.
+    virtual bool measure(wasm::VolumeSpace &into) const = 0;
     // For a card that is not FAT: spells an absolute path as FAT would find it. False if FAT refuses a name.
     virtual bool apply_fat_names(std::string &) const { return true; }
 
@@ -48,22 +52,26 @@ class Card {
     // Writes into an existing file and returns the position after the data. A gap is filled with zeros.
     virtual async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data,
                                        bool is_durable = true) = 0;
-    // Creates or empties a file.
+    // Creates or empties a file. Until `sync` or `close`, this is a rewrite of what the file had.
     virtual async::Task<int32_t> create(std::string_view path) = 0;
-    // Makes what `create` and `write` did to a file durable. Only flash needs it; elsewhere `is_durable`
-    // does.
-    virtual int32_t sync(std::string_view) { return 0; }
+    // Makes what `create` and `write` did to a file durable, unless the last write of a rewrite found no
+    // space. On a microSD card, `is_durable` has done that already.
+    virtual int32_t sync(std::string_view path) = 0;
+    // As `sync`, but it undoes such a failed rewrite.
+    virtual int32_t close(std::string_view path) = 0;
     // With its parents.
     virtual async::Task<int32_t> make_directory(std::string_view path) = 0;
     // A file or an empty directory; K32_ERR_EXIST for another directory.
     virtual async::Task<int32_t> remove(std::string_view path) = 0;
     async::Task<int32_t> remove_all(std::string path);
-    // Replaces a file at `to`.
+    // Replaces a file or an empty directory at `to`, which must be of the same kind. K32_ERR_EXIST for
+    // another directory.
     virtual async::Task<int32_t> rename(std::string_view from, std::string_view to) = 0;
     // `into` gets the first names after `after` that fit into `most` bytes, sorted, one in each line. Those
-    // of directories end with `mark`. Returns the number of bytes.
+    // of directories end with `mark`. A NUL stands for a line break in a name. Returns the number of bytes.
     virtual async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
                                       std::string &into) = 0;
+    virtual async::Task<int32_t> space(wasm::VolumeSpace &into) = 0;
 
     // Uploads share the temporary file `upload_path`.
     async::Turn upload;
@@ -92,18 +100,33 @@ class SlotCard final : public Card {
     async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data,
                                bool is_durable = true) override;
     async::Task<int32_t> create(std::string_view path) override;
+    int32_t sync(std::string_view path) override;
+    int32_t close(std::string_view path) override;
     async::Task<int32_t> make_directory(std::string_view path) override;
     async::Task<int32_t> remove(std::string_view path) override;
     async::Task<int32_t> rename(std::string_view from, std::string_view to) override;
     async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
                               std::string &into) override;
+    async::Task<int32_t> space(wasm::VolumeSpace &into) override;
 
   private:
     friend class CardJob;
+    // The old content of a small file waits in RAM, because a full card has no cluster for both versions.
+    struct Rewrite {
+        std::string path;
+        std::shared_ptr<CardJob> undo;
+        uint64_t begun_ms;
+        bool has_failed = false; // the last write
+    };
+    async::Task<std::shared_ptr<CardJob>> prepare_undo(std::string_view path);
+    async::Task<void> undo(std::shared_ptr<CardJob> job);
+    Rewrite *rewrite_of(std::string_view path);
+    void end_rewrites(std::string_view top);
     async::Task<int32_t> run(std::shared_ptr<CardJob> job, std::string *into = nullptr);
-    async::Task<void> watch(async::Loop &loop);
+    async::Task<void> watch();
     void note(CardSlot::State state);
 
+    async::Loop &loop_;
     SlowCalls &slow_;
     CardSlot &slot_;
     CardSlot::State state_ = CardSlot::State::empty;
@@ -115,6 +138,8 @@ class SlotCard final : public Card {
         int mode = 0;
         std::string path;
     } open_;
+    std::vector<Rewrite> rewrites_;
+    uint32_t running_undos_ = 0; // other jobs wait for them
     async::Tasks tasks_;
 };
 

@@ -34,11 +34,13 @@ class FlashCard : public Card {
     async::Task<int32_t> write(std::string_view path, uint32_t at, Bytes data, bool is_durable) override;
     async::Task<int32_t> create(std::string_view path) override;
     int32_t sync(std::string_view path) override;
+    int32_t close(std::string_view path) override;
     async::Task<int32_t> make_directory(std::string_view path) override;
     async::Task<int32_t> remove(std::string_view path) override;
     async::Task<int32_t> rename(std::string_view from, std::string_view to) override;
     async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
                               std::string &into) override;
+    async::Task<int32_t> space(wasm::VolumeSpace &into) override;
 
     // Erases a partition with foreign content. It leaves a usable volume alone.
     async::Task<int32_t> erase_foreign();

@@ -29,12 +29,16 @@ class FlashVolume {
     int32_t write(std::string_view path, uint32_t at, Bytes data);
     int32_t create(std::string_view path);
     int32_t sync(std::string_view path);
+    int32_t close(std::string_view path);
     int32_t make_directory(std::string_view path);
     int32_t remove(std::string_view path);
-    // Only for a temporary file: a power cut can lose `from`, and then leaves `to` unchanged.
-    int32_t rename(std::string_view from, std::string_view to);
+    // It moves at most `most_moves` entries of a directory. While `is_renaming`, call only `continue_rename`.
+    int32_t rename(std::string_view from, std::string_view to, size_t most_moves = SIZE_MAX);
+    bool is_renaming() const;
+    int32_t continue_rename(size_t most_moves = SIZE_MAX);
     int32_t list(std::string_view path, std::string_view after, char mark, size_t most,
                  std::string &into) const;
+    uint32_t free_bytes() const;
 
     // Adds `step` to the age of every draft, and publishes those that have reached `limit`.
     void age_drafts(uint32_t step, uint32_t limit);
@@ -51,11 +55,18 @@ class FlashVolume {
         Entry entry;
         uint32_t replaced_blocks = 0; // of the stored version, if the file was truncated
         uint32_t age = 0;
+        bool is_rewrite = false; // it replaces a stored version that is not empty
+        bool has_failed = false; // the last write of that rewrite found no space
     };
 
     bool load(std::string_view key, Entry &into) const;
     int32_t find(std::string_view path, Entry &into) const;
     int32_t copy(const Entry &entry, uint32_t at, uint32_t end, std::string &into) const;
+    Draft *find_draft(std::string_view key);
+    int32_t publish(const Draft &draft);
+    int32_t write_draft(std::string_view path, uint32_t at, Bytes data);
+    int32_t check_rename(std::string_view from_key, std::string_view to_key);
+    std::string any_key_below(std::string_view from_key, std::string_view to_key) const;
     Draft &draft_of(std::string_view path);
     void drop_draft(std::string_view key);
     int32_t check_new(std::string_view path);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "kube32/base/bytes.hpp"
+#include "kube32/generated/abi.hpp"
 
 #include <memory>
 #include <string>
@@ -20,10 +21,23 @@ class File {
     virtual int32_t read(uint32_t at, MutableBytes into) = 0;
     // Writes everything, or nothing and gives an error. What lies between the end and `at` becomes zeros.
     virtual int32_t write(uint32_t at, Bytes data) = 0;
+    // Begins a rewrite: the old content returns if the file is closed after a write that found no space.
     virtual int32_t truncate() = 0;
+    // Gives up that old content, unless the last write has failed.
+    virtual void end_rewrite() {}
 };
 
 enum class FileKind : uint8_t { none, file, directory };
+
+// In bytes, as k32_fs_space stores them.
+struct VolumeSpace {
+    uint64_t total = 0, free = 0;
+    bool is_nearly_full() const { return (total - free) * 100 >= total * abi::file_full_percent; }
+    void store(uint8_t *out) const {
+        store_le<uint64_t>(out, total);
+        store_le<uint64_t>(out + sizeof total, free);
+    }
+};
 
 // Files of a node. Paths are names with / between them; the volume itself is "".
 class Volume {
@@ -35,7 +49,18 @@ class Volume {
     virtual int32_t remove(std::string_view path) = 0;             // a file or an empty directory
     // The names in a directory, in any order; those of directories end with a /.
     virtual int32_t list(std::string_view path, std::vector<std::string> &names) = 0;
+    // The caller has checked the kinds of the paths, and that the parent of the new one is a directory.
+    virtual int32_t make_directory(std::string_view) { return abi::K32_ERR_PERM; }
+    virtual int32_t rename(std::string_view, std::string_view) { return abi::K32_ERR_PERM; }
+    virtual VolumeSpace space() { return {}; }
 };
+
+// Whether `path` is `top` or below it.
+bool is_within(std::string_view path, std::string_view top);
+// The directory that a path is in.
+std::string_view parent_path(std::string_view path);
+// Changes a path that is within `from`, as a rename to `to` does.
+void follow_rename(std::string &path, std::string_view from, std::string_view to);
 
 // A volume in a container, at an absolute path.
 struct Mount {
@@ -45,6 +70,7 @@ struct Mount {
     bool claim = false; // a PersistentVolumeClaim's
     // Instead of a volume: a directory of the node's storage (PodServices::call_storage).
     std::string directory = {};
+    mutable bool is_reported_full = false;
 };
 
 // The open files of one container, by descriptor: the lowest free number from 0. Paths are absolute.
@@ -55,15 +81,20 @@ class FileTable {
 
     // Where the pod's first claim is mounted; nullptr if it has none.
     const std::string *claim() const;
-    int32_t open(std::string_view path, uint32_t flags);
+    int32_t open(std::string_view path, uint32_t flags, uint32_t now_ms = 0);
     int32_t read(uint32_t descriptor, MutableBytes into);
-    int32_t write(uint32_t descriptor, Bytes data);
+    int32_t write(uint32_t descriptor, Bytes data, uint32_t now_ms = 0);
     int32_t seek(uint32_t descriptor, int32_t offset, uint32_t origin);
     int32_t size(uint32_t descriptor);
     int32_t close(uint32_t descriptor);
     int32_t remove(std::string_view path);
     // The names in a directory in order.
     int32_t list(std::string_view path, std::vector<std::string> &names);
+    int32_t stat(std::string_view path, uint32_t &size) const;
+    int32_t rename(std::string_view from, std::string_view to);
+    int32_t make_directory(std::string_view path) const;
+    int32_t unlink(std::string_view path);
+    int32_t space(std::string_view path, VolumeSpace &into) const;
 
     // Calls `found` with the text of each open file, which keeps the pod from moving.
     template <class Found> void blockers(Found found) const {
@@ -80,10 +111,12 @@ class FileTable {
 
         std::unique_ptr<File> file;
         std::string path; // as the pod gave it
-        const Volume *volume;
+        const Mount *mount;
         std::string place; // in the volume
         uint32_t flags;
         uint32_t position;
+        uint32_t opened_ms = 0;
+        bool is_removed = false;
     };
     struct Place {
         const Mount *mount = nullptr;
@@ -93,6 +126,13 @@ class FileTable {
     int32_t check_open(std::string_view path, uint32_t flags) const;
     // 0 if what was found may be opened, or created.
     static int32_t check_access(const Mount &mount, FileKind found, uint32_t flags);
+    // 0 if something may be removed or created there.
+    static int32_t check_change(const Place &place);
+    // The checks of a rename: those of the paths, and then those of what is there.
+    static int32_t check_rename(const Place &from, const Place &to);
+    static int32_t check_replacement(FileKind source, FileKind target);
+    void note_removal(const Volume *volume, std::string_view place);
+    void note_rename(const Volume *volume, std::string_view from, std::string_view to);
     // Returns the descriptor.
     int32_t add(Open opened);
     Open *find(uint32_t descriptor);

@@ -10,7 +10,7 @@ namespace kube32::wasm {
 
 class MemoryVolume final : public Volume {
   public:
-    // It takes `most_bytes` of content, in so many files.
+    // It takes `most_bytes` of content, in so many files. Directories have the same limit.
     explicit MemoryVolume(uint64_t most_bytes = ~uint64_t(0), size_t most_files = ~size_t(0))
         : most_bytes_(most_bytes), most_files_(most_files) {}
 
@@ -28,6 +28,9 @@ class MemoryVolume final : public Volume {
     int32_t create(std::string_view path) override;
     int32_t remove(std::string_view path) override;
     int32_t list(std::string_view path, std::vector<std::string> &names) override;
+    int32_t make_directory(std::string_view path) override;
+    int32_t rename(std::string_view from, std::string_view to) override;
+    VolumeSpace space() override;
 
     // Puts a file there, with the directories that lead to it. A path that ends with / is a directory.
     void put(std::string_view path, std::string_view content);

@@ -122,8 +122,10 @@ class PodServices {
     // The result of a call to a device that the node has; nothing if the call must wait.
     virtual std::optional<int32_t> call_device(const DeviceCall &) { return abi::K32_ERR_NODEV; }
     // Whether a file, asset or blob function is for the node's storage. Then it has begun, and the call must
-    // wait as for a device. The second argument is its checked path, if it has one.
-    virtual bool call_storage(const DeviceCall &, std::string_view) { return false; }
+    // wait as for a device. The other arguments are its checked paths, if it has any.
+    virtual bool call_storage(const DeviceCall &, std::string_view, std::string_view) { return false; }
+    // A write has found the volume of this mount nine tenths full.
+    virtual void note_nearly_full(const Mount &) {}
     // Looked at every some thousand loop heads and calls: deadline or interrupted end the call, paused lets
     // others run first.
     virtual Trap poll() = 0;

@@ -322,6 +322,7 @@ struct esp_vfs_fat_mount_config_t {
 esp_err_t esp_vfs_fat_sdspi_mount(const char *path, const sdmmc_host_t *host,
                                   const sdspi_device_config_t *device,
                                   const esp_vfs_fat_mount_config_t *options, sdmmc_card_t **card);
+esp_err_t esp_vfs_fat_info(const char *path, uint64_t *total_bytes, uint64_t *free_bytes);
 esp_err_t esp_vfs_fat_sdcard_unmount(const char *path, sdmmc_card_t *card);
 
 // --- esp_lcd_panel_io.h

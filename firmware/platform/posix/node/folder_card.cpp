@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <strings.h>
+#include <sys/statvfs.h>
 
 #include <algorithm>
 
@@ -34,6 +35,15 @@ void match_case(const std::string &folder, std::string &name) {
 }
 
 } // namespace
+
+bool FolderCard::measure(wasm::VolumeSpace &into) const {
+    struct statvfs64 disk{};
+    if (statvfs64(root(), &disk) != 0) {
+        return false;
+    }
+    into = {(disk.f_blocks - disk.f_bfree + disk.f_bavail) * disk.f_frsize, disk.f_bavail * disk.f_frsize};
+    return true;
+}
 
 // A file that exists under the exact name stays reachable, whatever its name is.
 bool FolderCard::apply_fat_names(std::string &path) const {

@@ -21,6 +21,7 @@ class FolderCard final : hardware::CardSlot, hardware::SlowCalls {
     State mount() override { return responds() ? State::mounted : State::empty; }
     void unmount() override {}
     bool responds() override { return access(root(), F_OK) == 0; }
+    bool measure(wasm::VolumeSpace &into) const override;
     bool apply_fat_names(std::string &path) const override;
 
     void start(hardware::SlowJob &job) override {

@@ -107,6 +107,8 @@ class StorageRequest {
                     words(text::answers::body_incomplete, "the upload stalled or was interrupted")};
         case abi::K32_ERR_NOENT:
             return {"NotFound", words(text::storage::missing, path_, node_.facts.name)};
+        case abi::K32_ERR_INVAL:
+            return {"BadRequest", words(text::card::fat_name, path_)};
         case abi::K32_ERR_ISDIR:
             return {"Conflict", words(text::storage::folder, path_)};
         case abi::K32_ERR_EXIST:
@@ -151,8 +153,7 @@ class StorageRequest {
         co_return std::min<int32_t>(end, 0);
     }
 
-    // Streamed, because a directory may have more names than the node has memory. Plain names need no
-    // escapes.
+    // Streamed, because a directory may have more names than the node has memory.
     async::Task<void> list() {
         hardware::CardListing entries(card_, stored_);
         exchange_.begin(200);
@@ -168,12 +169,17 @@ class StorageRequest {
             }
             const std::string path = stored_ + "/" + entries.name;
             const int32_t size = co_await card_.size(path);
-            if (storage::is_plain_path(entries.name) && (size >= 0 || entries.is_directory)) {
-                text.append(std::exchange(separator, ",")).append("{\"name\":\"").append(entries.name);
-                text += size < 0 ? "\",\"dir\":true}" : "\",\"size\":" + decimal(size) + "}";
+            const bool can_address = storage::is_for_volumes(path_ + "/")
+                                         ? is_utf8(entries.name)
+                                         : storage::is_plain_path(entries.name);
+            if (can_address && (size >= 0 || entries.is_directory)) {
+                JsonText name;
+                name.json.string(entries.name);
+                text.append(std::exchange(separator, ",")).append("{\"name\":").append(name.take());
+                text += size < 0 ? ",\"dir\":true}" : ",\"size\":" + decimal(size) + "}";
                 co_await exchange_.write(as_bytes(text));
                 text.clear();
-            } else if (!storage::is_plain_path(entries.name) && !path_.empty()) { // the root has uploads
+            } else if (!can_address && !path_.empty()) { // the root has uploads
                 omitted++;
             }
         }
@@ -209,9 +215,11 @@ async::Task<void> Endpoints::card_files(net::Exchange &exchange, bool is_claim, 
     const bool is_foreign = card.is_flash() && !card.is_mounted();
     const bool erases = !is_claim && path.empty() && method == "DELETE" &&
                         after_last(exchange.request.target, '?') == "erase=true";
-    const bool is_valid = is_claim ? storage::is_plain_path(whole) && !contains(whole, "/")
-                          : path.empty()
-                              ? method == "GET" || erases
+    const bool is_for_volumes = !is_claim && storage::is_for_volumes(path);
+    const bool is_valid = is_claim       ? storage::is_plain_path(whole) && !contains(whole, "/")
+                          : path.empty() ? method == "GET" || erases
+                          : is_for_volumes
+                              ? storage::is_volume_path(path)
                               : storage::is_plain_path(path) && whole.size() <= abi::file_path_bytes;
     std::pair<const char *, std::string> why;
     if (!WordList(is_claim ? "DELETE" : "GET PUT DELETE").has(method)) {
@@ -226,8 +234,10 @@ async::Task<void> Endpoints::card_files(net::Exchange &exchange, bool is_claim, 
     } else if (!card.is_mounted() && !erases) {
         why = {"ServiceUnavailable", words(text::storage::none, node_.facts.name)};
     } else if (!is_valid) {
-        why = {"BadRequest", words(text::storage::path, first_chars(is_utf8(whole) ? whole : escaped, 200),
-                                   unsigned(abi::file_path_bytes))};
+        why = {"BadRequest",
+               words(is_for_volumes ? text::storage::volume_path : text::storage::path,
+                     first_chars(is_utf8(whole) ? whole : escaped, 200),
+                     unsigned(is_for_volumes ? abi::storage_path_bytes : abi::file_path_bytes))};
     } else if (!is_claim && is_journal_path(path)) {
         why = {"Forbidden", words(text::card::journal_path, path)};
     } else {

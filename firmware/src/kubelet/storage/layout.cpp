@@ -3,6 +3,7 @@
 
 #include "kube32/formats/sha256.hpp"
 #include "kube32/formats/strings.hpp"
+#include "kube32/formats/utf8.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_card.hpp"
@@ -45,6 +46,18 @@ bool is_plain_path(std::string_view path) {
         is_plain = !std::string_view("..").starts_with(consume_until(path, '/'));
     }
     return is_plain;
+}
+
+bool is_for_volumes(std::string_view path) {
+    return path.starts_with("volumes/") || path.starts_with("replaced/");
+}
+
+bool is_volume_path(std::string_view path) {
+    bool is_valid = path.size() <= abi::storage_path_bytes && is_utf8(path) && path.find('\0') == path.npos;
+    while (is_valid && !path.empty()) {
+        is_valid = !std::string_view("..").starts_with(consume_until(path, '/'));
+    }
+    return is_valid;
 }
 
 std::string_view bundle_name(std::string_view image) {

@@ -12,6 +12,10 @@ namespace kube32::kubelet::storage {
 // Whether it consists of names of letters, digits, ".", "_" and "-", other than "." and "..", with "/"
 // between.
 bool is_plain_path(std::string_view path);
+// Whether a path of the storage API is below the directory of PVCs, or of the files that deploy sets aside.
+bool is_for_volumes(std::string_view path);
+// Such a path may have every name that a pod can create.
+bool is_volume_path(std::string_view path);
 // The name of an image's directory of assets: the last part of the image's name, without its tag.
 std::string_view bundle_name(std::string_view image);
 // For an error of the card.

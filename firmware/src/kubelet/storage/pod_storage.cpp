@@ -14,11 +14,22 @@ namespace {
 
 constexpr uint32_t changing_flags = K32_FS_O_WRONLY | K32_FS_O_RDWR | K32_FS_O_CREAT;
 
-std::string card_path(const wasm::FileTable::Place &place) {
+// Asking a microSD card for its free space takes a job, so a write does that once in so many bytes.
+constexpr uint32_t card_check_bytes = 32768;
+
+} // namespace
+
+std::string PodStorage::card_path(const Place &place) {
     return place.mount->directory + (place.path.empty() ? "" : "/") + place.path;
 }
 
-} // namespace
+// From a result of Card::size.
+wasm::FileKind PodStorage::kind_of(int32_t size) {
+    if (size >= 0) {
+        return wasm::FileKind::file;
+    }
+    return size == K32_ERR_ISDIR ? wasm::FileKind::directory : wasm::FileKind::none;
+}
 
 PodStorage::PodStorage(async::Loop &loop, hardware::Card &card, std::string_view image,
                        std::string blob_names)
@@ -30,34 +41,49 @@ PodStorage::PodStorage(async::Loop &loop, hardware::Card &card, std::string_view
 
 PodStorage::~PodStorage() {
     for (const std::string &path : written_) {
-        card_.sync(path);
+        card_.close(path);
     }
 }
 
 std::optional<async::Task<int32_t>> PodStorage::start(const wasm::DeviceCall &call, std::string_view path,
-                                                      wasm::PodHost &host) {
+                                                      std::string_view target, wasm::PodHost &host) {
     wasm::FileTable &files = host.services().files();
-    switch (call.function) {
-    case Function::k32_fs_open:
-    case Function::k32_fs_list:
-    case Function::k32_fs_remove:
-        if (const wasm::Mount *mount = files.resolve(path).mount;
-            mount == nullptr || mount->volume != nullptr) {
+    if (call.function == Function::k32_resp_asset) {
+        return respond_with_asset(host, std::string(path), call.arguments[2] == 0 ? 200 : call.arguments[2]);
+    }
+    Place place;
+    if (!path.empty()) {
+        place = files.resolve(path);
+        if (place.mount == nullptr || place.mount->volume != nullptr) {
             return std::nullopt;
         }
-        return call.function == Function::k32_fs_open ? open(files, std::string(path), call.arguments[2])
-                                                      : use_path(files, std::string(path), call);
+    }
+    switch (call.function) {
+    case Function::k32_fs_open:
+        return open(files, std::string(path), call.arguments[2]);
+    case Function::k32_fs_list:
+    case Function::k32_fs_list_after:
+        return list(card_path(place), call);
+    case Function::k32_fs_stat:
+    case Function::k32_fs_space:
+        return inspect(std::move(place), call);
+    case Function::k32_fs_remove:
+    case Function::k32_fs_unlink:
+        return remove(files, std::move(place), call.function == Function::k32_fs_unlink);
+    case Function::k32_fs_mkdir:
+        return make_directory(std::move(place));
+    case Function::k32_fs_rename:
+        return rename(files, std::move(place), files.resolve(target));
     case Function::k32_fs_read:
     case Function::k32_fs_write:
     case Function::k32_fs_seek:
     case Function::k32_fs_size:
     case Function::k32_fs_close:
-        if (const auto *file = files.find(call.arguments[0]); file == nullptr || file->volume != nullptr) {
+        if (const auto *file = files.find(call.arguments[0]);
+            file == nullptr || file->mount->volume != nullptr) {
             return std::nullopt;
         }
-        return use_descriptor(files, call);
-    case Function::k32_resp_asset:
-        return respond_with_asset(host, std::string(path), call.arguments[2] == 0 ? 200 : call.arguments[2]);
+        return use_descriptor(host.services(), call);
     case Function::k32_blob_open:
         return open_blob(call);
     default:
@@ -75,45 +101,23 @@ async::Task<int32_t> PodStorage::open(wasm::FileTable &files, std::string path, 
     if (size < 0 && size != K32_ERR_ISDIR && size != K32_ERR_NOENT) {
         co_return size;
     }
-    const auto kind = size >= 0               ? wasm::FileKind::file
-                      : size == K32_ERR_ISDIR ? wasm::FileKind::directory
-                                              : wasm::FileKind::none;
-    int32_t error = files.check_access(*place.mount, kind, flags);
+    int32_t error = files.check_access(*place.mount, kind_of(size), flags);
     if (error == 0 && flags & K32_FS_O_TRUNC && !(flags & (K32_FS_O_WRONLY | K32_FS_O_RDWR))) {
         error = K32_ERR_INVAL;
     }
     if (error == 0 && (size < 0 || flags & K32_FS_O_TRUNC)) {
         error = co_await card_.create(stored);
     }
-    if (error == 0 && card_.is_flash() && flags & changing_flags) {
+    if (error == 0 && flags & changing_flags) {
         written_.push_back(stored);
     }
     co_return error != 0 ? error
-                         : files.add({nullptr, std::move(path), nullptr, std::move(stored), flags, 0});
+                         : files.add({nullptr, std::move(path), place.mount, std::move(stored), flags, 0});
 }
 
-async::Task<int32_t> PodStorage::use_path(wasm::FileTable &files, std::string path, wasm::DeviceCall call) {
-    const wasm::FileTable::Place place = files.resolve(path);
-    path = card_path(place);
-    if (call.function == Function::k32_fs_list) {
-        std::string lines;
-        const int32_t bytes =
-            co_await card_.list(path, "", '/', std::min(call.arguments[3], file_piece_bytes), lines);
-        std::copy(lines.begin(), lines.end(), call.memory.bytes + call.arguments[2]);
-        co_return bytes;
-    }
-    if (place.mount->read_only) {
-        co_return K32_ERR_PERM;
-    }
-    if (place.path.empty() || files.is_open(nullptr, path)) {
-        co_return K32_ERR_INVAL;
-    }
-    const int32_t error = co_await card_.remove(path);
-    co_return error == K32_ERR_EXIST ? int32_t(K32_ERR_INVAL) : error;
-}
-
-async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::DeviceCall call) {
+async::Task<int32_t> PodStorage::use_descriptor(wasm::PodServices &services, wasm::DeviceCall call) {
     const uint32_t *a = call.arguments;
+    wasm::FileTable &files = services.files();
     wasm::FileTable::Open &file = *files.find(a[0]);
     int32_t result = 0;
     if (call.function == Function::k32_fs_close) {
@@ -121,6 +125,9 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
     }
     if (call.function == Function::k32_fs_size || call.function == Function::k32_fs_seek) {
         const bool seeks = call.function == Function::k32_fs_seek;
+        if (file.is_removed) {
+            co_return K32_ERR_NOENT;
+        }
         if (!seeks || a[2] == K32_SEEK_END) {
             result = co_await card_.size(file.place);
         }
@@ -130,6 +137,9 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
     const bool reads = call.function == Function::k32_fs_read;
     if ((file.flags & (K32_FS_O_WRONLY | K32_FS_O_RDWR)) == (reads ? K32_FS_O_WRONLY : K32_FS_O_RDONLY)) {
         co_return K32_ERR_BADF;
+    }
+    if (file.is_removed) {
+        co_return K32_ERR_NOENT;
     }
     if (reads) {
         result = co_await read(file.place, file.position, buffer);
@@ -141,6 +151,14 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::FileTable &files, wasm::De
                                       buffer);
         if (result > 0) {
             file.position = uint32_t(std::exchange(result, int32_t(buffer.size())));
+            const bool is_due = card_.is_flash() || file.position % card_check_bytes < buffer.size();
+            wasm::VolumeSpace space;
+            if (is_due && !file.mount->is_reported_full) {
+                const int32_t error = co_await card_.space(space);
+                if (error == 0 && space.is_nearly_full()) {
+                    services.note_nearly_full(*file.mount);
+                }
+            }
         }
     }
     co_return result;
@@ -150,8 +168,8 @@ int32_t PodStorage::close(wasm::FileTable &files, uint32_t descriptor) {
     const wasm::FileTable::Open &file = *files.find(descriptor);
     const auto written = std::find(written_.begin(), written_.end(), file.place);
     int32_t error = 0;
-    if (written != written_.end() && file.flags & changing_flags) {
-        error = card_.sync(file.place);
+    if (written != written_.end() && file.flags & changing_flags && !file.is_removed) {
+        error = card_.close(file.place);
         written_.erase(written);
     }
     files.close(descriptor);

@@ -17,14 +17,22 @@ class PodStorage {
 
     bool has_card() const { return card_.is_mounted() && !card_.is_flash(); }
     // The task that yields the call's result; nothing if the call is not about the card. The arguments of
-    // file and asset functions have been checked, and `path` is their path, if they have one.
+    // file and asset functions have been checked, and `path` and `target` are their paths, if they have any.
     std::optional<async::Task<int32_t>> start(const wasm::DeviceCall &call, std::string_view path,
-                                              wasm::PodHost &host);
+                                              std::string_view target, wasm::PodHost &host);
 
   private:
+    using Place = wasm::FileTable::Place;
+    static std::string card_path(const Place &place);
+    static wasm::FileKind kind_of(int32_t size);
+
     async::Task<int32_t> open(wasm::FileTable &files, std::string path, uint32_t flags);
-    async::Task<int32_t> use_path(wasm::FileTable &files, std::string path, wasm::DeviceCall call);
-    async::Task<int32_t> use_descriptor(wasm::FileTable &files, wasm::DeviceCall call);
+    async::Task<int32_t> inspect(Place place, wasm::DeviceCall call);
+    async::Task<int32_t> list(std::string path, wasm::DeviceCall call);
+    async::Task<int32_t> remove(wasm::FileTable &files, Place place, bool may_be_open);
+    async::Task<int32_t> make_directory(Place place);
+    async::Task<int32_t> rename(wasm::FileTable &files, Place from, Place to);
+    async::Task<int32_t> use_descriptor(wasm::PodServices &services, wasm::DeviceCall call);
     int32_t close(wasm::FileTable &files, uint32_t descriptor);
     async::Task<int32_t> read(const std::string &path, uint32_t at, MutableBytes into);
     async::Task<int32_t> open_blob(wasm::DeviceCall call);
@@ -37,7 +45,7 @@ class PodStorage {
     const std::string bundle_;
     std::string blob_names_;
     std::array<std::string, abi::K32_BLOB_MAX_OPEN> blobs_; // paths, by handle
-    std::vector<std::string> written_; // paths of the files in flash that are open for writing
+    std::vector<std::string> written_;                      // paths of the files that are open for writing
 };
 
 } // namespace kube32::kubelet

@@ -1,6 +1,7 @@
 // Devices of boards and blobs. A node without them says so.
 #include "host_call.hpp"
 
+#include "kube32/generated/names.hpp"
 #include "kube32/wasm/device_call.hpp"
 #include "kube32/wasm/grants.hpp"
 
@@ -81,6 +82,9 @@ uint64_t HostCall::k32_need() {
         }
         const std::string_view name = list.substr(0, list.find_first_of(between));
         list.remove_prefix(name.size());
+        if (name == names::need_directories) {
+            continue;
+        }
         const Grant grant = grant_named(name);
         if (grant == Grant::none) {
             return result(K32_ERR_INVAL);
@@ -92,8 +96,8 @@ uint64_t HostCall::k32_need() {
     return result(!all_granted ? int32_t(K32_ERR_PERM) : all_here ? 0 : int32_t(K32_ERR_NODEV));
 }
 
-bool HostCall::waits_for_storage(std::string_view place) {
-    const bool waits = services().call_storage(device_call(*this), place);
+bool HostCall::waits_for_storage(std::string_view place, std::string_view target) {
+    const bool waits = services().call_storage(device_call(*this), place, target);
     if (waits) {
         pause({Wish::Kind::device, 0, 0, {}});
     }

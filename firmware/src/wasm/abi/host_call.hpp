@@ -78,10 +78,11 @@ struct HostCall {
     uint64_t receive(bool waits, int32_t otherwise);
     // files
     int32_t path(uint32_t pointer, uint32_t length, bool root, std::string &found) const;
+    int32_t any_path(uint32_t pointer, uint32_t length, std::string &found) const;
     // device
     uint64_t device();
     // Pauses the call if the node's storage takes it. What the function returns then does not count.
-    bool waits_for_storage(std::string_view place = {});
+    bool waits_for_storage(std::string_view place = {}, std::string_view target = {});
     // wasi
     using StringList = std::optional<JoinedString> (PodServices::*)(uint32_t);
     std::pair<uint32_t, uint32_t> sizes_of(StringList list);

@@ -14,7 +14,7 @@ from kube32.conformance.scenarios.firmware import _tested_only
 from kube32.conformance.scenarios.placement import _CLAIM
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import annotation
+from kube32.formats.objects import Obj, annotation
 
 _BLOCK, _CAPACITY = CONSTANTS.flash_storage_block_bytes, CONSTANTS.flash_storage_bytes
 _VOLUMES = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
@@ -49,14 +49,14 @@ async def _expect_files(s: Session, folder: str, **contents: bytes) -> None:
         s.expect(f"content of {name}", (await _request(s, 200, "GET", f"{folder}/{name}")).data, content)
 
 
-async def _start(s: Session) -> tuple[Agent, str]:
-    """Returns an agent with a claim on the worker, and the claim's folder."""
+async def _start(s: Session, mount: Obj | None = None, volume: Obj | None = None) -> tuple[Agent, str]:
+    """Returns an agent with a claim on the worker, and the claim's folder. It may have a second volume."""
     await s.create("PersistentVolumeClaim", "data", spec=_CLAIM)
     pod = await agent.start(
         s,
         "agent",
-        _mounts(),
-        volumes=_VOLUMES,
+        _mounts(*filter(None, [mount])),
+        volumes=[*_VOLUMES, *filter(None, [volume])],
         nodeName=None,
         affinity=pods.on_nodes(s.namespace),
         tolerations=nodes.tolerations(s),
@@ -110,7 +110,7 @@ async def files(s: Session) -> None:
     await worker.start()
     path = s.path("Node", worker.name, f"proxy/storage{folder}")
     listed = await s.until("the node to respond", lambda: s.send("GET", path), lambda got: got.code == 200)
-    s.expect("names that the endpoint cannot serve", listed.body.get("omitted"), 1)
+    s.expect("a name with a space", {"name": "a b", "size": 0} in listed.body["entries"])
     gap = (bytes(_BLOCK - 1) + b"ab").ljust(3000, b"\0") + b"end"
     await _expect_files(s, folder, gap=gap, notes=b"never closed", ended=b"1", closed=b"2", flushed=b"3")
     await s.delete("Pod", "agent")

@@ -15,7 +15,7 @@ from aiohttp import web
 
 from kube32.contract import ABI, Limits, text
 from kube32.kubelet.endpoints.answers import Refusal, bad_request, json_answer, not_found
-from kube32.kubelet.inputs.storage import NodeStorage
+from kube32.kubelet.inputs.storage import NodeStorage, is_for_volumes
 from kube32.system import files
 
 _PIECE = 262144
@@ -42,7 +42,11 @@ class StorageEndpoint:
             message = text.storage.none(node=self._node)
             raise Refusal("ServiceUnavailable", message)
         path = unquote(rest)
-        place = await asyncio.to_thread(self._storage.place, path)
+        is_utf8 = unquote(rest, errors="surrogateescape") == path
+        place = await asyncio.to_thread(self._storage.place, path) if is_utf8 else None
+        if place is None and is_for_volumes(path):
+            limit = ABI.limits["storage_path_bytes"]
+            raise bad_request(text.storage.volume_path(path=(path if is_utf8 else rest)[:200], limit=limit))
         if place is None or (place == self._storage.root and verb != self._get):
             raise bad_request(text.storage.path(path=path[:200], limit=_PATH_BYTES))
         try:

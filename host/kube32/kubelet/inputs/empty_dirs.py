@@ -58,6 +58,7 @@ class _Volume:
     root: Path
     size: int = 0
     files: int = 0
+    folders: int = 0
     content_bytes: int = 0
     strange: list[str] = field(default_factory=list)
 
@@ -95,6 +96,7 @@ class EmptyDirs:
                 snapshot,
                 volume.root,
                 len(pack("FILES", [(_FILE, f"{volume.name}/", b"")])),
+                Quota(limits.pod_empty_dir_files, volume.folders),
             )
             for volume in volumes
         }
@@ -162,6 +164,7 @@ class EmptyDirs:
             volume.size += _entry_bytes(volume, found) + found.size
             volume.content_bytes += found.size
             volume.files += found.kind == _FILE
+            volume.folders += found.kind == _FOLDER
         return volume
 
     # --- into place ---

@@ -16,6 +16,8 @@ from kube32.system.names import child, join, long_path, shown
 
 _PART = re.compile(r"[A-Za-z0-9._-]+")
 _PATH_BYTES = ABI.limits["file_path_bytes"]
+# The folders of PVCs, and of the files that deploy sets aside. Their paths have any name that a pod can create.
+_FOR_VOLUMES = ("volumes/", "replaced/")
 _OLDER_CLAIMS = "claims"
 # No path from outside can have it, so that nobody sees or names what is not complete.
 _INCOMPLETE = "~"
@@ -47,7 +49,12 @@ class NodeStorage:
     def place(self, path: str) -> Path | None:
         """The file or folder that a path means, None if it cannot be one. "" is the root. Links do not lead outside."""
         parts = path.strip("/").split("/") if path.strip("/") else []
-        if len(path.encode()) > _PATH_BYTES or any(p in (".", "..") or not _PART.fullmatch(p) for p in parts):
+        if is_for_volumes(path):
+            is_valid = len(os.fsencode(path.strip("/"))) <= ABI.limits["storage_path_bytes"]
+            is_valid = is_valid and all(map(_is_volume_name, parts))
+        else:
+            is_valid = len(path.encode()) <= _PATH_BYTES and all(map(_is_plain_name, parts))
+        if not is_valid:
             return None
         found = join(self.root, parts)
         return found if found.resolve().is_relative_to(self.root.resolve()) else None
@@ -60,7 +67,7 @@ class NodeStorage:
         """What is in a folder, by name."""
         found: list[dict[str, object]] = []
         for entry in sorted(os.scandir(place), key=lambda e: shown(e.name)):
-            if not _PART.fullmatch(name := shown(entry.name)):
+            if not self._can_address(place, name := shown(entry.name)):
                 continue
             if entry.is_dir():
                 found.append({"name": name, "dir": True})
@@ -72,7 +79,12 @@ class NodeStorage:
     def omitted(self, place: Path) -> int:
         """How many names of a folder below the root `entries` leaves out, because no path can address them."""
         names = [] if place == self.root else [shown(entry.name) for entry in place.iterdir()]
-        return sum(not (_PART.fullmatch(name) or _LEFT.fullmatch(name)) for name in names)
+        return sum(not (self._can_address(place, name) or _LEFT.fullmatch(name)) for name in names)
+
+    def _can_address(self, folder: Path, name: str) -> bool:
+        if any(folder.is_relative_to(self.root / top) for top in _FOR_VOLUMES):
+            return _is_volume_name(name)
+        return _is_plain_name(name)
 
     def beside(self, place: Path) -> Path:
         """A name for a file that will be moved to `place` when it is complete. Makes the folders on the way."""
@@ -103,6 +115,20 @@ class NodeStorage:
         """The folder with the files of an image, there or not: images/NAME, by the last part of the image's name."""
         name = image.partition("@")[0].rpartition("/")[2].partition(":")[0]
         return child(self.images, name if _PART.fullmatch(name) and name not in (".", "..") else _INCOMPLETE)
+
+
+def is_for_volumes(path: str) -> bool:
+    """Whether a path of the storage API may have other than plain names."""
+    return path.strip("/").startswith(_FOR_VOLUMES)
+
+
+def _is_plain_name(name: str) -> bool:
+    return name not in (".", "..") and bool(_PART.fullmatch(name))
+
+
+def _is_volume_name(name: str) -> bool:
+    is_text = not any(letter == "\0" or "\ud800" <= letter <= "\udfff" for letter in name)
+    return is_text and name not in ("", ".", "..") and not _LEFT.fullmatch(name)
 
 
 def stored_name(image: str) -> str:

@@ -1,31 +1,43 @@
 """Logs where a container on a simulated board exceeds a limit of the physical board. Nothing is refused."""
 
+import stat
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from kube32.contract import CONSTANTS, NAMES
+from kube32.formats import _fat_names
 from kube32.formats._flash_storage import bytes_needed
 from kube32.formats.footprint import allocatable_bytes
 from kube32.kubelet.calls.buckets import TokenBucket
+from kube32.system import confined
 from kube32.wasm import Mount
 
 if TYPE_CHECKING:
     from kube32.formats._board_limits import BoardLimits  # slow to import
 
-_PVC_DIRECTORIES = 3
-
 
 class LimitWarnings:
-    """The UsageObserver of one run of a container. It logs each limit once."""
+    """The UsageObserver of one run of a container. It logs each limit once. `storage` has all the node's files."""
 
-    def __init__(self, board: "BoardLimits", log: Callable[[str], None], *, has_memory_limit: bool) -> None:
+    def __init__(
+        self,
+        board: "BoardLimits",
+        log: Callable[[str], None],
+        *,
+        has_memory_limit: bool,
+        storage: Path | None,
+    ) -> None:
+        self._storage = storage
         self._board = board
         self._limits = board.limits
         self._log = log
         self._has_memory_limit = has_memory_limit
         self._bucket = TokenBucket(board.limits.pod_publish_per_s, board.limits.pod_publish_burst)
         self._logged: set[str] = set()
+        self._checked_path: tuple[str, ...] = ()
 
     def published(self, topic: str, size: int) -> None:
         limits = self._limits
@@ -63,16 +75,47 @@ class LimitWarnings:
         """Follows the growth of a volume."""
         if mount.shared is not None:
             mount.on_growth = partial(self._empty_dir_grew, mount.path)
-        elif mount.claim and not self._board.has_card_slot:
-            mount.on_growth = partial(self._claim_grew, self._board.board.flash_storage_bytes)
+        elif mount.claim and self._board.has_card_slot:
+            mount.on_change = partial(self._check_card_name, mount.source)
+        elif (
+            mount.claim and self._board.board.flash_storage_bytes
+        ):  # the planner warns of a board without any
+            mount.on_change = self._check_flash
+            mount.measure = self._flash_space
 
-    def _claim_grew(self, capacity: int, size: int, files: int) -> None:
-        """The planner warns of a board without any storage."""
-        taken = bytes_needed([size, *[0] * (files - 1 + _PVC_DIRECTORIES)])  # an upper bound
-        if 0 < capacity < taken:
-            self._warn(
-                f"stores {capacity} bytes of files", f"those of this pod take up to {taken}; delete old data"
-            )
+    def _flash_used(self) -> int:
+        """By the files of all pods. It stops counting beyond the capacity."""
+        used = bytes_needed([0])
+        for found in confined.walk(self._storage, ignore_errors=True) if self._storage else ():
+            used += bytes_needed([found.status.st_size if stat.S_ISREG(found.status.st_mode) else 0])
+            if used > self._board.board.flash_storage_bytes:
+                break
+        return used
+
+    def _flash_space(self) -> tuple[int, int]:
+        capacity = self._board.board.flash_storage_bytes
+        return capacity, max(capacity - self._flash_used(), 0)
+
+    def _check_flash(self, _: tuple[str, ...]) -> None:
+        capacity = self._board.board.flash_storage_bytes
+        limit = f"stores {capacity} bytes of files"
+        if limit not in self._logged and self._flash_used() > capacity:
+            self._warn(limit, "those of all its pods together take more; delete old data")
+
+    def _check_card_name(self, root: Path, path: tuple[str, ...]) -> None:
+        if not path or path == self._checked_path:
+            return
+        self._checked_path, name = path, path[-1]
+        if not _fat_names.is_valid(name):
+            self._warn("keeps files on a FAT card", f"would refuse the name {name!r}; {_fat_names.ADVICE}")
+            return
+        with suppress(OSError):
+            for other, _ in confined.entries(root, path[:-1]):
+                if other != name and _fat_names.folded(other) == _fat_names.folded(name):
+                    self._warn(
+                        "ignores the case of file names, and dots and spaces at their end",
+                        f"would take {name!r} and {other!r} for one file; rename one",
+                    )
 
     def _empty_dir_grew(self, path: str, size: int, files: int) -> None:
         limits = self._limits

@@ -116,7 +116,7 @@ class Starter:
             unix_ms=node.unix_ms,
             env={},
             channels=node.channels.attach(context.key[0]),
-            files=FileTable(node.limits),
+            files=FileTable(node.limits, now_ms=clock.now_ms, on_nearly_full=self._fill_reporter()),
             publish=context.publisher,
             grants=grants_of(container, pod),
             call_service=self._call_service(),
@@ -133,8 +133,23 @@ class Starter:
             services.load_state = lambda: states.load(context.pod)
         if node.hardware and node.hardware.real_limits:
             has_limit = "memory" in ((container.get("resources") or {}).get("limits") or {})
-            services.usage = LimitWarnings(node.hardware.real_limits, log.write, has_memory_limit=has_limit)
+            services.usage = LimitWarnings(
+                node.hardware.real_limits,
+                log.write,
+                has_memory_limit=has_limit,
+                storage=None if node.storage is None else node.storage.root,
+            )
         return services
+
+    def _fill_reporter(self) -> Callable[[str], None]:
+        """For the pod's thread. It records the Event of a volume that is nearly full."""
+        loop = asyncio.get_running_loop()
+        record = partial(self._context.event, "VolumeNearlyFull", container=self._container().get("name"))
+
+        def report(path: str) -> None:
+            loop.call_soon_threadsafe(partial(record, path=path))
+
+        return report
 
     async def _surround_fresh(
         self, module: LoadedModule, services: HostServices

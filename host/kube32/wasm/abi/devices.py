@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from functools import partial
 
-from kube32.contract import ABI, AbiFunction
+from kube32.contract import ABI, NAMES, AbiFunction
 from kube32.formats.grants import grant_named
 from kube32.hardware.calls import Calls
 from kube32.wasm.abi.grants import DENIED, Firewall
@@ -66,7 +66,8 @@ def device_functions(
         if not memory.holds(devices, length):
             return _FAULT
         listed = memory.read(devices, min(length, _NEED_BYTES)).replace(b",", b" ").split()
-        names = {grant_named(name.decode("latin-1")) for name in listed}
+        words = {name.decode("latin-1") for name in listed} - {NAMES.need_directories}
+        names = set(map(grant_named, words))
         if length > _NEED_BYTES or None in names:
             return _INVAL
         if any(n not in services.grants for n in names):
