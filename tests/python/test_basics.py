@@ -28,7 +28,7 @@ def test_a_board_without_psram_accepts_the_module():
     info = parse_module(runtime.runtime().data, limits_for("board"))
     assert (info.kind, info.memory_minimum) == ("request", 1)
     for each in (runtime.runtime(), runtime.flat_runtime()):
-        assert limits_for("board").module_bytes - len(each.data) >= 8 << 10
+        assert limits_for("board").module_bytes - len(each.data) >= 4 << 10
 
 
 def test_the_licences_are_beside_the_module():

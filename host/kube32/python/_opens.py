@@ -19,7 +19,6 @@ class Open:
     path: str
     is_known: bool
     only_reads: bool
-    is_folder: bool = False
 
     @property
     def name(self) -> str:
@@ -49,7 +48,7 @@ def opens_of(function: str, call: Call) -> list[Open]:
         (each, True) if isinstance(each, str) else (_start_of(first), False) for each in call.get(0, "file")
     }
     reads = only_reads(call) and not is_folder
-    return [Open(call.place, call.text, *path, reads, is_folder) for path in sorted(paths)]
+    return [Open(call.place, call.text, *path, reads) for path in sorted(paths)]
 
 
 def _start_of(node: ast.expr | None) -> str:

@@ -2,12 +2,14 @@
 
 from collections.abc import Collection, Mapping
 
+from kube32.contract import ABI
 from kube32.python import _library, archive, runtime
 
 FILESYSTEM, LOCAL_TIME = "_filesystem.py", "_local_time.py"
 LOCAL_TIME_WORDS = frozenset({"localtime", "mktime", "strftime"})
 _ENABLED = "# deploy may enable: "
 _OS = "os/__init__.py"
+_FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
 
 def _variant(path: str, **values: object) -> dict[str, bytes]:
@@ -26,7 +28,7 @@ def for_zone(table: str) -> dict[str, bytes]:
 
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
     """The modules behind `open` and `os`, and the data files, for a pod without volumes of its own."""
-    found = filesystem(files, ("/python",), "") | _variant(_OS) | _plain("_folders.py", "_files.py")
+    found = filesystem(files, ("/python",), "") | _variant(_OS) | _plain(*_FILE_PARTS)
     if files:
         found |= _plain("_data_file.py") | {archive._DATA: b"".join(files.values())}
     return found
@@ -38,10 +40,11 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
     for name, content in files.items():
         index[name] = (start, len(content))
         start += len(content)
-    return _variant(FILESYSTEM, DATA=index, MOUNTS=tuple(mounts), ROOT=root)
+    rewrite_bytes = ABI.limits["file_rewrite_bytes"]
+    return _variant(FILESYSTEM, DATA=index, MOUNTS=tuple(mounts), ROOT=root, REWRITE_BYTES=rewrite_bytes)
 
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
     """Estimates what the added modules take beside the usual library: twice their code."""
-    loaded = [FILESYSTEM, LOCAL_TIME, "_data_file.py", *["_folders.py"] * (_OS in library)]
+    loaded = [FILESYSTEM, LOCAL_TIME, "_data_file.py", *["_folders.py", "_volume.py"] * (_OS in library)]
     return sum(2 * len(added.get(path, b"")) for path in loaded)

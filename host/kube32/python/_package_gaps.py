@@ -13,7 +13,7 @@ from kube32.sdk import _loader
 
 # The files that define the names of the built-in modules which are smaller than a board's.
 _PARTIAL = {
-    "os": ("os/__init__.py", "_files.py"),
+    "os": ("os/__init__.py", "_files.py", "_folders.py"),
     "os.path": ("os/path.py",),
     "time": ("time.py",),
     "esp": ("esp.py",),

@@ -8,7 +8,7 @@ from typing import Any
 
 import wasmtime
 
-from kube32.contract import NAMES, limits_for
+from kube32.contract import ABI, NAMES, limits_for
 from kube32.formats.wasm_module import parse_module
 from kube32.sdk.errors import SdkError
 from kube32.wasm._constants import lowered
@@ -43,14 +43,19 @@ def load(runtime: bytes, cache: Path | None = None) -> tuple[Any, Any]:
 
 
 class Instance:
-    """The runtime with the given host functions. A call of any other traps."""
+    """The runtime with the given host functions. A call of any other traps.
+
+    By default, `k32_need` reports whether they include the functions for directories.
+    """
 
     def __init__(self, loaded: tuple[Any, Any], functions: Mapping[str, Callable[..., int | None]]) -> None:
         engine, module = loaded
         self._store, linker = wasmtime.Store(engine), wasmtime.Linker(engine)
+        answer = 0 if "k32_fs_stat" in functions else ABI.errors["K32_ERR_INVAL"]
+        linked = {"k32_need": lambda *_: answer, **functions}
         for each in module.imports:
-            if each.name in functions:
-                linker.define_func(each.module, each.name, each.type, functions[each.name])
+            if each.name in linked:
+                linker.define_func(each.module, each.name, each.type, linked[each.name])
         linker.define_unknown_imports_as_traps(module)
         self._exports = linker.instantiate(self._store, module).exports(self._store)
         self._memory = self._exports["memory"]

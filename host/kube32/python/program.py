@@ -214,7 +214,8 @@ def _optional_modules(program: Program, references: dict[str, References]) -> di
     if settings.zone_table and (is_app or words & _optional.LOCAL_TIME_WORDS):
         added |= _optional.for_zone(settings.zone_table)
     may_read_data = settings.files and (is_app or program.needs.opens)
-    if may_read_data or (settings.storage and is_app):
+    has_root_folder = is_app and (settings.storage or "chdir" in words)
+    if may_read_data or has_root_folder:
         added |= _optional.for_files(settings.files)
     own = set(map(_library.module_name, program.modules))
     return {path: code for path, code in added.items() if _library.module_name(path) not in own}

@@ -1,59 +1,86 @@
 """The less common functions of `os`."""
 
-import os
+import _k32
+import _volume
 
-_INTENT = ".renaming"  # in the PVC
+_COPY = ".k32copy"
+_BLOCK_BYTES = 512
 
 
 def rename(old: str, new: str) -> None:
-    """The pod ABI cannot rename, so this copies. The intent is recorded first, and `import os` completes it."""
-    open(old).close()
-    if _is_same_file(old, new):
-        return
     try:
-        with open(_INTENT, "w") as intent:
-            intent.write(f"{old}\n{new}\n")
+        _k32.fs_rename(old, new)
     except OSError as error:
-        if error.errno == 28:  # ENOSPC
+        is_other_volume = error.errno == 18  # EXDEV
+        if not is_other_volume or _volume.kind_of(old) != _volume.FILE:
             raise
-        _move(old, new)  # without a PVC, no file survives a power cut
-    else:
-        finish_renaming()
+        with open(old, "rb", -2) as source:  # see streams.c
+            store(source, new)
+        _k32.fs_unlink(old)
 
 
-def finish_renaming() -> None:
-    with open(_INTENT) as intent:
-        lines = intent.read().split("\n")
+def store(source: object, place: str) -> None:
+    """What is at `place` stays until the copy is complete."""
+    copy = place[: place.rfind("/") + 1] + _COPY
     try:
-        if len(lines) == 3:
-            _move(lines[0], lines[1])
-    finally:
-        os.remove(_INTENT)
+        with open(copy, "wb", -2) as target:
+            while chunk := source.read(_BLOCK_BYTES):
+                target.write(chunk)
+        _k32.fs_rename(copy, place)
+    except Exception:
+        if _volume.kind_of(copy):
+            _k32.fs_unlink(copy)
+        raise
 
 
-def _is_same_file(old: str, new: str) -> bool:
-    """A file in the PVC has a relative and an absolute path."""
-    first, second = [[part for part in path.split("/") if part not in ("", ".")] for path in (old, new)]
-    if (
-        (old[:1] == "/") != (new[:1] == "/")
-        and first[-1:] == second[-1:]
-        and "tmp" not in first[:1] + second[:1]
-    ):
-        raise OSError(22, "rename() takes two relative or two absolute paths")
-    return first == second
+def mkdir(path: str) -> None:
+    _k32.fs_mkdir(path)
 
 
-def _move(old: str, new: str) -> None:
-    with open(old, "rb") as source, open(new, "wb") as target:
-        while chunk := source.read(512):
-            target.write(chunk)
-    os.remove(old)
+def rmdir(path: str) -> None:
+    import os
+
+    if os.stat(path)[0] != _volume.FOLDER:
+        raise OSError(20, path)  # ENOTDIR
+    os.remove(path)
 
 
 def ilistdir(path: str = "") -> object:
-    for name in os.listdir(path):
-        facts = os.stat(f"{path.rstrip('/')}/{name}" if path else name)
-        yield name, facts[0], 0, facts[6]
+    return described(path, _volume.names(path))
+
+
+def described(path: str, names: object) -> object:
+    """The entries of `ilistdir` for these names in a folder."""
+    import os
+
+    folder = path and path.rstrip("/") + "/"
+    for name in names:
+        if name.endswith("/"):
+            yield name[:-1], _volume.FOLDER, 0, 0
+        else:
+            yield name, _volume.FILE, 0, os.stat(folder + name)[6]
+
+
+def statvfs(path: str) -> tuple[int, ...]:
+    """The root folder stands for the PVC."""
+    space = bytearray(16)
+    _k32.fs_space("" if path == "/" else path, space)
+    total = int.from_bytes(space[:8], "little") // _BLOCK_BYTES
+    free = int.from_bytes(space[8:], "little") // _BLOCK_BYTES
+    return _BLOCK_BYTES, _BLOCK_BYTES, total, free, free, 0, 0, 0, 0, 96
+
+
+def sync() -> None:
+    for descriptor in range(4):
+        try:
+            _k32.fs_write(descriptor, b"")
+        except OSError as error:
+            if error.errno not in (2, 9):  # it is removed, or not open for writing
+                raise
+
+
+def getcwd() -> str:
+    return "/"
 
 
 def uname() -> tuple[str, ...]:

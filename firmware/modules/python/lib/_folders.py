@@ -1,97 +1,169 @@
-"""The functions of `os` for a project with `storage` or `files`. An empty file logs-.- stands for the folder logs."""
+"""The functions of `os` for a project with `storage` or `files`. An empty file logs-.- marks the flat folder logs."""
 
 import _filesystem as _fs
 import _k32
+import _volume
 
 
-def _listed(place: str) -> list[str] | None:
-    names = bytearray(4096)
-    try:
-        return str(memoryview(names)[: _k32.fs_list(place, names)], "utf-8").split("\n")[:-1]
-    except OSError as error:
-        if error.errno not in (2, 22):  # ENOENT, EINVAL
-            raise
-    return None
+def _find(name: str) -> tuple[str, int]:
+    """The node's path, and the kind of what is stored there, or 0."""
+    if not (_fs.ROOT or name.startswith("/")):
+        return "", 0
+    place = _fs.place_of(name).rstrip("/")
+    return place, _volume.kind_of(place)
 
 
-def _below(folder: str, paths: object, slash: str) -> list[str]:
-    prefix = folder and folder + slash
-    return [path[len(prefix) :].split(slash)[0] for path in paths if path.startswith(prefix)]
+def _is_flat(name: str, place: str) -> bool:
+    return bool(place and name) and not name.startswith("/") and _fs.is_flat(place)
 
 
-def _entries(name: str) -> list[str]:
-    """Empty unless the folder exists. It may have "" and duplicates."""
-    found = _below(name, _fs.DATA, "/") + [""] * (name in ("", "sd"))
-    if _fs.ROOT or name.startswith("/"):
-        place = _fs.place_of(name).rstrip("/")
-        if (names := _listed(place)) is not None:
-            names.append("")
-            return found + _below("", names, _fs.SLASH)
+def _stored_entries(folder: str, prefix: str, may_be_flat: bool) -> object:
+    flat_folder = None
+    for entry in _volume.names(folder, prefix):
+        if not entry.startswith(prefix):
+            return
+        child, slash, _ = entry[len(prefix) :].partition(_fs.SLASH)
+        if not (slash and may_be_flat):
+            yield entry[len(prefix) :]
+        elif child != flat_folder:
+            flat_folder = child
+            if not _volume.kind_of(f"{folder}/{prefix}{child}"):
+                yield child + "/"
+
+
+def _entries(path: str) -> object:
+    """Yields each name once. That of a folder ends with a slash."""
+    name = _fs.name_of(path)
+    place, kind = _find(name)
+    if kind == _volume.FOLDER:
+        stored = _stored_entries(place, "", not name.startswith("/"))
+    elif _is_flat(name, place):
         parent, _, last = place.rpartition("/")
-        found += _below(last, _listed(parent or "/") or (), _fs.SLASH)
-    return found
+        stored = _stored_entries(parent, last + _fs.SLASH, True)
+    elif _fs.is_given_folder(name):
+        stored = ()
+    else:
+        raise OSError(2, path)
+    given, prefix = {}, name and name + "/"
+    for each in _fs.DATA:
+        if each.startswith(prefix):
+            child, slash, _ = each[len(prefix) :].partition("/")
+            given[child] = child + slash
+    for entry in stored:
+        given.pop(entry.rstrip("/"), None)
+        yield entry
+    yield from given.values()
 
 
 def listdir(path: str = "") -> list[str]:
-    if not (found := _entries(_fs.name_of(path))):
-        raise OSError(2, path)
-    return sorted({each.rstrip("/") for each in found if each})
+    return sorted([name.rstrip("/") for name in _entries(path)])
+
+
+def ilistdir(path: str = "") -> object:
+    import _files
+
+    return _files.described(path, _entries(path))
 
 
 def stat(path: str) -> tuple[int, ...]:
+    name = _fs.name_of(path)
+    place, kind = _find(name)
+    if kind:
+        return _volume.stat(place)
+    if name in _fs.DATA:
+        return _volume.FILE, 0, 0, 0, 0, 0, _fs.DATA[name][1], 0, 0, 0
+    if _fs.is_given_folder(name) or _is_flat(name, place):
+        return _volume.FOLDER, 0, 0, 0, 0, 0, 0, 0, 0, 0
+    raise OSError(2, path)
+
+
+def _kind_of(path: str) -> int:
     try:
-        with open(path, "rb") as file:
-            mode, size = 0x8000, file.seek(0, 2)
-    except OSError:
-        if not _entries(_fs.name_of(path)):
+        return stat(path)[0]
+    except OSError as error:
+        if error.errno != 2:  # ENOENT
             raise
-        mode, size = 0x4000, 0
-    return mode, 0, 0, 0, 0, 0, size, 0, 0, 0
+    return 0
 
 
 def getcwd() -> str:
-    return "/"
+    return "/" + _fs.working_folder.lstrip("/")
+
+
+def chdir(path: str) -> None:
+    if stat(path)[0] != _volume.FOLDER:
+        raise OSError(20, path)  # ENOTDIR
+    _fs.working_folder = _fs.name_of(path)
 
 
 def mkdir(path: str) -> None:
     name = _fs.name_of(path)
-    try:
-        stat(path)
-    except OSError:
-        if name.startswith("/"):
-            raise OSError(1, "only the PVC can have new folders")
-        _fs.open_stored(name + "/", "w").close()
-    else:
+    if _kind_of(path):
         raise OSError(17, path)  # EEXIST
+    if name.startswith("/"):
+        _k32.fs_mkdir(name)
+    elif _find("")[1] and _k32.has_directories() and not _is_in_flat_folder(name):
+        _fs.create(name, _k32.fs_mkdir)
+    else:  # it also names the cause if the pod has no storage
+        _fs.open_stored(name + "/", "w").close()
 
 
-def _stored_name(path: str) -> str:
-    """Raises OSError unless it is a stored file."""
-    name = _fs.name_of(path)
-    try:
-        _fs.open_stored(name, "r").close()
-    except OSError as error:
-        if name in _fs.DATA and error.errno == 2:
-            raise OSError(1, f"{name} is a data file of the project")
-        raise
-    return name
+def _is_in_flat_folder(name: str) -> bool:
+    return not _fs.place_of(name).endswith(name)
 
 
 def remove(path: str) -> None:
+    """It deletes only what is stored. A data file stays."""
     name = _fs.name_of(path)
-    if stat(path)[0] == 0x8000:
-        _stored_name(path)
-    elif any(_entries(name)):
+    is_folder = stat(path)[0] == _volume.FOLDER
+    if is_folder and any(_entries(path)):
         raise OSError(39, f"{path} is not empty")
-    elif _listed(_fs.place_of(name)) is None:
-        name += "/"
-    _k32.fs_remove(_fs.place_of(name))
+    place, kind = _find(name)
+    if kind:
+        _k32.fs_unlink(place)
+    elif is_folder:
+        _k32.fs_unlink(place + _fs.SLASH)
 
 
-rmdir = unlink = remove
+unlink = remove
 
 
 def rename(old: str, new: str) -> None:
+    """The rename of a data file stores a copy."""
     import _files
 
-    _files.rename(_fs.place_of(_stored_name(old)), _fs.place_of(_fs.name_of(new)))
+    source, target = _fs.name_of(old), _fs.name_of(new)
+    kind, replaced = stat(old)[0], _kind_of(new)
+    if source == target:
+        return
+    if kind == _volume.FOLDER and target.startswith(source + "/"):
+        raise OSError(22, f"can't move {old} into itself")
+    if replaced and replaced != kind:
+        raise OSError(20 if kind == _volume.FOLDER else 21, new)  # ENOTDIR, EISDIR
+    if not (target.startswith("/") or _find("")[1]):
+        raise OSError(1, f"can't rename {old}: the pod has no storage")
+    place, is_stored = _find(source)
+    if kind == _volume.FOLDER:
+        _check_movable(old, source, is_stored, new if replaced else None, target)
+    if is_stored:
+        _fs.create(target, lambda to: _files.rename(place, to))
+    else:
+        with open(old, "rb") as data:
+            _fs.create(target, lambda to: _files.store(data, to))
+
+
+def _check_movable(old: str, source: str, is_stored: int, replaced: str | None, target: str) -> None:
+    if replaced and any(_entries(replaced)):
+        raise OSError(39, f"{replaced} is not empty")
+    if _fs.is_given_folder(source):
+        raise OSError(1, f"can't rename {old}: it is a folder of the project")
+    is_flat = not is_stored or _is_in_flat_folder(target) or _is_flat(target, _find(target)[0])
+    if is_flat or not _k32.has_directories():
+        raise OSError(95, f"can't rename {old}: a folder or the node is of 0.6.0 or earlier; move the files")
+
+
+def statvfs(path: str) -> tuple[int, ...]:
+    import _files
+
+    name = _fs.name_of(path)
+    return _files.statvfs(name if name.startswith("/") else "")

@@ -148,6 +148,7 @@ static bool guarded(void (*work)(const void *), const void *argument, Severity s
     }
     work(argument);
     nlr_pop();
+    collect_new_files();
     return true;
 }
 

@@ -138,6 +138,8 @@ extern const mp_obj_base_t pin_methods[PIN_METHODS];
 void flush_log(void);
 // Closes the files whose objects a collection has just freed, or all of them.
 void close_dropped_files(bool is_heap_gone);
+// Before the pod waits: closes the files that the program has opened and dropped since the last call.
+void collect_new_files(void);
 
 // --- schedule.c
 

@@ -45,12 +45,23 @@ typedef struct _mp_dummy_t { // the name that py/modsys.c declares
     int32_t descriptor;
 } File;
 
-enum { CLOSED = -1, LOG = -2, MOST_FILES = 4 };
+// A file of a volume. One that is only read gives up its descriptor at its end, so that it blocks no
+// migration if the program never closes it. It is then parked: its descriptor is PARKED minus its position.
+typedef struct {
+    File file;
+    mp_obj_t path;
+    uint16_t flags;
+    bool has_failed; // its last write
+} Opened;
+
+enum { CLOSED = -1, LOG = -2, PARKED = -3, MOST_FILES = 4 };
 // With this as its argument `buffering`, open() takes the node's own paths: see lib/_filesystem.py.
 enum { UNMAPPED = -2 };
 
 // By descriptor. The collector does not scan this table, so it keeps no file alive.
 static File *open_files[MOST_FILES];
+// A file that the program has dropped since then stays open until a collection.
+static bool has_opened;
 
 static mp_uint_t result_of(int32_t result, int *error) {
     if (result < 0) {
@@ -60,33 +71,81 @@ static mp_uint_t result_of(int32_t result, int *error) {
     return result;
 }
 
+// Returns the descriptor, or an error.
+static int32_t open_descriptor(File *file, mp_obj_t name, uint32_t flags) {
+    const char *path = mp_obj_str_get_str(name);
+    int32_t descriptor = k32_fs_open(path, strlen(path), flags);
+    if (descriptor == K32_ERR_MFILE) { // closes the files that the program has dropped
+        gc_collect();
+        descriptor = k32_fs_open(path, strlen(path), flags);
+    }
+    if (descriptor >= 0) {
+        file->descriptor = descriptor;
+        open_files[descriptor % MOST_FILES] = file;
+        has_opened = true;
+    }
+    return descriptor;
+}
+
+static int32_t close_descriptor(File *file, int32_t next) {
+    const int32_t descriptor = file->descriptor;
+    file->descriptor = next;
+    if (descriptor < 0) {
+        return 0;
+    }
+    open_files[descriptor % MOST_FILES] = NULL;
+    return k32_fs_close(descriptor);
+}
+
+// Returns an error if a parked file cannot be opened again.
+static int32_t unpark(File *file) {
+    const int32_t position = PARKED - file->descriptor;
+    if (position < 0) {
+        return 0;
+    }
+    const int32_t descriptor = open_descriptor(file, ((Opened *)file)->path, K32_FS_O_RDONLY);
+    return descriptor < 0 ? descriptor : k32_fs_seek(descriptor, position, K32_SEEK_SET);
+}
+
 static mp_uint_t file_read(mp_obj_t self, void *out, mp_uint_t size, int *error) {
-    const File *file = MP_OBJ_TO_PTR(self);
-    return file->descriptor == LOG ? 0 : result_of(k32_fs_read(file->descriptor, out, size), error);
+    File *file = MP_OBJ_TO_PTR(self);
+    int32_t result = unpark(file);
+    if (file->descriptor == LOG || result == K32_ERR_NOENT) { // a parked file was at its end
+        return 0;
+    }
+    if (result >= 0) {
+        result = k32_fs_read(file->descriptor, out, size);
+    }
+    if (result == 0 && ((Opened *)file)->flags == K32_FS_O_RDONLY) {
+        close_descriptor(file, PARKED - k32_fs_seek(file->descriptor, 0, K32_SEEK_CUR));
+    }
+    return result_of(result, error);
 }
 
 static mp_uint_t file_write(mp_obj_t self, const void *data, mp_uint_t size, int *error) {
-    const File *file = MP_OBJ_TO_PTR(self);
-    return file->descriptor == LOG ? mp_hal_stdout_tx_strn(data, size)
-                                   : result_of(k32_fs_write(file->descriptor, data, size), error);
+    File *file = MP_OBJ_TO_PTR(self);
+    if (file->descriptor == LOG) {
+        return mp_hal_stdout_tx_strn(data, size);
+    }
+    const int32_t result = k32_fs_write(file->descriptor, data, size);
+    ((Opened *)file)->has_failed = result < 0;
+    return result_of(result, error);
 }
 
 static mp_uint_t file_control(mp_obj_t self, mp_uint_t request, uintptr_t argument, int *error) {
     File *file = MP_OBJ_TO_PTR(self);
     if (request == MP_STREAM_SEEK) {
         struct mp_stream_seek_t *seek = (struct mp_stream_seek_t *)argument;
-        seek->offset = k32_fs_seek(file->descriptor, seek->offset, seek->whence);
+        const int32_t result = unpark(file);
+        seek->offset = result < 0 ? result : k32_fs_seek(file->descriptor, seek->offset, seek->whence);
         return result_of(seek->offset, error);
     }
     if (request == MP_STREAM_FLUSH && file->descriptor >= 0) { // an empty write syncs a file in flash
         const int32_t result = k32_fs_write(file->descriptor, line, 0);
         return result_of(result == K32_ERR_BADF ? 0 : result, error);
     }
-    if (request == MP_STREAM_CLOSE && file->descriptor >= 0) {
-        const int32_t result = k32_fs_close(file->descriptor);
-        open_files[file->descriptor % MOST_FILES] = NULL;
-        file->descriptor = CLOSED;
-        return result_of(result, error);
+    if (request == MP_STREAM_CLOSE && file->descriptor != LOG) {
+        return result_of(close_descriptor(file, CLOSED), error);
     }
     return result_of(request == MP_STREAM_CLOSE || request == MP_STREAM_FLUSH ? 0 : -MP_EINVAL, error);
 }
@@ -128,6 +187,27 @@ void close_dropped_files(bool is_heap_gone) {
     }
 }
 
+void collect_new_files(void) {
+    for (int32_t descriptor = 0; descriptor < MOST_FILES && has_opened; descriptor++) {
+        if (open_files[descriptor]) {
+            gc_collect();
+            break;
+        }
+    }
+    has_opened = false;
+}
+
+// The node puts the old content back when the file is closed, which the program may never do.
+static void close_failed_rewrite(mp_obj_t path) {
+    for (int32_t descriptor = 0; descriptor < MOST_FILES; descriptor++) {
+        Opened *opened = (Opened *)open_files[descriptor];
+        const bool has_failed = opened && opened->has_failed && opened->flags & K32_FS_O_TRUNC;
+        if (has_failed && mp_obj_equal(opened->path, path)) {
+            close_descriptor(&opened->file, CLOSED);
+        }
+    }
+}
+
 static uint32_t flags_of(const char *mode) {
     uint32_t flags = K32_FS_O_RDONLY;
     if (strchr(mode, 'w')) {
@@ -154,16 +234,15 @@ mp_obj_t mp_builtin_open(size_t count, const mp_obj_t *positional, mp_map_t *key
         const mp_obj_t files = mp_import_name(MP_QSTR__filesystem, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
         return mp_call_function_2(mp_load_attr(files, MP_QSTR_open_file), given[0].u_obj, given[1].u_obj);
     }
-    File *file = mp_obj_malloc(File, strchr(mode, 'b') ? &binary_file_type : &text_file_type);
-    file->descriptor = k32_fs_open(path, strlen(path), flags_of(mode));
-    if (file->descriptor == K32_ERR_MFILE) { // closes the files that the program has dropped
-        gc_collect();
-        file->descriptor = k32_fs_open(path, strlen(path), flags_of(mode));
+    close_failed_rewrite(given[0].u_obj);
+    Opened *opened = mp_obj_malloc(Opened, strchr(mode, 'b') ? &binary_file_type : &text_file_type);
+    opened->path = given[0].u_obj;
+    opened->flags = flags_of(mode);
+    opened->has_failed = false;
+    const int32_t descriptor = open_descriptor(&opened->file, opened->path, opened->flags);
+    if (descriptor < 0) {
+        mp_raise_OSError_with_filename(-descriptor, path);
     }
-    if (file->descriptor < 0) {
-        mp_raise_OSError_with_filename(-file->descriptor, path);
-    }
-    open_files[file->descriptor % MOST_FILES] = file;
-    return MP_OBJ_FROM_PTR(file);
+    return MP_OBJ_FROM_PTR(opened);
 }
 MP_DEFINE_CONST_FUN_OBJ_KW(mp_builtin_open_obj, 1, mp_builtin_open);

@@ -60,7 +60,7 @@ def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
     for call in program.needs.opens:
         if any(map(call.is_below, mounts)) or _may_read_deployed(call, program, mounts):
             continue
-        is_plain = not call.path.startswith("/") and not call.is_folder
+        is_plain = not call.path.startswith("/")
         has_storage = root and (is_plain or _optional.FILESYSTEM in program.library)
         if call.only_reads and call.is_known and _is_file(folder / call.name):
             found[call.place] = f'{call.name} is not deployed; add "files: [{call.name}]" to {DEVICES}'

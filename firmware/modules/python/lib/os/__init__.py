@@ -10,26 +10,22 @@ sep = "/"
 
 
 def listdir(path: str = "") -> list[str]:
-    names = bytearray(2048)
-    return [name.rstrip("/") for name in names[: _k32.fs_list(path, names)].decode().split("\n") if name]
+    import _volume
+
+    return sorted([name.rstrip("/") for name in _volume.names(path)])
 
 
 def remove(path: str) -> None:
-    _k32.fs_remove(path)
+    _k32.fs_unlink(path)
 
 
-rmdir = unlink = remove
+unlink = remove
 
 
 def stat(path: str) -> tuple[int, ...]:
-    try:
-        with open(path, "rb") as file:
-            mode, size = 0x8000, file.seek(0, 2)
-    except OSError as error:
-        if error.errno != 21:  # EISDIR
-            raise
-        mode, size = 0x4000, 0
-    return mode, 0, 0, 0, 0, 0, size, 0, 0, 0
+    import _volume
+
+    return _volume.stat(path)
 
 
 def urandom(count: int) -> bytes:
@@ -53,10 +49,10 @@ def __getattr__(name: str) -> object:
     return getattr(_files, name)
 
 
-# deploy may enable: from _folders import getcwd, listdir, mkdir, remove, rename, rmdir, stat, unlink
+# deploy may enable: from _folders import chdir, getcwd, ilistdir, listdir, mkdir, remove, rename, stat, statvfs, unlink
 
-try:  # a power cut may have interrupted rename()
+try:  # on an older node, a power cut may have interrupted rename()
     open(".renaming").close()
-    __import__("_files").finish_renaming()
+    __import__("_old_node").finish_renaming()
 except OSError:
     pass

@@ -1,4 +1,4 @@
-"""POSIX paths. A pod has no working directory: a relative path is in its PVC."""
+"""POSIX paths."""
 
 import os
 

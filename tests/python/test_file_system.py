@@ -1,0 +1,203 @@
+"""A program's file operations lose no data, on a node of this release and on one of 0.6.0."""
+
+import textwrap
+
+import pytest
+
+from tests.python import file_operations
+from tests.python.project_rig import App, project
+
+STORAGE = "storage: true\n"
+HELPERS = """
+import os
+
+def save(path, text):
+    with open(path, "w") as file:
+        file.write(text)
+
+def load(path):
+    with open(path) as file:
+        return file.read()
+
+def error_of(function, *arguments):
+    try:
+        function(*arguments)
+    except OSError as error:
+        return error.errno
+"""
+both_nodes = pytest.mark.parametrize("is_old", [False, True], ids=["node", "old node"])
+
+
+@pytest.fixture
+def start(tmp_path):
+    def start(main, settings=STORAGE, data=None, **options):
+        wanted = project(tmp_path / "app", HELPERS + textwrap.dedent(main), settings, data)
+        return App(wanted, tmp_path, **options)
+
+    return start
+
+
+def stored(tmp_path):
+    files = tmp_path / "files"
+    return {
+        path.relative_to(files).as_posix(): path.read_text() for path in files.rglob("*") if path.is_file()
+    }
+
+
+def store(tmp_path, files):
+    (tmp_path / "files").mkdir(exist_ok=True)
+    for name, text in files.items():
+        (tmp_path / "files" / name).write_text(text)
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_random_operations_give_the_results_of_cpython(tmp_path, seed):
+    app = App(project(tmp_path / "app", file_operations.SERVER, STORAGE), tmp_path, quota=12000)
+    full = file_operations.compare(lambda batch: app.json("POST /", batch), tmp_path / "model", seed, 200)
+    assert full >= 5
+    assert app.table.blockers() == []
+
+
+@pytest.mark.parametrize("settings", [STORAGE, ""])
+def test_a_rename_needs_no_space_and_no_descriptor(start, settings):
+    main = """
+        save("log", "x" * 900), save("old", "y" * 100)
+        held = [open(name, "w") for name in ("1", "2", "3")]
+        os.rename("log", "old")
+        print(os.listdir(), len(load("old")), os.statvfs("/")[1:4])
+    """
+    assert start(main, settings, quota=1024).log == ["['1', '2', '3', 'old'] 900 (512, 2, 0)"]
+
+
+@pytest.mark.parametrize("write", ['save("settings", "n" * 5000)', 'open("settings", "w").write("n" * 5000)'])
+def test_a_save_on_a_full_volume_keeps_the_old_file(start, write):
+    main = f"""
+        save("settings", "old"), save("log", "x" * 500)
+        print(error_of(lambda: {write}), load("settings"))
+    """
+    assert start(main, quota=5000).log == ["28 old"]
+
+
+def test_a_write_that_is_repeated_after_a_cleanup_is_stored(start):
+    main = """
+        save("settings", "old"), save("log", "x" * 500)
+        with open("settings", "w") as file:
+            print(error_of(file.write, "n" * 600))
+            os.remove("log")
+            file.write("n" * 600)
+        print(len(load("settings")))
+    """
+    assert start(main, quota=1000).log == ["28", "600"]
+
+
+@pytest.mark.parametrize("settings", [STORAGE, ""])
+def test_a_listing_is_complete_and_takes_constant_memory(start, tmp_path, settings):
+    store(tmp_path, {f"reading-of-day-{day:04}.csv": "1" for day in range(2500)})
+    main = "open('a', 'w').close()\nprint(sum(entry[3] for entry in os.ilistdir()))"
+    assert start(main, settings).run(60000).log == ["2500"]
+
+
+def test_a_file_that_was_read_and_never_closed_blocks_nothing(start):
+    main = """
+        for name in "abcd":
+            save("/tmp/" + name, "1\\n2\\n")
+        for line in open("/tmp/a"):
+            pass
+        os.remove("/tmp/a")
+        whole, half = open("/tmp/b"), open("/tmp/c")
+        print(whole.read().split(), half.readline().strip())
+        os.rename("/tmp/c", "/tmp/e")
+        print(half.readline().strip())
+        os.remove("/tmp/e")
+        print(error_of(half.read), whole.tell(), whole.seek(2), whole.read().strip())
+        half.close()
+        (lambda: open("/tmp/d").readline())()
+    """
+    app = start(main)
+    assert (app.log, app.table.blockers()) == (["['1', '2'] 1", "2", "2 4 2 2"], [])
+
+
+@both_nodes
+def test_a_data_file_is_replaced_and_never_hidden(start, tmp_path, is_old):
+    main = """
+        save("new", "second")
+        os.rename("settings", "backup/settings")
+        os.rename("new", "settings")
+        print(load("backup/settings"), load("settings"))
+        os.remove("settings"), os.remove("settings")
+        print(load("settings"), error_of(save, "settings", "n" * 900), load("settings"))
+    """
+    app = start(main, STORAGE + "files: [settings]", {"settings": "first"}, quota=500, is_old=is_old)
+    assert app.log == ["first second", "first 28 first"]
+
+
+@both_nodes
+def test_a_rename_into_a_full_volume_changes_nothing(start, tmp_path, is_old):
+    main = """
+        save("kept", "old"), save("/tmp/large", "x" * 900), save("/tmp/small", "new")
+        print(error_of(os.rename, "/tmp/large", "kept"), error_of(os.rename, "/tmp/large", "a/b/new"))
+        print(load("kept"), os.listdir(), os.listdir("/tmp"))
+        os.rename("/tmp/small", "kept")
+    """
+    assert start(main, quota=500, is_old=is_old).log == ["28 28", "old ['kept'] ['large', 'small']"]
+    assert stored(tmp_path) == {"kept": "new"}
+
+
+def test_the_working_folder_applies_to_every_function(start):
+    main = """
+        os.mkdir("logs"), os.chdir("logs"), save("a", "1"), os.rename("a", "b"), os.sync()
+        print(os.getcwd(), os.listdir(), load("/logs/b"), os.listdir(".."), error_of(os.chdir, "b"))
+        os.chdir("/")
+        print(os.getcwd(), error_of(save, "logs", ""), error_of(os.rmdir, "logs/b"))
+    """
+    for settings in (STORAGE, ""):
+        assert start(main + '    os.remove("logs/b"), os.rmdir("logs")', settings).log == [
+            "/logs ['b'] 1 ['logs'] 20",
+            "/ 21 20",
+        ]
+
+
+@both_nodes
+def test_the_flat_names_of_0_6_0_stay_readable_and_are_not_converted(start, tmp_path, is_old):
+    flat = {
+        "logs-.-a.csv": "a",
+        "logs-.-old-.-b.csv": "b",
+        "logs-.-old-.-c.csv": "c",
+        "empty-.-": "",
+        "logs.txt": "d",
+    }
+    store(tmp_path, flat)
+    main = """
+        print(os.listdir(), os.listdir("logs"), os.listdir("empty"), load("logs/old/b.csv"))
+        print(os.stat("logs/old")[0], error_of(os.mkdir, "logs"), error_of(os.rmdir, "logs"))
+        save("logs/new.csv", "n"), os.rename("logs/a.csv", "logs/old/b.csv"), os.mkdir("logs/next")
+        os.rmdir("empty")
+        print(error_of(os.rename, "logs", "other"), sorted(os.ilistdir("logs")))
+    """
+    assert start(main, is_old=is_old).log == [
+        "['empty', 'logs', 'logs.txt'] ['a.csv', 'old'] [] b",
+        "16384 17 39",
+        "95 [('new.csv', 32768, 0, 1), ('next', 16384, 0, 0), ('old', 16384, 0, 0)]",
+    ]
+    changed = {"logs-.-new.csv": "n", "logs-.-next-.-": "", "logs-.-old-.-b.csv": "a"}
+    assert stored(tmp_path) == {"logs-.-old-.-c.csv": "c", "logs.txt": "d"} | changed
+
+
+def test_an_old_node_keeps_the_target_and_reports_a_cut_listing(start, tmp_path):
+    store(
+        tmp_path, {f"logs-.-2027-01-{day:03}.csv": "" for day in range(250)} | {"log": "x" * 600, "old": "y"}
+    )
+    main = """
+        print(error_of(os.rename, "log", "old"), load("old"), len(load("log")))
+        print(error_of(os.listdir), error_of(os.listdir, "logs"), error_of(os.listdir, "settings"))
+    """
+    assert start(main, quota=1000, is_old=True).log == ["28 y 600", "75 75 75"]
+    assert len(stored(tmp_path)) == 252
+
+
+@both_nodes
+def test_only_an_old_node_loads_the_imitation(start, is_old):
+    main = (
+        "import sys\nsave('a/b', ''), os.rename('a/b', 'c'), os.listdir()\nprint('_old_node' in sys.modules)"
+    )
+    assert start(main, is_old=is_old).log == [str(is_old)]
