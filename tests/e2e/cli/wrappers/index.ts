@@ -15,7 +15,12 @@ function useStorageAndDevices(): i32 {
   files.write("notes", "a".repeat(5000));
   files.append("notes", "bc");
   const content = files.read("notes").text;
-  files.remove("notes");
+  files.mkdir("old");
+  files.rename("notes", "old/notes");
+  assert(files.hasDirectories() && files.size("old/notes") == 5002 && files.freeBytes("") > 0);
+  assert(files.next("old", "").text == "notes" && files.next("old", "notes").text == "");
+  files.remove("old/notes");
+  files.remove("old");
   out += `${content.length} ${content.charCodeAt(5001)} ${files.read("notes").error} `;
   const lamp = new Device("lamp");
   const limit = new Device("limit");

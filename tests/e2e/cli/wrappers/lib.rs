@@ -38,7 +38,12 @@ fn use_storage_and_devices() -> kube32::Result<String> {
     files::write("notes", "a".repeat(5000))?;
     files::append("notes", "bc")?;
     let content = files::read_to_string("notes")?;
-    files::remove("notes")?;
+    files::create_dir("old")?;
+    files::rename("notes", "old/notes")?;
+    assert!(files::has_directories() && files::size("old/notes")? == 5002 && files::free_bytes("")? > 0);
+    assert!(files::next("old", "")?.as_deref() == Some("notes") && files::next("old", "notes")?.is_none());
+    files::remove("old/notes")?;
+    files::remove("old")?;
     let (lamp, limit) = (Device("lamp"), Device("limit"));
     lamp.set(false)?;
     lamp.on_for(600050)?;

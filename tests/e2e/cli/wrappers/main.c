@@ -26,7 +26,15 @@ static int32_t use_storage_and_devices(void) {
     kube32_file_append("notes", "bc", 2);
     add(&out, kube32_file_read("notes", content, sizeof content));
     add(&out, content[5001]);
-    kube32_file_remove("notes");
+    char name[16] = "";
+    kube32_file_mkdir("old");
+    kube32_file_rename("notes", "old/notes");
+    const bool is_listed = kube32_file_next("old", name, sizeof name) == 5 && kube32_file_next("old", name, sizeof name) == 0;
+    if (!kube32_has_directories() || !is_listed || kube32_file_size("old/notes") != 5002 || kube32_file_free_bytes("") <= 0) {
+        __builtin_trap();
+    }
+    kube32_file_remove("old/notes");
+    kube32_file_remove("old");
     add(&out, kube32_file_read("notes", content, sizeof content));
     kube32_device_set("lamp", false);
     kube32_device_on_for("lamp", 600050);

@@ -48,7 +48,14 @@ fn useStorageAndDevices(out: []u8) ![]const u8 {
     try kube32.files.write("notes", buffer[0..5000]);
     try kube32.files.append("notes", "bc");
     const content = try kube32.files.read("notes", &buffer);
-    try kube32.files.remove("notes");
+    try kube32.files.makeDir("old");
+    try kube32.files.rename("notes", "old/notes");
+    var name: [16]u8 = undefined;
+    const first = try kube32.files.next("old", "", &name) orelse @trap();
+    if (first.len != 5 or try kube32.files.next("old", first, &name) != null) @trap();
+    if (!kube32.files.hasDirectories() or try kube32.files.sizeOf("old/notes") != 5002 or try kube32.files.freeBytes("") == 0) @trap();
+    try kube32.files.remove("old/notes");
+    try kube32.files.remove("old");
     const lamp: kube32.Device = .{ .name = "lamp" };
     const limit: kube32.Device = .{ .name = "limit" };
     try lamp.set(false);
