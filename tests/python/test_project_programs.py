@@ -323,7 +323,7 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     assert own_cluster.http("PUT", f"{old}/a/large", large)[0] == 201
     assert own_cluster.http("PUT", f"{new}/log.txt", b"other")[0] == 201
     said = move("card")
-    assert "(1 in ./ with a space or special character) stay on node control" in said
+    assert "stay on node" not in said and own_cluster.http("GET", f"{new}/my%20notes")[0] == 200
     assert ask(own_cluster, "notes") == ["xx"] and own_cluster.http("GET", f"{new}/a/large")[2] == large
     replaced = re.search(r"kubectl get --raw (\S+/replaced)", said)[1]
     (entry,) = json.loads(own_cluster.http("GET", replaced)[2])["entries"]
@@ -332,7 +332,7 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     assert "its files stay in the volume notes (to delete them: kubectl delete pvc notes)" in said
     said = move("control")
     assert "storage/replaced" not in said
-    assert ask(own_cluster, "notes") == ["xxx"] and "special character) stay on node card" in said
+    assert ask(own_cluster, "notes") == ["xxx"] and "stay on node" not in said
 
 
 def test_a_secret_that_a_cardputer_cannot_load_stops_nothing(own_cluster, tmp_path):

@@ -3,24 +3,20 @@
 A volume has the same path on every node. The originals stay, and no content on the new node is lost.
 """
 
-from dataclasses import dataclass
-from datetime import UTC, datetime
 from functools import partial
 from http import HTTPStatus
-from pathlib import PurePosixPath
 
-import orjson
-
-from kube32.cli import manifests
+from kube32.cli import _node_folder, manifests
+from kube32.cli._node_folder import NodeFolder, copyable, files_of
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import inventory
 from kube32.cli.projects._actions import Actions
-from kube32.cli.projects._change import Change
+from kube32.cli.projects._change import Change, destination_of
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects.inventory import Inventory
 from kube32.client.api import ApiError
-from kube32.contract import ABI, NAMES, limits_for, resource_of
+from kube32.contract import NAMES
 from kube32.controllers.claims.facts import holder_of, uses
 from kube32.formats import _flash_storage
 from kube32.formats.needs import volume_claims
@@ -28,55 +24,7 @@ from kube32.formats.objects import Obj, annotation, name_of, namespace_of, node_
 from kube32.formats.quantity import human_bytes
 
 _KIND = "PersistentVolumeClaim"
-_REPLACED = "replaced"
 _NAMED_FILES = 5
-_UNNAMED = " with a space or special character"
-
-
-@dataclass(frozen=True, slots=True)
-class _Folder:
-    """A folder in a node's storage. The methods raise ApiError or OSError."""
-
-    cluster: Cluster
-    node: str
-    path: str
-
-    @property
-    def url(self) -> str:
-        return f"{resource_of('Node').object_path('', self.node, 'proxy')}/storage/{self.path}".rstrip("/")
-
-    def can_address(self, name: str) -> bool:
-        return len(f"{self.path}/{name}") <= ABI.limits["file_path_bytes"] and not name.endswith(_UNNAMED)
-
-    async def request(self, method: str, name: str, body: bytes | None = None) -> bytes:
-        headers = {} if body is None else {"Content-Length": str(len(body))}
-        url = f"{self.url}/{name}".rstrip("/")
-        async with await self.cluster.client.raw(method, url, headers=headers, body=body) as response:
-            await self.cluster.client.check(response)
-            return await response.read()
-
-    async def sizes(self, prefix: str = "") -> dict[str, int]:
-        """Of all files, by their relative path. Those that the node only counts get a description instead."""
-        try:
-            listing = orjson.loads(await self.request("GET", prefix))
-        except ApiError as error:
-            if not error.is_not_found:
-                raise
-            return {}
-        found: dict[str, int] = {}
-        if count := listing.get("omitted"):
-            found[f"{count} in ./{prefix}{_UNNAMED}"] = 0
-        for entry in listing["entries"]:
-            name = prefix + entry["name"]
-            if entry.get("dir") and self.can_address(name):
-                found |= await self.sizes(f"{name}/")
-            else:
-                found[name] = entry.get("size", 0)
-        return found
-
-    def copyable(self, sizes: dict[str, int]) -> list[str]:
-        limit = limits_for("board").storage_file_bytes
-        return [name for name, size in sizes.items() if self.can_address(name) and size <= limit]
 
 
 def claims_in(obj: Obj) -> list[str]:
@@ -112,30 +60,37 @@ async def actions_for(cluster: Cluster, found: Inventory, change: Change, source
 async def _add_claim(
     actions: Actions, cluster: Cluster, found: Inventory, change: Change, claim: Obj, source: str
 ) -> None:
-    """A program that has run away from its PVC's node has files on two nodes. One set is used, and the other named."""
+    """A program that has run on two nodes has files on both. It keeps the set that it used last."""
+
+    def folder(node: str) -> NodeFolder:
+        return NodeFolder(cluster, node, f"volumes/{spec_of(claim)['volumeName']}")
+
     holder = holder_of(claim)
     latest = source if source and _has_storage(found, source) else holder
-    stays = bool(change.before) and not source
-    used = change.node if stays or holder == change.node else latest
-
-    def folder(node: str) -> _Folder:
-        return _Folder(cluster, node, f"volumes/{spec_of(claim)['volumeName']}")
-
-    for node in sorted({holder, latest}.intersection(found.nodes or ()) - {used}):
-        sizes, obstacle = await _inspect(found, folder(node))
-        if sizes or (obstacle and _has_storage(found, node)):
-            actions.warnings.append(
-                _staying(claim, folder(node), list(sizes), f"the program uses those of {used}")
-            )
+    used = change.node if change.before and not source else latest
+    if holder == change.node != used and not (await _inspect(found, folder(used)))[0]:
+        used = holder  # the program returns to its files, and brings none
+    for node in sorted({holder, latest}.intersection(found.nodes or ()) - {used, change.node}):
+        await _name_staying(actions, found, claim, folder(node), used)
     if used not in ("", change.node):
         await _add_copy(actions, found, change, claim, folder(used), folder(change.node))
+    elif holder != change.node and holder == destination_of(change.before):  # a move there is abandoned
+        actions.add(partial(_bind, cluster, claim, change.node))
 
 
-def _staying(claim: Obj, folder: _Folder, files: list[str], cause: str) -> str:
+async def _name_staying(
+    actions: Actions, found: Inventory, claim: Obj, folder: NodeFolder, used: str
+) -> None:
+    sizes, obstacle = await _inspect(found, folder)
+    if files_of(sizes) or (obstacle and _has_storage(found, folder.node)):
+        actions.warnings.append(_staying(claim, folder, list(sizes), f"the program uses those of {used}"))
+
+
+def _staying(claim: Obj, folder: NodeFolder, files: list[str], cause: str) -> str:
     named = f" ({_listed(files)})" if files else ""
     return (
         f"files of pvc/{name_of(claim)}{named} stay on node {folder.node}, because {cause}; "
-        f"to list or read them: kubectl get --raw {folder.url}"
+        f"to list or read them: kubectl get --raw {folder.url()}"
     )
 
 
@@ -149,19 +104,19 @@ def _other_user(found: Inventory, change: Change, claim: Obj) -> str:
 
 def _flash_bytes(sizes: dict[str, int]) -> int:
     """With their directories."""
-    directories = {parent for name in sizes for parent in PurePosixPath(name).parents}
+    directories = _node_folder.folders_of(sizes)
     return _flash_storage.bytes_needed([*sizes.values(), *[0] * len(directories)])
 
 
-async def _shortage(found: Inventory, new: _Folder, sizes: dict[str, int], present: dict[str, int]) -> str:
+async def _shortage(found: Inventory, new: NodeFolder, sizes: dict[str, int], present: dict[str, int]) -> str:
     """Why files of these `sizes` may not fit into a node's flash, or "". Those `present` may be set aside."""
     capacity = _flash_storage.capacity_of((found.nodes or {}).get(new.node, {}))
     if not capacity:
         return ""
-    stored, obstacle = await _inspect(found, _Folder(new.cluster, new.node, ""))
-    copies = {f"{new.path}/{name}": sizes[name] for name in new.copyable(sizes)}
+    stored, obstacle = await _inspect(found, NodeFolder(new.cluster, new.node, ""))
+    copies = {f"{new.path}/{name}": sizes[name] for name in copyable(sizes, new)}
     if present:  # one file at a time exists twice while it is set aside
-        copies[f"{_REPLACED}/date/file"] = max(present.values())
+        copies[f"{_node_folder.REPLACED}/date/file"] = max(present.values())
     needed, free = _flash_bytes(copies), max(capacity - _flash_bytes(stored), 0)
     if obstacle or needed <= free:
         return obstacle
@@ -171,7 +126,7 @@ async def _shortage(found: Inventory, new: _Folder, sizes: dict[str, int], prese
 
 
 async def _add_copy(
-    actions: Actions, found: Inventory, change: Change, claim: Obj, old: _Folder, new: _Folder
+    actions: Actions, found: Inventory, change: Change, claim: Obj, old: NodeFolder, new: NodeFolder
 ) -> None:
     subject = f"pvc/{name_of(claim)}"
     sizes, unreadable = await _inspect(found, old) if _has_storage(found, old.node) else ({}, "")
@@ -184,17 +139,21 @@ async def _add_copy(
     if not _has_storage(found, old.node):
         actions.warnings.append(f"node {old.node} has no microSD card, so no files of {subject} are copied")
         return
-    names = old.copyable(sizes)
+    names = copyable(sizes, old, new)
     if rest := sorted(sizes.keys() - names):
         nodes = [(found.nodes or {}).get(folder.node, {}) for folder in (old, new)]
         remedy = f"; copy them from kube32/{old.path} on its card to the same folder on that of {new.node}"
-        if any(map(_flash_storage.capacity_of, nodes)):
+        if not (old.has_any_names and new.has_any_names):
+            remedy = "; nodes of 0.6.0 and earlier accept only short, plain names"
+        elif new.is_fat and not all(map(new.can_address, rest)):
+            remedy = "; a microSD card refuses some characters"
+        elif any(map(_flash_storage.capacity_of, nodes)):
             remedy = ""
         actions.warnings.append(
             f"files of {subject} ({_listed(rest)}) stay on node {old.node}, because their name or size does not "
             f"allow an upload{remedy}"
         )
-    if present:
+    if files_of(present):
         actions.warnings.append(
             f"the copy replaces earlier files of {subject} ({_listed(list(present))}) on node {new.node}; "
             "any whose content would be lost is set aside and named"
@@ -209,10 +168,14 @@ def _has_storage(found: Inventory, node: str) -> bool:
 
 def _listed(names: list[str]) -> str:
     more = len(names) - _NAMED_FILES
-    return ", ".join(sorted(names)[:_NAMED_FILES]) + (f" and {more} more" if more > 0 else "")
+    return ", ".join(map(_shown, sorted(names)[:_NAMED_FILES])) + (f" and {more} more" if more > 0 else "")
 
 
-async def _inspect(found: Inventory, folder: _Folder) -> tuple[dict[str, int], str]:
+def _shown(name: str) -> str:
+    return name if name.isprintable() else ascii(name)
+
+
+async def _inspect(found: Inventory, folder: NodeFolder) -> tuple[dict[str, int], str]:
     """The sizes of the files, and why they cannot be read, or ""."""
     if found.is_down(folder.node):
         return {}, f"node {folder.node} is not Ready"
@@ -226,35 +189,23 @@ async def _inspect(found: Inventory, folder: _Folder) -> tuple[dict[str, int], s
         return {}, f"the storage of node {folder.node} is not responding"
 
 
-async def _copy(claim: Obj, old: _Folder, new: _Folder) -> None:
+async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
     """Lists the files again, because the program has run since the plan."""
+
+    def name_set_aside(name: str, url: str) -> None:
+        warn(f"the earlier {_shown(name)} of node {new.node} is set aside: kubectl get --raw {url}")
+
     try:
-        await _mirror(old, new)
+        await _node_folder.mirror(old, new, name_set_aside)
     except (ApiError, OSError) as error:
         raise CliError(
             f"the program is stopped, because the files of pvc/{name_of(claim)} could not be copied to node "
             f"{new.node}: {error}. They are intact on {old.node}; try again, or deploy with --node {old.node}",
             1,
         ) from None
-    patch = {"metadata": {"annotations": {NAMES.ann_selected_node: new.node}}}
-    await old.cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))
+    await _bind(old.cluster, claim, new.node)
 
 
-async def _set_aside(aside: _Folder, name: str, content: bytes) -> None:
-    await aside.request("PUT", name, content)
-    warn(f"the earlier {name} of node {aside.node} is set aside: kubectl get --raw {aside.url}/{name}")
-
-
-async def _mirror(old: _Folder, new: _Folder) -> None:
-    """Sets a file of the new node aside, unless the copy starts with its content."""
-    aside = _Folder(new.cluster, new.node, f"{_REPLACED}/{datetime.now(UTC):%Y%m%d-%H%M%S-%f}")
-    names, present = old.copyable(await old.sizes()), await new.sizes()
-    for name in new.copyable(present):
-        if name not in names:
-            await _set_aside(aside, name, await new.request("GET", name))
-            await new.request("DELETE", name)
-    for name in names:
-        content = await old.request("GET", name)
-        if name in present and not content.startswith(earlier := await new.request("GET", name)):
-            await _set_aside(aside, name, earlier)
-        await new.request("PUT", name, content)
+async def _bind(cluster: Cluster, claim: Obj, node: str) -> None:
+    patch = {"metadata": {"annotations": {NAMES.ann_selected_node: node}}}
+    await cluster.client.patch(_KIND, name_of(claim), patch, namespace_of(claim))
