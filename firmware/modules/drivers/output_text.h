@@ -30,6 +30,8 @@ static void put_control_of(const OutputState *output) {
     put_number(",\"manual_at\":", output->manual_at_ms);
     if (output->on_at_ms)
         put_number(",\"on_at\":", output->on_at_ms);
+    if (output->off_at_ms)
+        put_number(",\"off_at\":", output->off_at_ms);
     if (!output->control)
         return;
     put(output->control == BY_BLOCK ? ",\"blocked" : output->control == BY_HOLD ? ",\"held" : ",\"set");

@@ -101,7 +101,9 @@ class Site:
         found = {
             topic: orjson.loads(text) if text.startswith("{") else text for topic, text in messages.items()
         }
-        self.s.observe(step, sorted(without(found, "at", "uptime_ms", "manual_at", "on_at", "node").items()))
+        self.s.observe(
+            step, sorted(without(found, "at", "uptime_ms", "manual_at", "on_at", "off_at", "node").items())
+        )
 
     @property
     def board(self) -> str:

@@ -375,7 +375,8 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "710d750d12264593", "97ac8a35e4daf4d9", "9e69ac8be17b9842", "a5bc487a5c31abed", "cadaf444a02aeb28",
                    "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e",
                    "516a32f5987ebe28", "609a26566e9bf4e8", "24982e59dc5dd8b1", "75d20c596ac0b4b3", "917fcf5650bb9065",
-                   "2e0eec15a1ed3fc4", "2d6e102f9572fc37", "c48ff108d3de9c26", "4b0b4e156cc624d8", "ed0fe2a334befc09"]
+                   "2e0eec15a1ed3fc4", "2d6e102f9572fc37", "c48ff108d3de9c26", "4b0b4e156cc624d8", "ed0fe2a334befc09",
+                   "dd774b56a7ff77c5", "4cf304a794bf31d8", "a6bf133ebce86a71", "cd3efdd43ed0acf2"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

@@ -273,6 +273,10 @@ static mp_obj_t add_control(mp_obj_t owner, mp_obj_t report) {
         mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_manual_at),
                           mp_obj_new_int_from_ll(output->manual_at_ms));
         mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_on_at), mp_obj_new_int_from_ll(output->on_at_ms));
+        if (output->off_at_ms) {
+            mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_off_at),
+                              mp_obj_new_int_from_ll(output->off_at_ms));
+        }
         if (rule != mp_const_none) {
             mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(keys[output->control - BY_COMMAND]), rule);
         }
