@@ -19,6 +19,8 @@ constexpr uint32_t look_ms = 250;
 constexpr uint64_t forever_ms = uint64_t(1) << 60;
 constexpr size_t session_bytes = 3072; // of heap for an idle TLS connection
 constexpr uint64_t safe_ms = 1000;     // a client that was silent for less keeps its place
+// A write also waits for the node's own heap and for lost segments, so its client gets this much longer.
+constexpr uint64_t write_grace_ms = 4000;
 
 uint32_t status_of(Fault fault) {
     switch (fault) {
@@ -233,14 +235,16 @@ bool Server::admits() {
     return !is_full;
 }
 
-// Others want in: the client that has been silent for the longest time connects again when it has something
-// to say.
+// Closes the connection that has kept the server waiting longest, so that another client can connect.
 void Server::make_room() {
     Silent *longest = nullptr;
     silent_.each([&longest](async::Waiter &waiter) {
-        longest = longest == nullptr ? &static_cast<Silent &>(waiter) : longest;
+        auto &silent = static_cast<Silent &>(waiter);
+        if (longest == nullptr || silent.since_ms < longest->since_ms) {
+            longest = &silent;
+        }
     });
-    if (longest != nullptr && loop_.now_ms() - longest->since_ms >= safe_ms && longest->stream.is_quiet()) {
+    if (longest != nullptr && loop_.now_ms() >= longest->since_ms + safe_ms && longest->stream.is_quiet()) {
         longest->leave();
         longest->is_evicted = true;
         longest->stream.hang_up();
@@ -264,17 +268,55 @@ async::Task<bool> Server::wait_for(Stream &stream, uint64_t most_ms) {
 }
 
 async::Task<void> Server::serve(Socket socket) {
+    // A client that is slow to send a request, or to take the response, can be evicted like an idle one.
+    class EvictableStream final : public Stream {
+      public:
+        EvictableStream(Server &server, Socket socket)
+            : server_(server), tcp_(server.loop_, std::move(socket)) {}
+        async::Task<int32_t> read(MutableBytes into) override {
+            if (!request_since_ms_) {
+                request_since_ms_ = server_.loop_.now_ms();
+            }
+            Silent silent(tcp_, *request_since_ms_);
+            server_.silent_.add(silent);
+            const int32_t got = co_await tcp_.read(into);
+            co_return silent.is_evicted ? -1 : got;
+        }
+        async::Task<bool> write(Bytes data) override {
+            request_since_ms_.reset();
+            Silent silent(tcp_, server_.loop_.now_ms() + write_grace_ms);
+            server_.silent_.add(silent);
+            const bool is_sent = co_await tcp_.write(data);
+            co_return is_sent && !silent.is_evicted;
+        }
+        async::Task<void> readable() override { return tcp_.readable(); }
+        bool is_quiet() override { return tcp_.is_quiet(); }
+        bool has_peer() override { return tcp_.has_peer(); }
+        void reset_on_close() override { tcp_.reset_on_close(); }
+        bool was_reset() override { return tcp_.was_reset(); }
+        void hang_up() override { tcp_.hang_up(); }
+        std::string peer_address() const override { return tcp_.peer_address(); }
+
+      private:
+        Server &server_;
+        TcpStream tcp_;
+        std::optional<uint64_t> request_since_ms_; // a request has its time in all, however it trickles in
+    };
+
     SocketBudget::Connection connection;
     connection.socket = socket.number();
     connection.idle_since_ms = loop_.now_ms();
     if (budget_ != nullptr) {
         budget_->add(connection);
     }
-    auto plain = std::make_unique<TcpStream>(loop_, std::move(socket));
     std::unique_ptr<Stream> stream;
-    if (tls_ == nullptr) {
-        stream = std::move(plain);
+    const bool is_port_of_pods = tls_ == nullptr && idle_ms_ != 0;
+    if (is_port_of_pods) {
+        stream = std::make_unique<EvictableStream>(*this, std::move(socket));
+    } else if (tls_ == nullptr) {
+        stream = std::make_unique<TcpStream>(loop_, std::move(socket));
     } else {
+        auto plain = std::make_unique<TcpStream>(loop_, std::move(socket));
         const bool speaks = co_await wait_for(*plain, limits::api_handshake_ms);
         if (!speaks) {
             co_return;
