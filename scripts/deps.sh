@@ -11,7 +11,7 @@ machines="qemu-system-x86 qemu-utils qemu-block-extra libaio-dev libibverbs1 lib
 machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client ovmf bzip2 xz-utils zstd"
 linters="clang-tidy shellcheck"
 tests="ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
-tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind"
+tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind webkit2gtk-driver xvfb"
 # The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
     picolibc-xtensa-lx106-elf qemu-system-misc lld-14"

@@ -28,7 +28,7 @@ async def test_its_readings_and_actions_are_in_the_ui_and_the_metrics(own_cluste
     own_cluster.control_plane()
     own_cluster.board("card", "--hardware", "devkit")
     own_cluster.cli("deploy", write(tmp_path / "project", HEATER), "--node", "card")
-    desk, card = Desk(own_cluster), '[data-device="default/heater"]'
+    desk, card = Desk(own_cluster), "[data-project] .groups"
     with shown(own_cluster) as address:
         async with browser(tmp_path / "profile") as page:
             await page.open(address)

@@ -49,6 +49,7 @@ FIELDS = {
     "storage": ("true", "persistentVolumeClaim"),
     "files": ("[a.txt]", "Deployment"),
     "page": ("public", "app-page"),
+    "layout": ("{}", "Deployment"),
     "callbacks": ("wait", "CALLBACKS"),
     "defaults": ("0.4.0", '"kube32.io/defaults": "0.4.0"'),
 }

@@ -13,9 +13,10 @@ typedef struct {
     uint32_t at, length;
 } Span;
 
-// It is followed by the names of the Devices, the name of the rules' Service, and a Source for each series.
+// It is followed by the names of the Devices, the name of the rules' Service, a Source for each series, and a
+// Source for each named output, whose `reading` is its path.
 typedef struct {
-    uint32_t version, is_public, devices, has_rules, series;
+    uint32_t version, is_public, devices, has_rules, series, outputs;
     Span html, project, legend;
 } Header;
 
@@ -38,9 +39,9 @@ static void read_peer_name(char into[NAME_BYTES], uint32_t peer) {
     read_content(into, sizeof(Header) + peer * NAME_BYTES, NAME_BYTES);
 }
 
-static void read_source(Source *into, uint32_t series) {
+static void read_source(Source *into, uint32_t index) {
     const uint32_t first = sizeof(Header) + (content.devices + 1) * NAME_BYTES;
-    read_content(into, first + series * sizeof(Source), sizeof(Source));
+    read_content(into, first + index * sizeof(Source), sizeof(Source));
 }
 
 static void answer_content(Span span) {

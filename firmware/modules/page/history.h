@@ -20,6 +20,8 @@ static int64_t step_start_ms;
 // The wall clock minus the pod's clock, or 0 if there has been no wall clock.
 static int64_t clock_offset_ms;
 static uint32_t awaits_clock_until_s;
+// The uptime of the first series' driver minus the pod's clock, or 0 if that is unknown.
+static int64_t driver_offset_ms;
 // A bit for each series that was taken over from the previous pod.
 static uint32_t imported;
 
@@ -41,20 +43,50 @@ static void clear_history(void) {
 // The pod's clock pauses while it is frozen, so only the wall clock gives the age of old values.
 static void resume_history(void) {
     awaits_clock_until_s = now_s() + CLOCK_WAIT_S;
+    driver_offset_ms = 0;
     if (!clock_offset_ms)
         clear_history();
 }
 
+static void note_driver_clock(Text report) {
+    const int64_t uptime = thousandths_of(member_of(report, "uptime_ms"));
+    if (uptime != NO_VALUE)
+        driver_offset_ms = (uptime / 1000 - k32_time_ms()) | 1;
+}
+
+// How long a driver has run while this pod has not. A thaw has no entry point that would tell.
+static int64_t frozen_ms(void) {
+    const int64_t before_ms = driver_offset_ms;
+    if (!before_ms)
+        return 0;
+    Source source;
+    read_source(&source, 0);
+    fetch(source.device, "/");
+    note_driver_clock(cut_json(&response, 0));
+    return driver_offset_ms - before_ms;
+}
+
+// Makes the values older by the length of a pause. Any other step of the wall clock is a correction of that
+// clock, and leaves their age as it is. This overwrites `buffer`.
+static void account_for_pause(void) {
+    const int64_t unix_ms = k32_unix_time_ms();
+    if (!unix_ms)
+        return;
+    const int64_t offset_ms = unix_ms - k32_time_ms();
+    int64_t pause_ms = clock_offset_ms ? offset_ms - clock_offset_ms : 0;
+    const int was_restored = awaits_clock_until_s != 0;
+    if (pause_ms > MIN_PAUSE_MS && !was_restored) {
+        const int64_t confirmed_ms = frozen_ms();
+        pause_ms = confirmed_ms < pause_ms ? confirmed_ms : pause_ms;
+    }
+    if (pause_ms > MIN_PAUSE_MS)
+        step_start_ms -= pause_ms;
+    clock_offset_ms = offset_ms;
+    awaits_clock_until_s = 0;
+}
+
 // Makes the last step the current one. Returns 0 while the length of a pause is unknown.
 static int advance(void) {
-    const int64_t unix_ms = k32_unix_time_ms();
-    if (unix_ms) {
-        const int64_t offset_ms = unix_ms - k32_time_ms();
-        if (clock_offset_ms && offset_ms - clock_offset_ms > MIN_PAUSE_MS)
-            step_start_ms -= offset_ms - clock_offset_ms;
-        clock_offset_ms = offset_ms;
-        awaits_clock_until_s = 0;
-    }
     if (now_s() < awaits_clock_until_s)
         return 0;
     if (awaits_clock_until_s)
@@ -94,6 +126,8 @@ static void sample(void) {
             fetch(fetched, "/");
             report = cut_json(&response, 0);
             readings = readings_in(report);
+            if (!series)
+                note_driver_clock(report);
         }
         const int64_t value = thousandths_of(member_of(readings, source.reading));
         if (value == NO_VALUE)

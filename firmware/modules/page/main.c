@@ -35,7 +35,13 @@ static void relay_response(void) {
     k32_resp_write(buffer, response.length);
 }
 
-static int32_t answer_state(void) {
+// The body has a number for each named output whose own report is wanted too.
+static int32_t answer_state(Text body) {
+    uint32_t outputs[OUTPUTS_PER_STATE];
+    if (body.length > sizeof outputs || body.length % sizeof *outputs)
+        return begin_text(400);
+    const uint32_t output_count = body.length / sizeof *outputs;
+    __builtin_memcpy(outputs, body.at, body.length);
     begin(200, CONTENT_TYPE);
     k32_resp_write(&content.version, sizeof content.version);
     for (uint32_t device = 0; device < content.devices; device++) {
@@ -46,6 +52,10 @@ static int32_t answer_state(void) {
         const int32_t status = fetch(content.devices, "/why");
         if (status == K32_ERR_TOOBIG || status == K32_ERR_NOMEM)
             fetch(content.devices, "/");
+        relay_response();
+    }
+    for (uint32_t i = 0; i < output_count; i++) {
+        fetch_output(outputs[i]);
         relay_response();
     }
     return 200;
@@ -77,6 +87,13 @@ static int32_t answer_command(Text body) {
     return status;
 }
 
+// The body is the name of a sequence.
+static int32_t answer_stop(Text name) {
+    if (!content.has_rules || !name.length)
+        return begin_text(404);
+    return begin_text(call(content.devices, "/stop", name) == 200 ? 200 : 502);
+}
+
 // A page of another site can send this type only after a CORS preflight, which is never granted.
 static int has_own_type(Text headers) {
     while (headers.length)
@@ -88,7 +105,8 @@ static int has_own_type(Text headers) {
 static int32_t answer_operation(Text operation, Text body) {
     const Text credential = cut(&body, '\n');
     const int is_login = text_is(operation, "login"), is_command = text_is(operation, "command");
-    if (content.is_public && (is_login || is_command))
+    const int is_stop = text_is(operation, "stop");
+    if (content.is_public && (is_login || is_command || is_stop))
         return begin_text(403);
     if (is_login)
         return answer_login(credential);
@@ -99,12 +117,15 @@ static int32_t answer_operation(Text operation, Text body) {
         return begin_text(401);
     if (is_command)
         return answer_command(body);
+    if (is_stop)
+        return answer_stop(body);
     if (text_is(operation, "state"))
-        return answer_state();
+        return answer_state(body);
     if (text_is(operation, "project"))
         return answer_file("text/plain", content.project);
     if (!is_history)
         return begin_text(404);
+    account_for_pause();
     if (!advance())
         return begin_text(503);
     begin(200, CONTENT_TYPE);
@@ -130,6 +151,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
     if (is_unsaved)
         save_session();
+    account_for_pause();
     if (advance())
         sample();
     return 0;

@@ -13,7 +13,7 @@ static Text response;
 // Sends a POST, or a GET if the body is empty. Returns the HTTP status or an error.
 static int32_t call(uint32_t peer, const char *path, Text body) {
     static const char type[] = "Content-Type: application/json\r\n";
-    char url[sizeof "http:///why" + NAME_BYTES];
+    char url[sizeof "http://" + 2 * NAME_BYTES];
     __builtin_memcpy(url, "http://", sizeof "http://");
     read_peer_name(url + sizeof "http://" - 1, peer);
     uint32_t length = text_length(url);
@@ -42,6 +42,16 @@ static int32_t fetch(uint32_t peer, const char *path) {
         retry_at_s[peer] = last_retry_at_s;
     }
     return status;
+}
+
+// The response is empty if there is no such output.
+static void fetch_output(uint32_t output) {
+    response.length = 0;
+    if (output >= content.outputs)
+        return;
+    Source source;
+    read_source(&source, content.series + output);
+    fetch(source.device, source.reading);
 }
 
 // Returns `content.devices` if the project has no such Device.

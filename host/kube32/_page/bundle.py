@@ -16,6 +16,8 @@ from kube32._page.format import CONTENT_TYPE
 _FOLDERS = (Path(__file__).with_name("web"), Path(__file__).parents[1] / "ui" / "page")
 _STYLES = ("style.css", "readings.css", "projects.css", "phone.css")
 _IMPORT = re.compile(r'^import (\{[^}]*\}) from "\./(\w+\.js)";$', re.MULTILINE)
+# A section of a style sheet runs from its comment to the next one.
+_UNUSED_STYLE = re.compile(r"^/\*.*\(web UI only\) \*/\n(?:(?!/\*).*\n)*|^/\*.*\*/\n", re.MULTILINE)
 _EXPORT = re.compile(r"^export ((?:async )?(?:function|const) ([\w$]+))", re.MULTILINE)
 
 
@@ -24,7 +26,7 @@ def html_of(project: str) -> str:
     modules: dict[str, str] = {}
     _add_module(modules, "phone.js")
     script = "\n".join(["const modules = {};", *modules.values()])
-    style = "\n".join(map(_read, _STYLES))
+    style = "\n".join(_UNUSED_STYLE.sub("", _read(name)) for name in _STYLES)
     return Template(_read("phone.html")).substitute(
         project=html.escape(project),
         content_type=CONTENT_TYPE,

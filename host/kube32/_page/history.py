@@ -38,6 +38,14 @@ class History:
                 return cls(legend, time.time() - _AGE.unpack_from(rest)[0] / 1000, means)
         raise ValueError("the legend does not match the values")
 
+    @property
+    def kept_series(self) -> list[Obj]:
+        """Those that the next pod records too, whatever it would choose by itself.
+
+        Release 0.6.0 chose other series, and its pages keep them. Its legend has no `keepsSeries`.
+        """
+        return list(self.legend["series"]) if self.legend.get("keepsSeries", True) else []
+
     def item(self) -> Obj:
         """As ui/page/history.js draws it."""
         values = [[None if math.isnan(mean) else mean for mean in row] for row in self.means]

@@ -2,18 +2,18 @@
 
 import struct
 import zlib
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from importlib.resources import files
 
 import orjson
 
 from kube32._page import bundle
-from kube32._page.format import NAME_BYTES, STEP_MS
+from kube32._page.format import NAME_BYTES, OUTPUTS_PER_STATE, STEP_MS
 from kube32.contract import limits_for
 from kube32.formats.objects import Obj
 from kube32.formats.wasm_module import parse_module
 
-_HEADER = struct.Struct("<11I")
+_HEADER = struct.Struct("<12I")
 _NAME = struct.Struct(f"{NAME_BYTES - 1}sx")
 _CODE, _DATA, _DATA_COUNT = 10, 11, 12
 _ARGUMENTS = bytes.fromhex("200020012002")
@@ -26,7 +26,7 @@ _GZIP_SYSTEM_AT = 9
 class Content:
     """`devices`, `rules` and `series` are as web/items.js reads them. `rules` is {} if the project has none.
 
-    `revision` is never served. It only changes the module's digest.
+    `revision` is never served. It only changes the module's digest. `keeps_series` is for History.kept_series.
     """
 
     project: str
@@ -37,6 +37,8 @@ class Content:
     series: list[Obj]
     zone: str = ""
     revision: bytes = b""
+    layout: Obj = field(default_factory=dict)
+    keeps_series: bool = False
 
 
 def prebuilt() -> bytes:
@@ -79,13 +81,19 @@ def _segment(content: Content) -> bytes:
     tables = b"".join(_NAME.pack(name.encode()) for name in (*names, content.rules_service))
     for series in content.series:
         tables += struct.pack("<I", names.index(series["device"])) + _NAME.pack(series["reading"].encode())
+    outputs = [(at, name) for at, device in enumerate(content.devices) for name in device.get("outputs", ())]
+    for device_number, name in outputs:
+        tables += struct.pack("<I", device_number) + _NAME.pack(f"/outputs/{name}".encode())
     html = bundle.html_of(content.project).encode()
-    legend = orjson.dumps({"stepMs": STEP_MS, "zone": content.zone, "series": content.series}) + b"\n"
+    history = {"stepMs": STEP_MS, "zone": content.zone, "series": content.series}
+    legend = orjson.dumps(history | {"keepsSeries": content.keeps_series}) + b"\n"
     project = {
         "name": content.project,
         "isPublic": content.is_public,
         "devices": content.devices,
         "rules": content.rules or None,
+        "layout": content.layout,
+        "outputsPerState": OUTPUTS_PER_STATE,
     }
     version = zlib.crc32(html + legend + orjson.dumps(project))
     parts = [_gzip(html), _gzip(orjson.dumps(project | {"version": version})), legend]
@@ -93,5 +101,5 @@ def _segment(content: Content) -> bytes:
     for part in parts:
         spans += [position, len(part)]
         position += len(part)
-    counts = (content.is_public, len(names), bool(content.rules), len(content.series))
+    counts = (content.is_public, len(names), bool(content.rules), len(content.series), len(outputs))
     return b"".join([_HEADER.pack(version, *counts, *spans), tables, *parts, content.revision])

@@ -7,7 +7,7 @@ from hashlib import sha256
 from kube32._page import module
 from kube32._page.format import FIXED_BYTES, PASSWORD_VARIABLE, SAMPLE_MS, STEPS
 from kube32.contract import NAMES
-from kube32.formats._projects import COMPONENT, PAGE_COMPONENT, RULES_COMPONENT
+from kube32.formats._projects import COMPONENT, PAGE_COMPONENT, RULES_COMPONENT, is_of_page
 from kube32.formats.objects import Obj
 
 _PROJECT_CHARS = 40  # a pod's name also has two suffixes
@@ -32,6 +32,11 @@ def name_for(project: str) -> str:
 def rules_service_name(project: str) -> str:
     """Of the Service through which the page reads the state of the rules."""
     return f"{name_for(project)}-rules"
+
+
+def deployment_among(objects: list[Obj]) -> Obj:
+    """The page's Deployment among a project's objects, or {}."""
+    return next((obj for obj in objects if obj["kind"] == "Deployment" and is_of_page(obj)), {})
 
 
 def memory_bytes(series: int) -> int:

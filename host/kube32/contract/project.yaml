@@ -1,7 +1,7 @@
 # The top-level fields of a project's devices.yaml, each as a JSON Schema. The reader accepts exactly these.
 # The fields of a Device are in schemas/kube32.yaml, and the settings of its driver in devices.yaml.
 # A folder with one of these fields is a project with the folder's name. The other fields only configure its code.
-of_project: [devices, node, name, program, programNode, page]
+of_project: [devices, node, name, program, programNode, page, layout]
 fields:
   devices: {type: object, description: The project's Devices by name.}
   node: {type: string, description: The node that the Devices are wired to.}
@@ -23,4 +23,15 @@ fields:
         node: {type: string, description: Its node. The default is that of the Devices.}
         history: {type: array, items: {type: string}, description: "What it plots, each as DEVICE or DEVICE.READING."}
   callbacks: {enum: [wait, interrupt], description: Whether a callback of Timer or Pin.irq waits for a Python handler or runs during its sleeps.}
+  layout:
+    description: How the page and the web UI show a Device, number or flag. A key is NAME, or NAME.READING for one of its rows.
+    type: object
+    additionalProperties:
+      type: object
+      additionalProperties: false
+      properties:
+        label: {type: [string, number], maxLength: 60, description: The text in place of its name.}
+        group: {type: [string, number], maxLength: 60, description: The heading under which it stands.}
+        hidden: {type: boolean, description: "Whether it is left out. With false, a raw or diagnostic reading is not folded away."}
+        confirm: {type: boolean, description: Whether its controls ask first. "Off" never asks.}
   defaults: {type: string, description: The release whose defaults the project keeps.}

@@ -9,11 +9,18 @@ WORKLOADS = ("Deployment", "DaemonSet", "Job", "Pod")
 COMPONENT = "app.kubernetes.io/component"
 PAGE_COMPONENT, RULES_COMPONENT = "project-page", "rules-engine"
 """Its values on the objects of a project's page, and on a pod that runs rules."""
+LAYOUT_COMPONENT, LAYOUT_KEY = "project-layout", "layout.json"
+"""Its value on the ConfigMap with a project's layout, and the key of that layout."""
 
 
 def is_of_page(obj: Obj) -> bool:
     """Whether it is the Deployment, the pod or a Service of a project's page."""
     return labels_of(obj).get(COMPONENT) == PAGE_COMPONENT
+
+
+def is_layout(obj: Obj) -> bool:
+    """Whether it is the ConfigMap with a project's layout."""
+    return labels_of(obj).get(COMPONENT) == LAYOUT_COMPONENT
 
 
 def owners_of(obj: Obj) -> list[str]:

@@ -3,6 +3,7 @@
 from typing import Any
 
 from kube32.contract import NAMES
+from kube32.formats._cards import raw_readings
 from kube32.formats._projects import zone_of
 from kube32.formats.blockers import blockers_of
 from kube32.formats.objects import (
@@ -124,6 +125,7 @@ def device_item(device: Obj) -> Item:
         "project": labels_of(device).get(NAMES.label_project, ""),
         "zone": zone_of(device),
         "driver": str(spec_of(device).get("driver") or ""),
+        "raw": raw_readings(device),
         "node": str(status.get("nodeName") or ""),
         "phase": str(status.get("phase") or "Pending"),
         "health": str(status.get("health") or ""),

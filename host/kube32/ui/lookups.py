@@ -7,13 +7,31 @@ from contextlib import suppress
 from http import HTTPStatus
 from urllib.parse import quote
 
+import orjson
+
 from kube32._page import history
 from kube32.client import rules
 from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
-from kube32.formats._projects import is_of_page, zone_of
-from kube32.formats.objects import Obj, key_of, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.formats._projects import (
+    COMPONENT,
+    LAYOUT_COMPONENT,
+    LAYOUT_KEY,
+    PAGE_COMPONENT,
+    is_of_page,
+    zone_of,
+)
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    key_of,
+    labels_of,
+    name_of,
+    namespace_of,
+    spec_of,
+    status_of,
+)
 from kube32.formats.rule_sets import LABEL
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
@@ -94,6 +112,24 @@ async def _histories(client: ApiClient, feed: Feed, _: str) -> dict[str, Item]:
     return found
 
 
+async def _layouts(client: ApiClient, _: Feed, namespace: str) -> dict[str, Item]:
+    """The order and settings of each project's rows. A page without settings still has the order of its Devices."""
+    layouts: list[tuple[Obj, Item]] = []
+    with suppress(ApiError):
+        selector = f"{COMPONENT}={PAGE_COMPONENT}"
+        for page in (
+            await client.list("Deployment", namespace, label_selector=selector, metadata_only=True)
+        ).items:
+            layouts.append((page, {"order": (annotation(page, NAMES.ann_uses_devices) or "").split(",")}))
+    selector = f"{COMPONENT}={LAYOUT_COMPONENT}"
+    for stored in (await client.list("ConfigMap", namespace, label_selector=selector)).items:
+        with suppress(orjson.JSONDecodeError):
+            match orjson.loads((stored.get("data") or {}).get(LAYOUT_KEY, "")):
+                case {"order": list(order), "settings": dict(settings)}:
+                    layouts.append((stored, {"order": order, "settings": settings}))
+    return {f"{namespace_of(obj)}/{labels_of(obj).get(NAMES.label_project)}": item for obj, item in layouts}
+
+
 async def _exceptions(client: ApiClient, _: Feed, namespace: str) -> dict[str, Item]:
     return {"/".join(pod): item for pod, item in (await last_exceptions(client, namespace)).items()}
 
@@ -153,6 +189,7 @@ async def _restores(client: ApiClient, _: Feed, namespace: str) -> dict[str, Ite
 LOOKUPS: dict[str, tuple[Lookup, float]] = {
     "rules": (_rule_sets, 2),
     "program": (_programs, 10),
+    "layout": (_layouts, 5),
     "history": (_histories, 2),
     "exception": (_exceptions, 10),
     "service": (_services, 10),

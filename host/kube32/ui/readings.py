@@ -2,13 +2,16 @@
 
 import asyncio
 import time
+from contextlib import suppress
 from dataclasses import dataclass, field
 from http import HTTPStatus
 
+from kube32._page.format import OUTPUTS_PER_STATE
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.formats._cards import card_of
 from kube32.formats._entities import state_of
+from kube32.formats._outputs import MAIN
 from kube32.formats.devices import problem_of
 from kube32.formats.objects import Obj
 from kube32.ui.facts import Item
@@ -16,15 +19,20 @@ from kube32.ui.feed import Feed
 
 _INTERVAL_S = 2.0
 _HISTORY_MS = 300_000
+_CONTROL_KEYS = ("blocked_by", "held_by", "manual_at", "off_at", "uptime_ms")
 
 
 @dataclass(slots=True)
 class _Known:
-    """`version` identifies the Device's spec. `history` has pairs of Unix milliseconds and readings."""
+    """`version` identifies the Device's spec. `history` has pairs of Unix milliseconds and readings.
+
+    `reports` has who decides each output, as ui/page/rows.js reads it. The main one is "on".
+    """
 
     version: str
     description: Obj | None = None
     history: list[tuple[int, Obj]] = field(default_factory=list)
+    reports: dict[str, Obj] = field(default_factory=dict)
     # A poll that started before an action must not overwrite its result.
     turn: asyncio.Lock = field(default_factory=asyncio.Lock)
 
@@ -62,6 +70,9 @@ class Readings:
             report = await self._remote(device).act(action)
             if not report["ok"] and not report.get("done"):
                 raise ApiError(HTTPStatus.BAD_GATEWAY, "BadGateway", problem_of(report))
+            known.reports[MAIN] = _control_in(report)
+            with suppress(ApiError, OSError):
+                await self._read_outputs(device, known, state_of(report), [*action])
             self._show(device, known, state_of(report), "" if report["ok"] else problem_of(report))
         return {"heldBy": report.get("held_by")}
 
@@ -79,6 +90,8 @@ class Readings:
         try:
             known.description = known.description or await remote.description()
             report = await remote.report()
+            known.reports[MAIN] = _control_in(report)
+            await self._read_outputs(device, known, state_of(report), [])
         except ApiError as error:
             is_denied = error.code == HTTPStatus.FORBIDDEN
             denied = "Reading a Device requires RBAC permission for devices/readings or pods/proxy."
@@ -86,6 +99,17 @@ class Readings:
         except OSError:
             return {}, "The cluster or the Device's driver is not responding."
         return state_of(report), "" if report["ok"] else problem_of(report)
+
+    async def _read_outputs(self, device: Item, known: _Known, readings: Obj, commanded: list[str]) -> None:
+        """Reads a few named outputs: first those that have changed, and then those that have waited longest."""
+        before = known.history[-1][1] if known.history else {}
+
+        def rank(name: str) -> tuple[bool, int]:
+            is_unchanged = name not in commanded and readings.get(name) == before.get(name)
+            return is_unchanged, known.reports.get(name, {}).get("readAt", 0)
+
+        for name in sorted((known.description or {}).get("outputs", ()), key=rank)[:OUTPUTS_PER_STATE]:
+            known.reports[name] = _control_in(await self._remote(device)._output(name).report())
 
     def _known_of(self, device: Item) -> _Known:
         known = self._known.get(_id_of(device))
@@ -105,8 +129,13 @@ class Readings:
             (now, readings),
         ]
         description = known.description or {"readings": {}, "actions": {}}
-        item = card_of(description) | {"problem": problem, "history": known.history}
+        item = card_of(description, device["raw"])
+        item |= {"problem": problem, "history": known.history, "reports": dict(known.reports)}
         self._feed.put("reading", _id_of(device), item)
+
+
+def _control_in(report: Obj) -> Obj:
+    return {key: report[key] for key in _CONTROL_KEYS if key in report} | {"readAt": int(time.time() * 1000)}
 
 
 def _id_of(device: Item) -> str:

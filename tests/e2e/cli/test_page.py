@@ -5,54 +5,41 @@ import math
 import signal
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
-from dataclasses import replace
 
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
-from kube32._page.format import CONTENT_TYPE, STEPS
+from kube32._page.format import CONTENT_TYPE
 from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.browser import browser
 from tests.e2e.support.cardputer import boot, cardputer, facts, provision
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.devkit import devkit_program
-from tests.e2e.support.page import HEATER_PIN, PASSWORD, Phone, heating, readme_file
+from tests.e2e.support.page import (
+    HEATER_PIN,
+    OLD_VALUE,
+    PASSWORD,
+    Phone,
+    heating,
+    import_a_day,
+    readme_file,
+    row,
+)
 from tests.e2e.support.projects import DEPLOYMENTS, House, switch
 from tests.e2e.support.ui import shown
 from tests.python.cluster import write
 from tests.support.entities import APPLIANCE
 
-SETPOINT, HEATER, AIR = (f'[data-device="default/{name}"]' for name in ("setpoint", "heater", "air"))
+SETPOINT, HEATER, AIR = row("setpoint", "value"), row("heater", "on"), row("air", "temperature_c")
 PLOT = '[data-series="air.temperature_c"]'
 FITS = "document.documentElement.scrollWidth <= innerWidth"
-OLD_VALUE, GAP = 17.0, range(100, 120)
 
 
 @pytest.fixture
 def house(tmp_path):
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         yield House(cluster)
-
-
-def import_a_day(house, phone):
-    """Gives a new pod a history with one gap."""
-    (pod,) = house.items(f"{CORE}/pods?labelSelector=app.kubernetes.io/component%3Dproject-page").values()
-    day = tuple(math.nan if step in GAP else OLD_VALUE for step in range(STEPS))
-    history = phone.history()
-    history = replace(history, means=[day] * len(history.means))
-    assert (
-        phone.ask("import", history.imports_for(history.legend["series"])[0], pod["metadata"]["uid"])[0]
-        == 200
-    )
-
-
-async def enter(page, field, text):
-    await page.until(f"document.querySelector({field!r})?.checkVisibility()")
-    await page.until(f"document.querySelector({field!r}).matches(':enabled')")
-    await page.run(f"{{ const field = document.querySelector({field!r}); field.focus(); field.select(); }}")
-    await page.call("Input.insertText", text=text)
-    await page.press("Enter", "\r")
 
 
 @pytest.mark.parametrize("kind", ["simulator", "devkit"])
@@ -69,18 +56,19 @@ async def test_a_phone_operates_the_thermostat_also_after_a_power_cut(house, tmp
     house.turns("control", HEATER_PIN, True)
     async with browser(tmp_path / "profile") as page:
         await page.open(phone.url, 390, 844)
-        await enter(page, "#password", "a wrong one")
+        await page.enter("#password", "a wrong one")
         await page.reads("#login", "The password is wrong.")
         await page.picture(tmp_path / "login.png")
-        await enter(page, "#password", PASSWORD)
+        await page.enter("#password", PASSWORD)
         await page.reads(AIR, "22 °C")
+        await page.click("[data-fold=rules] summary")
         await page.reads("[data-rules]", "air.temperature_c (22) < setpoint.value (23) - 0.5")
         await page.reads("[data-history]", "last 24 hours")
         assert (await page.run(f"document.querySelector('{PLOT} .line').getAttribute('d')")).count("M") == 2
         assert await page.run(FITS)
-        await enter(page, f"{SETPOINT} [type=number]", "18")
+        await page.enter(f"{SETPOINT} [type=number]", "18")
         house.turns("control", HEATER_PIN, False)
-        await page.reads(f"{HEATER} .power", "off")
+        await page.until(f"document.querySelector('{HEATER} [aria-checked=false]')")
         await page.picture(tmp_path / "live.png")
         assert all("401" in error for error in page.errors), page.errors
 
@@ -90,8 +78,8 @@ async def test_a_phone_operates_the_thermostat_also_after_a_power_cut(house, tmp
         await page.picture(tmp_path / "stale.png")
         cluster.start("control", *options, program=program)
         await page.reads("#link", "live")
-        await page.reads(SETPOINT, "18 °C")
-        await enter(page, f"{SETPOINT} [type=number]", "26")
+        await page.until(f"document.querySelector('{SETPOINT} input').value === '18'")
+        await page.enter(f"{SETPOINT} [type=number]", "26")
         house.turns("control", HEATER_PIN, True)
         await page.run("document.querySelector('#logout').click()")
         await page.until("document.querySelector('#login')?.checkVisibility()")
@@ -176,16 +164,18 @@ async def test_own_entities_and_text_on_the_page_and_history_in_the_web_ui(house
     assert "deployment.apps/laundry-page unchanged" in cluster.cli("deploy", folder)
     async with browser(tmp_path / "profile") as page:
         await page.open(phone.url, 390, 844)
-        await enter(page, "#password", PASSWORD)
-        await enter(page, "[data-entity=label] input", markup)
+        await page.enter("#password", PASSWORD)
+        await page.enter("[data-entity=label] input", markup)
         cluster.until("it is set", lambda: house.readings("dryer")["label"] == markup)
-        await page.run("document.querySelector('.power:not([hidden]) button').click()")
-        await page.reads(".notice", f"blocked by {markup}")
+        await page.run("document.querySelector('[data-entity=on] button').click()")
+        await page.reads("[data-entity=on] .error", f"blocked by {markup}")
+        await page.run("document.querySelector('[data-fold=rules]').open = true")
         await page.reads("[data-rules]", markup)
         assert await page.run(f"document.images.length === 1 && {FITS}")
         await page.picture(tmp_path / "entities.png")
         cluster.cli("board", "control", "unplug", "air")
-        await page.until(f"""document.querySelector('{AIR}[data-look=bad]:not(:has(li))')""")
+        await page.reads(row("air", ""), "Unhealthy")
+        assert not await page.run(f"document.querySelector('{AIR}') !== null")
         with shown(cluster) as address:
             await page.open(address)
             await page.reads("[data-project=laundry] [data-history]", "last 24 hours")
@@ -223,7 +213,7 @@ async def test_the_plot_of_a_named_output_says_on_and_off(house, tmp_path):
 
     async with browser(tmp_path / "profile") as page:
         await page.open(phone.url, 390, 844)
-        await enter(page, "#password", PASSWORD)
+        await page.enter("#password", PASSWORD)
         await check(page)
         with shown(house.cluster) as address:
             await page.open(address)

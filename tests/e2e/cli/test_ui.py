@@ -239,7 +239,8 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
             await page.call("Input.insertText", text="24.5")
             await page.click('[data-device="default/limit"] form button')
             await page.reads("#rules", "fired 1 time")
-            await page.reads("#rules", "rule 1: air.temperature_c (25) > limit.value (24.5); it fired when")
+            await page.reads("#rules li b", "rule 1")
+            await page.reads("#rules", "air.temperature_c (25) > limit.value (24.5); it fired when")
             await page.until(f"document.querySelector('{lamp} [aria-checked=false]') !== null")
             assert desk.level(4) == 0
 
@@ -264,11 +265,14 @@ async def test_devices_in_the_browser(own_cluster: SimCluster, tmp_path: Path) -
                 "lastTimestamp": "2026-06-01T03:00:00Z",
             }
             assert desk.send("POST", "/api/v1/namespaces/default/events", event)[0] == 201
+            await page.until("document.querySelector('[data-fold=rules] [data-rules]')")
+            await page.click("[data-fold=rules] summary")
+            await page.click("[data-fold=details] summary")
             for text in (f"talker: main.py:3: {hostile} (7 times, last at ", "2 problems", "then lamp off"):
                 await page.reads('[data-project="attic"]', text)
-            parts = "[...document.querySelector('#projects details > ul').children]"
+            parts = "[...document.querySelectorAll('#projects details > ul > li')]"
             assert await page.run(f"{parts}.map(({{dataset: d}}) => d.device ?? d.program ?? d.rules)") == [
-                f"default/{name}" for name in ("scale", "lamp", "talker", "rules")
+                f"default/{name}" for name in ("talker", "rules", "scale", "lamp")
             ]
             await page.size(390, 800)
             assert await page.run("document.documentElement.scrollWidth") <= 390

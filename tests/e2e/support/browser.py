@@ -157,6 +157,16 @@ class Page:
         await self.call("Input.dispatchKeyEvent", type="keyDown", key=key, code=key, text=text)
         await self.call("Input.dispatchKeyEvent", type="keyUp", key=key, code=key)
 
+    async def enter(self, selector: str, text: str) -> None:
+        """Replaces the text of a field, and presses Enter."""
+        await self.until(f"document.querySelector({selector!r})?.checkVisibility()")
+        await self.until(f"document.querySelector({selector!r}).matches(':enabled')")
+        await self.run(
+            f"{{ const field = document.querySelector({selector!r}); field.focus(); field.select(); }}"
+        )
+        await self.call("Input.insertText", text=text)
+        await self.press("Enter", "\r")
+
     async def drag(self, selector: str, onto: str) -> None:
         """Drags one element onto another."""
         begin, end = await self._press_on(selector), await self.middle(onto)

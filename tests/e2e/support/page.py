@@ -3,17 +3,26 @@
 import gzip
 import http.client
 import json
+import math
 import re
 from contextlib import closing
+from dataclasses import replace
 from urllib.parse import urlsplit
 
-from kube32._page.format import CONTENT_TYPE
+from kube32._page.format import CONTENT_TYPE, STEPS
 from kube32._page.history import History
 from tests.conftest import ROOT
+from tests.e2e.support.desk import CORE
 from tests.patience import PATIENCE_S
 
 PASSWORD = "warm enough"
 HEATER_PIN = 15
+OLD_VALUE, GAP = 17.0, range(100, 120)
+
+
+def row(device, reading):
+    """The selector of a row."""
+    return f'[data-of="default/{device}"][data-entity="{reading}"]'
 
 
 def readme_file(name):
@@ -30,6 +39,18 @@ def heating(house, page="true", rules=None, password=PASSWORD):
     if password:
         secrets.write_text(f"PAGE_PASSWORD: '{password}'\n")
     return folder
+
+
+def import_a_day(house, phone):
+    """Gives a new pod a history with one gap."""
+    (pod,) = house.items(f"{CORE}/pods?labelSelector=app.kubernetes.io/component%3Dproject-page").values()
+    day = tuple(math.nan if step in GAP else OLD_VALUE for step in range(STEPS))
+    history = phone.history()
+    history = replace(history, means=[day] * len(history.means))
+    assert (
+        phone.ask("import", history.imports_for(history.legend["series"])[0], pod["metadata"]["uid"])[0]
+        == 200
+    )
 
 
 class Phone:

@@ -31,7 +31,7 @@ class Rig:
     """`responses` has a report or an error for each URL."""
 
     def __init__(self, *, is_public=False, series=(AIR, HEATER), password=PASSWORD, saved=None, seed=1):
-        devices = [{"name": "air"}, {"name": "heater"}]
+        devices = [{"name": "air"}, {"name": "heater", "outputs": ["fan", "pump"]}]
         content = module.Content("shed", is_public, devices, {"id": "1"}, "shed-rules", list(series))
         self.limit = objects.memory_bytes(len(series))
         self.env = {"POD_UID": UID, "PAGE_PASSWORD": password}

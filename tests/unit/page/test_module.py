@@ -215,3 +215,43 @@ def test_the_next_pod_takes_the_history_over_once():
     assert found == [[0, 0, None, 0], [None, None, None, 21.5], [21.5, 21.5, None, 21.5]]
     late.run(3)
     assert late.post("import", UID, bodies[0]) == 403
+
+
+@pytest.mark.parametrize("error_h", [7, -400 * 24])
+def test_a_wrong_time_that_is_corrected_leaves_the_history_alone(error_h):
+    rig = Rig()
+    for step_h in (error_h, -error_h, 0):
+        for _ in range(30):
+            rig.responses["http://air/"]["uptime_ms"] = rig.now
+            rig.run(1 / 6)
+        rig.responses["http://air/"]["uptime_ms"] = rig.now
+        rig.epoch += step_h * 60 * MINUTE_MS
+    assert rig.values()[-5:] == [None, 21.5, 21.5, 21.5, None]
+
+
+def test_a_freeze_is_a_gap_if_a_driver_has_run_meanwhile():
+    rig = Rig()
+    rig.responses["http://air/"]["uptime_ms"] = rig.now
+    rig.run(1 / 6)
+    rig.epoch += 60 * MINUTE_MS
+    rig.responses["http://air/"]["uptime_ms"] = rig.now + 60 * MINUTE_MS
+    rig.run(1)
+    assert rig.values()[-14:] == [None, 21.5, *[None] * 11, 21.5]
+
+
+def test_a_refresh_reads_only_the_named_outputs_of_the_project():
+    rig = Rig(is_public=True)
+    rig.responses["http://heater/outputs/pump"] = {"blocked_by": "dry"}
+    assert rig.post("state", rest=struct.pack("<3I", 2, 1 << 31, 1)) == 200
+    assert rig.body.endswith(bytes(8) + b'\x16\0\0\0{"blocked_by": "dry"}\n')
+    assert [url for url, _ in rig.calls if "outputs" in url] == ["http://heater/outputs/pump"]
+    assert [rig.post("state", rest=bytes(length)) for length in (3, 20)] == [400, 400]
+
+
+def test_only_a_login_stops_a_sequence():
+    rig = Rig()
+    rig.responses["http://shed-rules/stop"] = {"id": 1}
+    assert Rig(is_public=True).post("stop", "", b"cycle") == 403
+    assert (rig.post("stop", UID, b"cycle"), rig.calls) == (401, [])
+    assert rig.post("stop", rig.log_in(), b"cycle") == 200
+    assert rig.calls == [("http://shed-rules/stop", b"cycle")]

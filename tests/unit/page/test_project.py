@@ -69,10 +69,13 @@ def test_an_unusable_password_is_refused_and_not_quoted(read, password):
     assert read("false", password).page is None
 
 
-def test_the_history_has_every_device_unless_the_file_chooses(read):
+def test_the_history_prefers_measurements_unless_the_file_chooses(read):
     more = "".join(f"  room{n}: {{driver: dht22, pins: {{pin: {n}}}}}\n" for n in range(4, 8))
     rooms = [f"room{n}.temperature_c" for n in range(4, 8)]
-    default = ["air.temperature_c", "air.humidity_pct", "heater.on", *rooms, "setpoint.value"]
+    default = ["air.temperature_c", "air.humidity_pct", *rooms]
+    default[3:3] = ["room4.humidity_pct"]
+    default[5:5] = ["room5.humidity_pct"]
+    assert recorded(read("true")) == ([*default[:2], "heater.on", "setpoint.value"], [])
     assert recorded(read("true", more=more)) == (default, [])
     assert recorded(read("{history: []}")) == ([], [])
     assert recorded(read("{history: [setpoint, heater.on, heater]}")) == (["setpoint.value", "heater.on"], [])

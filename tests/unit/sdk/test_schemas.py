@@ -28,6 +28,7 @@ storage: true
 callbacks: wait
 files: [settings.json, www]
 page: {public: true, port: 30080, history: [garden.lawn]}
+layout: {gate: {label: Gate, group: Yard, hidden: false, confirm: true}}
 devices:
   garden: {driver: relays.py, config: {all.max-on-s: 600}}
   gate: {driver: cover, pins: {pin: 4}, config: {opener: garden.gate}}

@@ -1,6 +1,8 @@
 // Turns the responses of the page's pod into the items that the web UI gets from its server.
 
 const namespace = "default";
+// The last report of each named output, by DEVICE.OUTPUT.
+const outputReports = new Map();
 const NUMBER_BYTES = 4;
 const NEWLINE = 10;
 
@@ -23,15 +25,29 @@ export function problemOf(report) {
 const numberAt = (body, at) => new DataView(body).getUint32(at, true);
 export const versionOf = (state) => numberAt(state, 0);
 
-// After the version, a state has the response of each Device and of the rules, each after its length.
-export function stateChanges(project, state) {
+const outputsOf = (project) => project.devices.flatMap(({ name, outputs }) => outputs.map((output) => `${name}.${output}`));
+
+// The numbers of the named outputs that the next refresh reads: those that have waited longest.
+export function dueOutputs(project) {
+  const waits = outputsOf(project).map((key, number) => [outputReports.get(key)?.readAt ?? 0, number]);
+  return waits.sort(([a], [b]) => a - b).slice(0, project.outputsPerState).map(([, number]) => number);
+}
+
+export const forgetOutput = (key) => outputReports.delete(key);
+
+// After the version, a state has the response of each Device, of the rules and of the `outputs`, each after its length.
+export function stateChanges(project, state, outputs) {
   const responses = [];
   for (let at = NUMBER_BYTES; at < state.byteLength;) {
     const start = at + NUMBER_BYTES;
     at = start + numberAt(state, at);
     responses.push(parsed(state.slice(start, at)));
   }
+  const keys = outputsOf(project);
+  responses.splice(responses.length - outputs.length).forEach((report, at) =>
+    outputReports.set(keys[outputs[at]], { ...report, readAt: Date.now() }));
   const changes = project.devices.flatMap((device, at) => deviceChanges(project.name, device, responses[at]));
+  changes.push({ kind: "layout", id: `${namespace}/${project.name}`, item: project.layout });
   return project.rules ? [...changes, rulesChange(project.name, project.rules, responses.at(-1))] : changes;
 }
 
@@ -40,9 +56,16 @@ function deviceChanges(project, { name, driver, ...description }, report) {
   const isHealthy = report?.ok === true;
   const readings = (isHealthy ? report.readings : report?.output) ?? {};
   const health = isHealthy ? "Healthy" : "Unhealthy";
+  const reports = { on: { ...report, readAt: Date.now() } };
+  for (const output of description.outputs) {
+    const key = `${name}.${output}`;
+    const wasOn = outputReports.get(key)?.readings?.on;
+    if (wasOn !== undefined && readings[output] === !wasOn) forgetOutput(key);
+    reports[output] = outputReports.get(key);
+  }
   return [
     { kind: "device", id, item: { namespace, name, project, driver, health, phase: "Running" } },
-    { kind: "reading", id, item: { ...description, problem: isHealthy ? "" : problemOf(report), history: [[0, readings]] } },
+    { kind: "reading", id, item: { ...description, reports, problem: isHealthy ? "" : problemOf(report), history: [[0, readings]] } },
   ];
 }
 

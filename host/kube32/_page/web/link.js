@@ -1,10 +1,11 @@
 // Requests to the page's pod, in the place of the web UI's link.js.
 // The key is not a cookie, which the browser would also send to the board's other ports, and for other sites.
 
-import { parsed, problemOf } from "./items.js";
+import { forgetOutput, parsed, problemOf } from "./items.js";
 
 const KEY = `kube32-key ${location.pathname}`;
 const TIMEOUT_MS = 15_000;
+const CAUSES = { 0: "The board did not respond. It may still have carried out the command.", 400: "The value is too long, or has a control character.", 401: "Log in again." };
 const headers = { "Content-Type": document.documentElement.dataset.contentType };
 
 // A browser that blocks storage keeps the key only while the page is open.
@@ -23,7 +24,8 @@ export async function ask(operation, rest = "", credential = storage[KEY] ?? "")
   const stop = new AbortController();
   const timer = setTimeout(() => stop.abort(), TIMEOUT_MS);
   try {
-    const response = await fetch(`?${operation}`, { method: "POST", headers, body: `${credential}\n${rest}`, signal: stop.signal });
+    const body = await new Blob([credential, "\n", rest]).arrayBuffer();
+    const response = await fetch(`?${operation}`, { method: "POST", headers, body, signal: stop.signal });
     return { status: response.status, body: await response.arrayBuffer() };
   } catch {
     return { status: 0 };
@@ -49,10 +51,18 @@ export const path = (...parts) => parts.join("/");
 
 // Sends a command to the Device whose name ends the path. Throws an Error with the cause if that fails.
 export async function act(target, action) {
-  const { status, body } = await ask("command", `${target.split("/").pop()}\n${JSON.stringify(action)}`);
+  const device = target.split("/").pop();
+  const { status, body } = await ask("command", `${device}\n${JSON.stringify(action)}`);
+  for (const member of Object.keys(action)) forgetOutput(`${device}.${member}`);
   dispatchEvent(new Event("commanded"));
   const report = parsed(body);
   if (status === 200 && (report?.ok || report?.output)) return { heldBy: report.held_by };
-  const causes = { 0: "The board did not respond. It may still have carried out the command.", 400: "The value is too long, or has a control character.", 401: "Log in again." };
-  throw new Error(causes[status] ?? problemOf(report));
+  throw new Error(CAUSES[status] ?? problemOf(report));
+}
+
+// Throws an Error with the cause if that fails.
+export async function stopSequence(_rules, name) {
+  const { status } = await ask("stop", name);
+  dispatchEvent(new Event("commanded"));
+  if (status !== 200) throw new Error(CAUSES[status] ?? "The rules are not responding.");
 }

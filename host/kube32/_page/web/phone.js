@@ -1,7 +1,7 @@
 // Logs in, and then polls the board while the page is visible, with one request at a time.
 
 import { $, write } from "./dom.js";
-import { historyChange, parsed, stateChanges, versionOf } from "./items.js";
+import { dueOutputs, historyChange, parsed, stateChanges, versionOf } from "./items.js";
 import { ask, logIn, logOut } from "./link.js";
 import { drawProjects } from "./projects.js";
 import { take } from "./state.js";
@@ -22,8 +22,8 @@ let wake = () => {};
 const pause = (milliseconds) => new Promise((resume) => setTimeout(resume, milliseconds));
 
 // Returns the body of a successful response.
-async function read(operation) {
-  const { status, body } = await ask(operation);
+async function read(operation, rest) {
+  const { status, body } = await ask(operation, rest);
   needsLogin = status === 401;
   return status === 200 ? body : undefined;
 }
@@ -38,14 +38,15 @@ async function refresh() {
   project ??= parsed(await read("project"));
   // A phone can sleep between a request and its response, so the values count as that old.
   const askedAt = Date.now();
-  const state = project && await read("state");
+  const outputs = project && dueOutputs(project);
+  const state = project && await read("state", new Uint32Array(outputs));
   hasFailed = !state;
   if (hasFailed) {
     historyAt = 0;
     return;
   }
   if (versionOf(state) !== project.version) return location.reload();
-  const changes = stateChanges(project, state);
+  const changes = stateChanges(project, state, outputs);
   updatedAt = askedAt;
   show(changes);
   const history = Math.abs(Date.now() - historyAt) > HISTORY_MS && await read("history");

@@ -119,6 +119,8 @@ async def _report_page(cluster: Cluster, planned: Plan, report: deploying.Report
         if address.host:
             await _opens(cluster, address.service, address.host, address.port)
         report(f"page: {address.url}{address.caveat}")
+        if local_url := await asyncio.to_thread(address.local_url):
+            report(f"page: {local_url} (also after the board's address has changed)")
 
 
 async def _deployed(cluster: Cluster, planned: Plan) -> Deployed:

@@ -18,8 +18,10 @@ from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import (
     _git,
+    _layout_plan,
     _output_settings,
     _page_content,
+    _page_layout,
     _page_settings,
     _placement,
     _program,
@@ -120,12 +122,13 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
 
 def _add_page(wanted: Wanted, file: Path) -> None:
     with _findings.within(file):
+        wanted.layout = _page_layout.read(files_of(file.parent))
         wanted.page = _page_settings.read(file)
     if wanted.page:
         wanted.page.node = wanted.node or wanted.page.node or wanted.home
         wanted.page.zone = str(wanted.zone or "")
     if not _findings.error_count():
-        _page_content.check_history(wanted)
+        _page_content.check_names(wanted)
 
 
 def _is_for_kubectl(files: ProjectFiles) -> bool:
@@ -175,4 +178,5 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
     objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
     rules = wanted.printed_rule_objects()
     wanted.notes += _page_content.manifest_notes(wanted)
-    return [*objects[:count], *rules, *objects[count:], *_page_content.manifests_of(wanted, rules)]
+    layout = _layout_plan.manifests(wanted, _page_content.devices_of(wanted, rules))
+    return [*objects[:count], *rules, *objects[count:], *layout, *_page_content.manifests_of(wanted, rules)]

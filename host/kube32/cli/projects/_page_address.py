@@ -1,19 +1,32 @@
 """Finds the address of a project's page."""
 
+import os
+from contextlib import suppress
 from dataclasses import dataclass
 
+from kube32.client import mdns
+from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page
 from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import Obj, name_of, node_of, spec_of, status_of
+from kube32.formats.objects import Obj, labels_of, name_of, node_of, spec_of, status_of
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """`host` is "" if the node's address is unknown."""
+    """`host` is "" if the node's address is unknown. `mdns_name` is the name that the node may answer to, or ""."""
 
     service: str
     host: str
     port: int
+    mdns_name: str = ""
+
+    def local_url(self) -> str:
+        """The URL with the mDNS name if this node alone answers to it, or "". It blocks for up to 2 s."""
+        is_reachable = self.host and (not is_loopback(self.host) or mdns.VARIABLE in os.environ)
+        with suppress(OSError):
+            if self.mdns_name and is_reachable and mdns.look_up(self.mdns_name) == [self.host]:
+                return f"http://{self.mdns_name}:{self.port}/"
+        return ""
 
     @property
     def url(self) -> str:
@@ -37,4 +50,5 @@ def find(objects: list[Obj], nodes: dict[str, Obj]) -> Address | None:
     node = nodes.get(node_of(spec_of(deployment)["template"]) or min(nodes, default=""), {})
     addresses = status_of(node).get("addresses") or []
     host = next((str(each["address"]) for each in addresses if each["type"] == "InternalIP"), "")
-    return Address(name_of(service), host, spec_of(service)["ports"][0]["nodePort"])
+    mdns_name = mdns.host_of(name_of(node)) if NAMES.label_control_plane in labels_of(node) else ""
+    return Address(name_of(service), host, spec_of(service)["ports"][0]["nodePort"], mdns_name)

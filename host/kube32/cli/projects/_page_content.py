@@ -2,39 +2,43 @@
 
 import json
 from collections import Counter
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from hashlib import sha256
 
 from kube32._page import objects
 from kube32._page.format import MAX_DEVICES, MAX_SERIES, NAME_BYTES, PASSWORD_VARIABLE
 from kube32._page.module import Content
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _secrets
+from kube32.cli.projects import _page_series, _secrets
+from kube32.cli.projects._page_layout import Layout
 from kube32.cli.projects._page_settings import PageSettings
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import home_of, rules_of
-from kube32.formats import rule_reasons
-from kube32.formats._cards import card_of
+from kube32.formats import _findings, rule_reasons
+from kube32.formats._cards import card_of, raw_readings
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.formats.rule_sets import SUMMARY_KEY
 from kube32.rules.catalog import known
 from kube32.rules.model import unknown
 
 _TEXT_UNITS = ("text", "str", "string", "uid")
-# The default history leaves out brief events, and what repeats another Device.
-_BRIEF_READINGS = ("pressed", "presses", "message")
-_REPEATING_DRIVERS = ("thermostat",)
 
 
 @dataclass(slots=True)
 class Page:
-    """`summary` is the ConfigMap of the rules, or {}. `descriptions` are those of running drivers, by name."""
+    """`summary` is the ConfigMap of the rules, or {}. `descriptions` are those of running drivers, by name.
+
+    `order` is as `order_of` returns it. `kept` are the series that the deployed page must go on recording.
+    """
 
     project: str
     settings: PageSettings
     devices: list[Obj]
     summary: Obj
+    layout: Layout
+    order: list[str]
+    kept: list[Obj] = field(default_factory=list)
     descriptions: dict[str, Obj] = field(default_factory=dict)
 
     @property
@@ -59,7 +63,7 @@ class Page:
             {
                 "name": name_of(device),
                 "driver": spec_of(device).get("driver", ""),
-                **card_of(self._described(device)),
+                **self._card(device),
             }
             for device in self.devices
         ]
@@ -72,6 +76,8 @@ class Page:
             series,
             self.settings.zone,
             sha256(json.dumps(list(map(spec_of, self.devices)), sort_keys=True).encode()).digest(),
+            {"order": self.order, "settings": self.layout.settings},
+            keeps_series=self.settings.history is None and series != self._default_series([]),
         )
         return objects.deployment(content, self.node, self.settings.password, self._reserved(len(series)))
 
@@ -97,7 +103,7 @@ class Page:
     def series(self) -> tuple[list[Obj], list[str]]:
         """What the history records, and warnings."""
         if self.settings.history is None:
-            return self._default_series(), []
+            return self._default_series(self.kept), []
         place, by_name = (
             f"{self.settings.place}: history",
             {name_of(device): device for device in self.devices},
@@ -121,15 +127,24 @@ class Page:
             warnings.append(f"{place}: only {MAX_SERIES} readings are recorded, so not {', '.join(excess)}")
         return list(chosen.values())[:MAX_SERIES], warnings
 
-    def _default_series(self) -> list[Obj]:
-        """Each Device gets its first reading before any gets a second."""
+    def _card(self, device: Obj) -> Obj:
+        return card_of(self._described(device), raw_readings(device))
+
+    def _position(self, device: str, reading: str) -> int:
+        key = f"{device}.{reading}"
+        return self.order.index(key) if key in self.order else len(self.order)
+
+    def _default_series(self, kept: list[Obj]) -> list[Obj]:
         candidates = []
         for device in self.devices:
-            if spec_of(device).get("driver") not in _REPEATING_DRIVERS:
-                offered = [one for key, one in self._plottable(device).items() if key not in _BRIEF_READINGS]
-                candidates += list(enumerate(offered))
-        chosen = sorted(candidates, key=lambda candidate: candidate[0])[:MAX_SERIES]
-        return [series for rank, series in candidates if (rank, series) in chosen]
+            card, driver = self._card(device), str(spec_of(device).get("driver"))
+            offered = self._plottable(device)
+            for reading in sorted(offered, key=partial(self._position, name_of(device))):
+                is_folded = reading in card["folded"] and not self.layout.unfolds(name_of(device), reading)
+                control = card["controls"].get(reading, {}).get("type", "")
+                if not self.layout.hides(name_of(device), reading):
+                    candidates.append(_page_series.Candidate(offered[reading], driver, control, is_folded))
+        return _page_series.choose(candidates, kept)
 
 
 def _rules_in(summary: Obj) -> Obj:
@@ -144,10 +159,25 @@ def _rules_in(summary: Obj) -> Obj:
     }
 
 
+def devices_of(wanted: Wanted, rule_objects: list[Obj]) -> list[Obj]:
+    """With the numbers and flags of the rules, in the order of the files."""
+    return [*wanted.devices, *(obj for obj in rule_objects if obj["kind"] == "Device")]
+
+
+def order_of(wanted: Wanted, devices: list[Obj]) -> list[str]:
+    """Each NAME, and each NAME.READING in the order of a Python driver's source, because it describes them sorted."""
+    order = list(map(name_of, devices))
+    for obj, code in wanted.python_programs:
+        if obj["kind"] == "Device" and code.declarations:
+            rows = dict.fromkeys([*code.declarations.units, *code.declarations.attached])
+            order += [f"{name_of(obj)}.{row}" for row in rows]
+    return order
+
+
 def _from_files(wanted: Wanted, settings: PageSettings, rule_objects: list[Obj]) -> Page:
-    numbers = [obj for obj in rule_objects if obj["kind"] == "Device"]
+    devices = devices_of(wanted, rule_objects)
     summary = next((obj for obj in rule_objects if obj["kind"] == "ConfigMap"), {})
-    return Page(wanted.project, settings, [*wanted.devices, *numbers], summary)
+    return Page(wanted.project, settings, devices, summary, wanted.layout, order_of(wanted, devices))
 
 
 def manifests_of(wanted: Wanted, rule_objects: list[Obj]) -> list[Obj]:
@@ -171,11 +201,30 @@ def manifest_notes(wanted: Wanted) -> list[str]:
     return notes
 
 
-def check_history(wanted: Wanted) -> None:
-    """If the rules do not compile without a cluster, their numbers are unknown, and the planner checks it."""
-    page = None
-    with suppress(CliError):
-        if wanted.page and wanted.page.history:
-            page = _from_files(wanted, wanted.page, wanted.rule_objects())
-    if page:
-        page.series()
+def check_layout(wanted: Wanted, devices: list[Obj]) -> list[str]:
+    """Reports the mistakes about built-in drivers as errors, and returns those about own drivers as warnings."""
+    errors, warnings = list(wanted.layout.unknown_devices(list(map(name_of, devices)))), list[str]()
+    for device in devices:
+        name = name_of(device)
+        expected = known(device, wanted.descriptions.get(name))
+        if expected.readings is not None:
+            description = {"readings": expected.readings, "actions": expected.actions or {}}
+            found = warnings if name in wanted.descriptions else errors
+            found += wanted.layout.problems(name, description)
+    for error in errors:
+        _findings.report(CliError(error))
+    return warnings
+
+
+def check_names(wanted: Wanted) -> None:
+    """Those in `history` and `layout`. The planner does it if the rules do not compile without a cluster."""
+    has_history = bool(wanted.page and wanted.page.history)
+    if not (has_history or wanted.layout.settings):
+        return
+    try:
+        rule_objects = wanted.rule_objects()
+    except CliError:
+        return
+    wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects))
+    if wanted.page and has_history:
+        _from_files(wanted, wanted.page, rule_objects).series()

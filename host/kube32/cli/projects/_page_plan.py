@@ -4,22 +4,22 @@ from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from kube32._page import history, objects
+from kube32._page import objects
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _replacing, _workloads
+from kube32.cli.projects import _objects, _page_address, _page_pods, _replacing, _workloads
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import Change
-from kube32.cli.projects._page_content import Page
+from kube32.cli.projects._page_content import Page, order_of
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import project_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
-from kube32.formats._projects import COMPONENT, PAGE_COMPONENT, is_of_page, owners_of
-from kube32.formats.objects import Obj, annotation, is_deleting, is_true, name_of, node_of
+from kube32.formats._projects import is_of_page, owners_of
+from kube32.formats.objects import Obj, annotation, name_of, spec_of
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
@@ -31,12 +31,15 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         raise CliError(wanted.secrets_error or settings.missing_password)
     if settings.node:
         await cluster.check_node(settings.node)
-    page = Page(plan.project, settings, _devices_of(plan), plan.rules.summary if plan.rules else {})
+    devices, summary = _devices_of(plan), plan.rules.summary if plan.rules else {}
+    page = Page(plan.project, settings, devices, summary, wanted.layout, order_of(wanted, devices))
     deployed = [obj for obj in plan.inventory.objects_of(plan.project) if is_of_page(obj)]
     if deployed and plan.inventory.is_down(page.node):
         plan.kept.update(map(_objects.short_title, deployed))
         plan.warnings.append(f"the page is not updated, because node {page.node} is not Ready")
         return
+    if settings.history is None:
+        page.kept = await _page_pods.kept_series(cluster, plan, objects.deployment_among(deployed))
     await _describe(cluster, plan, page, [step for step in plan.steps if not step.restarts])
     taken = {*map(_objects.short_title, wanted.objects), *(f"service/{step.name}" for step in plan.steps)}
     for manifest in page.manifests():
@@ -63,6 +66,18 @@ async def refresh(cluster: Cluster, plan: Plan) -> None:
     for index, change in enumerate(plan.changes):
         if change.is_page:
             plan.changes[index] = await _workloads.change_for(cluster, plan, page.deployment(), change.before)
+
+
+def unwanted_warnings(plan: Plan) -> list[str]:
+    """Names a page that the files no longer want, and that this plan leaves running."""
+    own = plan.inventory.objects_of(plan.project)
+    deployed = objects.deployment_among(own)
+    address = _page_address.find(own, plan.inventory.nodes or {})
+    if not (deployed and address) or _objects.short_title(deployed) not in plan.unlisted:
+        return []
+    is_private = annotation(spec_of(deployed)["template"], NAMES.ann_secret_revision) is not None
+    risk = "its password operates the outputs" if is_private else "anybody can read it"
+    return [f"the page is still open at {address.url}, and {risk}; to close it, run deploy --prune"]
 
 
 def _devices_of(plan: Plan) -> list[Obj]:
@@ -100,22 +115,20 @@ class Rollout:
     plan: Plan
     page: Page
     change: Change
-    recorded: history.History | None = None
+    history: _page_pods.Handover
 
     @classmethod
     def of(cls, cluster: Cluster, plan: Plan) -> "Rollout | None":
         """None if the plan has no page."""
         change = next((each for each in plan.changes if each.is_page), None)
-        return cls(cluster, plan, plan.page, change) if plan.page and change else None
+        if not (plan.page and change):
+            return None
+        return cls(cluster, plan, plan.page, change, _page_pods.Handover(cluster, plan))
 
     async def read_history(self) -> None:
         """Run it before anything stops the pod."""
-        for pod in self.change.pods if self.change.restarts else ():
-            if is_true(pod, "Ready") and not self.plan.inventory.is_down(node_of(pod)):
-                try:
-                    self.recorded = await history.read(self.cluster.client, pod)
-                except (ApiError, OSError) as error:
-                    _warn_of_loss(error)
+        if self.change.restarts:
+            await self.history.read(self.change.pods)
 
     async def add_actions(self, actions: Actions) -> None:
         """They come after those of the Devices and rules."""
@@ -145,20 +158,4 @@ class Rollout:
                 f"the page may lack controls of device/{name}; deploy again when its driver responds"
             )
         await rollout.wait(self.cluster, objects.name_for(self.page.project))
-        if self.recorded is None:
-            return
-        try:
-            for pod in await self._pods():
-                await history.hand_over(self.cluster.client, pod, self.recorded)
-        except (ApiError, OSError) as error:
-            _warn_of_loss(error)
-
-    async def _pods(self) -> list[Obj]:
-        selector = f"{COMPONENT}={PAGE_COMPONENT},{NAMES.label_project}={self.page.project}"
-        listed = await self.cluster.client.list("Pod", self.cluster.namespace, label_selector=selector)
-        old = set(map(name_of, self.change.pods))
-        return [pod for pod in listed.items if not is_deleting(pod) and name_of(pod) not in old]
-
-
-def _warn_of_loss(error: Exception) -> None:
-    _objects.warn(f"the page starts without its history: {str(error) or 'its node is not responding'}")
+        await self.history.give(self.change.pods)

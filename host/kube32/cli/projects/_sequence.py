@@ -9,6 +9,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.cli.projects import (
+    _layout_plan,
     _objects,
     _outputs,
     _page_plan,
@@ -76,6 +77,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     for change in last:
         if not change.is_page:
             await _replacing.add_change(actions, cluster, plan, change)
+    actions.add(partial(_layout_plan.check_running_drivers, cluster, plan))
     if page:
         await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)

@@ -10,6 +10,7 @@ from kube32.cli import rules_files
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
 from kube32.cli.projects._ownership import label
+from kube32.cli.projects._page_layout import Layout
 from kube32.cli.projects._page_settings import PageSettings
 from kube32.cli.projects._program import Program
 from kube32.formats import _findings
@@ -51,6 +52,7 @@ class Wanted:
     page: PageSettings | None = None
     home: str = ""
     """The `node` of a devices.yaml without Devices, where everything runs that names no other."""
+    layout: Layout = field(default_factory=Layout)
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._page_content import Page
+from kube32.cli.projects._page_layout import Layout
 from kube32.cli.projects._program import Program
 from kube32.cli.projects.inventory import Inventory, home_of
 from kube32.formats.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
@@ -116,6 +117,7 @@ class Plan:
     """The lines of a table of use against capacity, for each board."""
     home: str = ""
     """As in Wanted."""
+    layout: Layout = field(default_factory=Layout)
 
     @property
     def main(self) -> Change | None:

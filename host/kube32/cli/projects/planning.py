@@ -19,6 +19,7 @@ from kube32.cli.projects import (
     _default_pins,
     _deletions,
     _environment,
+    _layout_plan,
     _page_plan,
     _secret_plan,
     _workloads,
@@ -81,6 +82,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
             owners.check_rules(plan, rules, wanted.rules, options)
             raise
         owners.check_rules(plan, rules, wanted.rules, options)
+    await _layout_plan.add(cluster, plan, wanted)
     await _page_plan.add(cluster, plan, wanted)
     await _alias.add(cluster, plan)
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)

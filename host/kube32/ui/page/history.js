@@ -1,8 +1,9 @@
 // The plots of a project's last 24 hours. Each value is the mean of one step, and null is a gap.
 
 import { $, arrange, el, some, svg, write } from "./dom.js";
-import { STATES, labelOf, unitOf } from "./readings.js";
+import { titleOf } from "./rows.js";
 import { idOf, item, items, knownZone } from "./state.js";
+import { STATES, unitOf } from "./values.js";
 
 const HOUR_MS = 3_600_000;
 const SPANS_H = [1, 2, 4, 8, 12, 24];
@@ -16,8 +17,8 @@ export function drawHistories() {
   return items("history").filter(({ series }) => series.length).map((history) => {
     if (!rows.has(idOf(history))) rows.set(idOf(history), el("li", { "data-history": idOf(history) }, el("h3"), el("div")));
     const row = rows.get(idOf(history));
-    const series = history.series.map((one) => ({ ...one, states: statesOf(history, one) }));
-    const words = series.map(({ states }) => states).join();
+    const series = history.series.map((one) => ({ ...one, states: statesOf(history, one), title: titleOf({ ...history, name: one.device }, one.reading, one.unit) }));
+    const words = series.map(({ states, title }) => [states, title]).join();
     if (drawn.get(row)?.history !== history || drawn.get(row).words !== words) drawRow(row, { ...history, series });
     drawn.set(row, { history, words });
     return [history, row];
@@ -89,8 +90,7 @@ function numberPlot({ unit }, values) {
 function newFigure(series, values, axis) {
   const plot = (series.unit === "bool" ? statePlot : numberPlot)(series, values);
   if (!values.some(isKnown)) Object.assign(plot, { summary: "no data", scale: [] });
-  const label = labelOf(series.reading, series.unit);
-  const title = ["state", "value"].includes(label) ? series.device : `${series.device} ${label}`;
+  const { title } = series;
   const ticks = ticksOf(axis);
   const gaps = runsOf(values, (value) => !isKnown(value));
   const cursor = svg("path", { class: "cursor" });

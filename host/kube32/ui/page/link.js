@@ -28,6 +28,8 @@ export async function act(path, body = {}) {
 
 export const path = (...parts) => parts.map(encodeURIComponent).join("/");
 
+export const stopSequence = (rules, name) => act(`/api/rules/${path(rules.namespace, rules.pod)}/stop`, { name });
+
 // Calls `told` with each piece of text as it arrives, until the stream ends.
 export async function read(url, told, signal) {
   const response = await fetch(url, { headers, signal });

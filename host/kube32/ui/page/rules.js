@@ -33,8 +33,8 @@ function drawCard(card, { namespace, name, node, message, rules }) {
   return card;
 }
 
-const newRow = () => el("li", {}, el("span", { class: "dot", "aria-hidden": "true" }), el("p"), el("span", { class: "state quiet" }),
-  el("p", { class: "reason quiet" }));
+const newRow = () => el("li", {}, el("span", { class: "dot", "aria-hidden": "true" }), el("b"), el("span", { class: "state quiet" }),
+  el("p"), el("p", { class: "reason quiet" }));
 
 function ago(seconds) {
   const [unit, length] = [["day", 86400], ["hour", 3600], ["minute", 60]].find(([, each]) => seconds >= each) ?? [];
@@ -47,10 +47,11 @@ function drawRule(row, rule) {
   if (text.textContent !== clauses.map((clause) => `${clause} ${rule[clause]} `).join("")) {
     text.replaceChildren(...clauses.flatMap((clause) => [el("span", { class: "quiet" }, clause), ` ${rule[clause]} `]));
   }
-  row.dataset.look = LOOKS.get(rule.state) ?? "ended";
+  row.dataset.look = LOOKS.get(rule.running ? "active" : rule.state) ?? "ended";
   const last = Number.isFinite(rule.firedSecondsAgo) ? `, ${ago(rule.firedSecondsAgo)}` : "";
-  const state = rule.state === "blocked" ? "guarded" : rule.state;
+  const state = rule.running ? "running" : { blocked: "guarded" }[rule.state] ?? rule.state;
+  write($("b", row), rule.name);
   write($(".state", row), rule.fired ? `${state} · fired ${some(rule.fired, "time")}${last}` : state);
-  write($(".reason", row), rule.reason ? `${rule.name}: ${rule.reason}` : rule.name);
+  write($(".reason", row), rule.reason ?? "");
   return row;
 }

@@ -1,0 +1,100 @@
+"""Reads and checks the field `layout` of devices.yaml (docs/reference/projects.md#layout)."""
+
+import re
+import reprlib
+import unicodedata
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, field
+
+import yaml
+
+from kube32.cli.errors import CliError
+from kube32.cli.testing import fields
+from kube32.contract.data import load
+from kube32.formats import _findings
+from kube32.formats.objects import Obj
+from kube32.formats.text_files import TextError
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.rules.model import unknown
+from kube32.sdk._project_files import DEVICES, ProjectFiles
+
+_FIELD = "layout"
+_KEY = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
+_BRIGHTNESS = re.compile(r"(^|_)brightness_pct$")
+_CONTROL_OR_SURROGATE = ("Cc", "Cs")
+
+
+@dataclass(slots=True)
+class Layout:
+    """`settings` and `places` have the fields and the file and line of each NAME or NAME.READING."""
+
+    settings: dict[str, Obj] = field(default_factory=dict)
+    places: dict[str, str] = field(default_factory=dict)
+
+    def hides(self, device: str, reading: str) -> bool:
+        """A reading's own setting counts first, then that of its output, and then that of its Device."""
+        output = _BRIGHTNESS.sub("", reading) or "on"
+        keys = (f"{device}.{reading}", f"{device}.{output}", device)
+        given = (self.settings.get(key, {}).get("hidden") for key in keys)
+        return next((each for each in given if each is not None), False)
+
+    def unfolds(self, device: str, reading: str) -> bool:
+        """Whether a reading is shown even if it is raw or diagnostic."""
+        return self.settings.get(f"{device}.{reading}", {}).get("hidden") is False
+
+    def unknown_devices(self, names: Collection[str]) -> Iterator[str]:
+        """A message for each entry that is about none of these."""
+        for key, place in self.places.items():
+            if (name := key.partition(".")[0]) not in names:
+                yield f"{place}: {_FIELD}: {unknown('Device', name, names, 'the project')}"
+
+    def problems(self, device: str, description: Obj) -> Iterator[str]:
+        """A message for each entry of this Device that can have no effect."""
+        readings, actions = description["readings"], description["actions"]
+        buttons = [action for action, members in actions.items() if not members]
+        controls = [*buttons, *actions.get("set", ())]
+        for key, place in self.places.items():
+            name, _, row = key.partition(".")
+            if name != device:
+                continue
+            has_control = row in controls if row else bool(controls)
+            if row and row not in (*readings, *buttons):
+                yield f"{place}: {_FIELD}: {unknown('reading or button', row, [*readings, *buttons], name)}"
+            elif self.settings[key].get("confirm") and not has_control:
+                yield f"{place}: {_FIELD}: {key} has no control that could ask first; remove confirm"
+
+
+def read(files: ProjectFiles) -> Layout:
+    """It is empty if devices.yaml has no such field. Raises CliError."""
+    layout, file, given = Layout(), files.folder / DEVICES, files.settings.get(_FIELD)
+    if given is None or (isinstance(given.node, yaml.MappingNode) and not given.node.value):
+        return layout
+    try:
+        for key, node in fields.mapping(given.node, _FIELD).items():
+            with _findings.tolerated():
+                layout.settings[key] = _settings(key, node)
+                layout.places[key] = f"{file}:{node.start_mark.line + 1}"
+    except TextError as error:
+        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    return layout
+
+
+def _settings(key: str, node: yaml.Node) -> Obj:
+    if not _KEY.fullmatch(key):
+        raise error_at(node, f"{_FIELD}: {reprlib.repr(key)} is neither DEVICE nor DEVICE.READING")
+    known = load("project.yaml")["fields"][_FIELD]["additionalProperties"]["properties"]
+    settings: Obj = {}
+    for name, value in fields.mapping(node, f"the layout of {key}", known).items():
+        if known[name]["type"] == "boolean":
+            settings[name] = fields.flag(value, name, False)
+        else:
+            settings[name] = _line(value, name, known[name]["maxLength"])
+    return settings
+
+
+def _line(node: yaml.Node, name: str, most_chars: int) -> str:
+    text = fields.text(node, name).strip()
+    has_control = any(unicodedata.category(char) in _CONTROL_OR_SURROGATE for char in text)
+    if has_control or not 0 < len(text) <= most_chars:
+        raise error_at(node, f"{name} must be one line of 1 to {most_chars} characters")
+    return text

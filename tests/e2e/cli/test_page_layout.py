@@ -1,0 +1,208 @@
+"""What a project's page shows, in Chromium and in WebKit, and on the project's card in the web UI."""
+
+import json
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.conftest import SimCluster
+from tests.e2e.support.browser import browser
+from tests.e2e.support.desk import CORE
+from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day, row
+from tests.e2e.support.projects import House
+from tests.e2e.support.ui import shown
+from tests.e2e.support.webkit import webkit
+from tests.python.cluster import write
+from tests.support.releases import release
+
+PUMP_PIN = 17
+MARKUP = "<img src=x>Pump"
+GREENHOUSE = {
+    "devices.yaml": """
+        page: true
+        devices:
+          soil:
+            driver: analog
+            pins: {pin: 1}
+            calibration: {voltage_v: {name: moisture_pct, unit: "%", from: [2.8, 1.2], to: [0, 100]}}
+          air: {driver: sht4x}
+          daylight: {driver: bh1750}
+          door: {driver: button, pins: {pin: 4}, config: {class: door}}
+          tank-empty: {driver: button, pins: {pin: 5}, config: {class: problem}}
+          relays: {driver: relays.py, pins: {a: 17, b: 15, c: 16, d: 18}, config: {pump.max-on-s: 600}}
+    """,
+    "relays.py": """
+        from kube32 import driver
+        from machine import Pin
+
+        pins = [Pin(driver.pin(name), Pin.OUT) for name in "abcd"]
+        driver.outputs("pump", "fan", "heater", "lamp")(lambda index, on: pins[index].value(on))
+    """,
+    "rules.yaml": """
+        numbers:
+          hot: {min: 20, max: 40, initial: 28, unit: C}
+          frost: {max: 10, initial: 5, unit: C}
+          dry: {initial: 35, unit: "%"}
+        flags: [winter]
+        rules:
+          - {name: ventilate, when: air.temperature_c > hot, then: relays.fan on for 5m}
+          - {name: keep frost out, while: air.temperature_c < frost, then: relays.heater on}
+          - {name: cycle, when: dry > 90, then: "relays.pump on for 5m, wait 5m, relays.lamp on for 5m"}
+          - {name: no watering in winter, while: winter, then: block relays.pump}
+    """,
+    "secrets.yaml": f"PAGE_PASSWORD: {PASSWORD}",
+}
+ROWS = ["soil moisture", "air temperature", "air humidity", "daylight illuminance", "door", "tank-empty"]
+ROWS += ["relays pump", "relays fan", "relays heater", "relays lamp", "hot", "frost", "dry", "winter"]
+LAYOUT = f"""
+layout:
+  soil: {{label: Bed, group: Water}}
+  relays.pump: {{label: "{MARKUP}", group: Water, confirm: true}}
+  dry: {{label: Water below, group: Water}}
+  air.humidity_pct: {{hidden: true}}
+  daylight: {{hidden: true}}
+  relays: {{label: Relay}}
+"""
+ARRANGED = ["Water", "Bed", MARKUP, "Water below", "air temperature", "door", "tank-empty"]
+ARRANGED += ["Relay fan", "Relay heater", "Relay lamp", "hot", "frost", "winter"]
+
+LABELS = "[...document.querySelectorAll('.groups :is(h4:not(:empty), .name)')].map((each) => each.innerText)"
+BOTTOM = "document.querySelector('.groups').getBoundingClientRect().bottom + scrollY"
+# The top and bottom of each plot, its scale and its times, below the caption; and the bottom of the figure.
+GEOMETRY = """[...document.querySelectorAll('[data-series]')].map((figure) => {
+  const box = (part) => (figure.querySelector(part) ?? figure).getBoundingClientRect();
+  const edges = ['svg', '.scale', '.times'].flatMap((part) => [box(part).top, box(part).bottom]);
+  return [...edges, box('figure').bottom].map((y) => y - box('figcaption').bottom);
+})"""
+PUMP = row("relays", "pump")
+
+
+@pytest.fixture
+def house(tmp_path):
+    with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
+        cluster.control_plane("control", "--hardware", "devkit")
+        yield House(cluster)
+
+
+def deploy(house, folder):
+    return Phone(house.cluster.cli("deploy", folder)).wait(house.cluster).log_in()
+
+
+async def log_in(page, phone):
+    await page.open(phone.url, 390, 2400)
+    await page.enter("#password", PASSWORD)
+    await page.until("document.querySelector('[data-series]') !== null")
+
+
+async def shows(page, labels):
+    await page.until(f"JSON.stringify({LABELS}) === {json.dumps(json.dumps(labels, separators=(',', ':')))}")
+
+
+async def test_a_greenhouse_fits_a_phone_and_has_the_same_plots_in_both_engines(house, tmp_path):
+    phone = deploy(house, write(tmp_path / "greenhouse", GREENHOUSE))
+    import_a_day(house, phone)
+    house.cluster.cli("board", "control", "set", "soil", "voltage_v=2.127")
+    plotted = [series["reading"] for series in phone.history().legend["series"]]
+    assert plotted == [
+        "moisture_pct",
+        "temperature_c",
+        "humidity_pct",
+        "illuminance_lx",
+        "pump",
+        "fan",
+        "heater",
+        "lamp",
+    ]
+    geometries = []
+    for name, engine in (("chromium", browser), ("webkit", webkit)):
+        async with engine(tmp_path / name) as page:
+            await log_in(page, phone)
+            await shows(page, ROWS)
+            await page.reads(row("soil", "moisture_pct"), "42 %")
+            assert await page.run(BOTTOM) <= 1200
+            assert await page.run("document.body.scrollWidth") == 390
+            text = await page.run("document.body.innerText")
+            assert "voltage" not in text and "ventilate" not in text
+            geometries.append(await page.run(GEOMETRY))
+            await page.picture(tmp_path / f"{name}.png")
+            await page.click("[data-fold=details] summary")
+            await page.reads(row("soil", "voltage_v"), "2.13 V")
+            await page.click("[data-fold=rules] summary")
+            await page.reads("[data-rules] li", "ventilate")
+    assert geometries[0][0][1] - geometries[0][0][0] == 72
+    for in_chromium, in_webkit in zip(*geometries, strict=True):
+        assert in_webkit == pytest.approx(in_chromium, abs=1)
+
+
+async def operate(page, house):
+    """Everything that the owner does with the arranged greenhouse, which it leaves as it was."""
+    await shows(page, ARRANGED)
+    assert await page.run("document.querySelectorAll('main img').length") == 0
+    for answer in ("button[value='']", "button[value=yes]"):
+        await page.click(f"{PUMP} button")
+        await page.reads("dialog[open]", f"Turn {MARKUP} on?")
+        assert not house.is_high("control", PUMP_PIN)
+        await page.click(f"dialog[open] {answer}")
+    house.turns("control", PUMP_PIN, True)
+    await page.reads(PUMP, "off in 9:")
+    await page.click(f"{PUMP} button")  # "off" does not ask
+    house.turns("control", PUMP_PIN, False)
+    await page.until(f"!document.querySelector({PUMP!r}).innerText.includes('off in')")
+
+    await page.click(f"{row('winter', 'on')} button")
+    await page.reads(f"{PUMP} .note", "blocked by no watering in winter")
+    await page.click(f"{PUMP} button")
+    await page.click("dialog[open] button[value=yes]")
+    await page.reads(f"{PUMP} .error", "blocked by no watering in winter")
+    await page.click(f"{row('winter', 'on')} button")
+    await page.until(f"!document.querySelector({PUMP!r}).innerText.includes('blocked')")
+
+    await page.enter(f"{row('dry', 'value')} input", "95")
+    await page.reads("[data-entity^=sequence]", "running")
+    house.turns("control", PUMP_PIN, True)
+    await page.click("[data-entity^=sequence] button")
+    house.turns("control", PUMP_PIN, False)
+    await shows(page, ARRANGED)
+    await page.enter(f"{row('dry', 'value')} input", "35")
+    house.cluster.until("it is reset", lambda: house.readings("dry")["value"] == 35)
+
+
+@pytest.mark.parametrize("client", ["chromium", "webkit", "web UI"])
+async def test_the_owner_arranges_and_operates_a_greenhouse(house, tmp_path, client):
+    folder = write(tmp_path / "greenhouse", GREENHOUSE)
+    file = Path(folder) / "devices.yaml"
+    plain = file.read_text()
+    file.write_text(plain + LAYOUT)
+    phone = deploy(house, folder)
+    async with (webkit if client == "webkit" else browser)(tmp_path / "profile") as page:
+        if client != "web UI":
+            await log_in(page, phone)
+            await operate(page, house)
+            await page.reads('[data-series="relays.pump"] figcaption', MARKUP)
+            return
+        with shown(house.cluster) as address:
+            await page.open(address, 1280, 2400)
+            await operate(page, house)
+            await page.picture(tmp_path / "ui.png")
+            file.write_text(plain)
+            assert "configmap/greenhouse-layout deleted" in house.cluster.cli("deploy", folder)
+            assert "greenhouse-layout" not in house.items(f"{CORE}/configmaps")
+            await page.reads(".groups .name", "soil moisture")
+
+
+@pytest.mark.nightly
+def test_a_page_of_0_6_0_keeps_its_history_and_its_login(house):
+    """That release plotted the probe's voltage, which a new page leaves out."""
+    devices = {"soil": yaml.safe_load(GREENHOUSE["devices.yaml"])["devices"]["soil"]}
+    folder = house.write("bed", json.dumps({"page": True, "devices": devices}))
+    write(Path(folder), {"secrets.yaml": GREENHOUSE["secrets.yaml"]})
+    released = str(release("1ae0a7d3", with_firmware=False).cli)
+    phone = Phone(house.cluster.run(released, "deploy", folder)).wait(house.cluster).log_in()
+    import_a_day(house, phone)
+    for outcome in ("configured", "unchanged"):
+        assert f"bed-page {outcome}" in house.cluster.cli("deploy", folder)
+        history = phone.wait(house.cluster).history()
+        assert [series["reading"] for series in history.legend["series"]] == ["voltage_v", "moisture_pct"]
+        assert history.means[0][0] == OLD_VALUE
