@@ -12,6 +12,7 @@ from kube32.cli.projects import (
     _layout_plan,
     _objects,
     _outputs,
+    _page_password,
     _page_plan,
     _replacing,
     _saved_state,
@@ -38,6 +39,7 @@ _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
 async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     """Changes nothing. The actions `report` what can be known only when they run. Raises CliError, ApiError."""
     found, actions = plan.inventory, Actions(warnings=list(plan.warnings))
+    actions.warnings += _page_plan.unwanted_warnings(plan)
     transfers = await _transfers(cluster, plan, actions)
     first = [change for change in plan.changes if change.kind not in _LAST_KINDS]
     last = [change for change in plan.changes if change.kind in _LAST_KINDS]
@@ -52,7 +54,8 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         actions.add(page.read_history)
     _replacing.add_destination(actions, cluster, plan)
     for change in sorted(first, key=lambda change: change.kind != "Namespace"):
-        await _replacing.add_change(actions, cluster, plan, change)
+        add_change = _page_password.add_change if change.kind == "Secret" else _replacing.add_change
+        await add_change(actions, cluster, plan, change)
     removal._add_others(actions, cluster, found, old_workloads)
     for change in last:
         if change.stops_first:
