@@ -3,7 +3,8 @@ timezone: Europe/Berlin
 interlocks:
   - [lawn, beds, pots, hedge]
 rules:
-  - when: at 06:00 on mon,wed,fri
+  - name: cycle
+    when: at 06:00 on mon,wed,fri
     then:
       - lawn on for 15m
       - wait 15m
@@ -12,6 +13,12 @@ rules:
       - pots on for 3m
       - wait 3m
       - hedge on for 10m
+  - name: pump
+    while: lawn.on or beds.on or pots.on or hedge.on
+    then: pump on
+  - name: stop
+    when: stop-button.pressed
+    then: [stop cycle, lawn off, beds off, pots off, hedge off]
   - {when: lawn-button.pressed, then: lawn toggle}
   - {when: beds-button.pressed, then: beds toggle}
   - {when: pots-button.pressed, then: pots toggle}

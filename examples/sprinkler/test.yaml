@@ -6,6 +6,7 @@ setup:
 steps:
   - click: beds-button
   - wait: {pin: 16=high}
+  - wait: {pin: 8=high}
   # Another zone closes the first.
   - click: pots-button
   - wait: {pin: 17=high}
@@ -14,6 +15,7 @@ steps:
   - power-cut
   - sleep: 1s
   - wait: {pin: 17=low}
+  - wait: {pin: 8=low}
   # The buttons and the schedule need no control plane.
   - stop-control-plane
   - click: hedge-button
@@ -23,5 +25,8 @@ steps:
   - wait: {pin: 18=low}
   - start-control-plane
   - wait: {reading: lawn.on == true}
-  - click: lawn-button
+  # The stop button ends the cycle, and the pump follows the valve.
+  - click: stop-button
+  - wait: {log: "cycle: stopped by stop"}
   - wait: {pin: 15=low}
+  - wait: {pin: 8=low}
