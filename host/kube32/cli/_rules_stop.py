@@ -20,12 +20,14 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     subject = f"rules/{before['name']}"
     if pod is None:
         raise CliError(f"{subject}: {before['message']}", 1)
+    is_current = all(rule["fired"] is not None for rule in before["rules"])
     try:
         after = await remote._stop(cluster.client, pod, sequence)
     except (ApiError, OSError) as error:
         if isinstance(error, ApiError) and error.code == HTTPStatus.UNAUTHORIZED:
             raise
-        raise CliError(f"{subject}: {quoted(sequence)} was not stopped: {_cause(error)}", 1) from None
+        cause = _cause(error) if is_current else before["message"]
+        raise CliError(f"{subject}: {quoted(sequence)} was not stopped: {cause}", 1) from None
     states = [rule.get("running") for rule in before["rules"] if rule["name"] == sequence]
     was_idle = False in states and True not in states
     print(f"{subject}: {sequence} {'was not running' if was_idle else 'stopped'}")
@@ -36,7 +38,8 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
 def _cause(error: ApiError | OSError) -> str:
     if isinstance(error, ApiError) and error.code == HTTPStatus.NOT_FOUND:
         return "it is not a sequence, which needs a 'wait' or a time limit, and no 'until' or 'while'"
-    if isinstance(error, ApiError) and "rules apply" in str(error):  # the refusal of a released module
+    # A released module refuses with the status that also stands for a missing permission.
+    if isinstance(error, ApiError) and "rules apply" in str(error):
         return "its pod runs the module of an earlier release; apply the file again"
     return str(error) or "its node is not responding"
 
