@@ -244,3 +244,28 @@ def test_only_a_renewal_waits_for_a_slow_reading():
         device.run(2)
         report = device.send(BLOCK)
     assert report["at"] > first
+
+
+def test_a_reading_with_slow_writes_leaves_time_for_requests():
+    device = Driver(
+        """
+        from kube32 import driver
+        uart = driver.uart()
+        uart.init(1200)
+
+        @driver.readings(temperature_c="C")
+        def read():
+            for _ in range(14):
+                uart.write(bytes(60))  # for 0.5 s
+            return {"temperature_c": 14}
+        """,
+        env={"DEVICE_INTERVAL_MS": "11000"},
+    )
+    longest_s, end = 0, device.now + 20
+    while device.now < end:
+        device.now += 0.1
+        start = device.now
+        device.exports["k32_tick"](device.store, 0)
+        longest_s = max(longest_s, device.now - start)
+    assert 0.5 <= longest_s < 1.5  # the rules wait 2 s
+    assert device.request("GET /")["readings"] == {"temperature_c": 14}

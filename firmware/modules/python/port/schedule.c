@@ -23,6 +23,8 @@ enum {
     MOST_FUEL = 2048,
     EXTENSION_MS = 20,
     MOST_EXTENSIONS = 4,
+    // Slow writes get no further extension beyond this sum, because rules wait only 2 s for a response.
+    LONGEST_OVERRUN_MS = 750,
     // A blocking sleep looks for due callbacks this often.
     CALLBACK_POLL_MS = 2,
     JOB_STACK_BYTES = 1536,
@@ -52,7 +54,7 @@ bool is_slice_over, may_have_blocked;
 
 static Thread threads[THREAD_COUNT], *running;
 static int64_t slice_end_ms, checked_ms;
-static uint32_t computed_ms, reported_block_ms, full_fuel, extensions;
+static uint32_t computed_ms, reported_block_ms, full_fuel, extensions, overrun_ms;
 static bool has_wake_up, is_job_exclusive;
 
 void reset_schedule(void) {
@@ -78,7 +80,7 @@ void begin_call(uint32_t slice_ms) {
     slice_end_ms = checked_ms + slice_ms;
     slice_number++;
     has_interacted = false;
-    computed_ms = extensions = 0;
+    computed_ms = extensions = overrun_ms = 0;
     fuel = full_fuel = LEAST_FUEL;
     is_slice_over = is_in_callback = is_interrupted = false;
     protected_until_ms = checked_ms + SLICE_MS;
@@ -86,7 +88,13 @@ void begin_call(uint32_t slice_ms) {
 
 void extend_slice(void) {
     const int64_t end = k32_time_ms() + EXTENSION_MS;
-    const bool is_extended = end > slice_end_ms && extensions++ < MOST_EXTENSIONS;
+    const bool is_over = end > slice_end_ms;
+    if (is_over) {
+        extensions++;
+        overrun_ms += end - slice_end_ms;
+    }
+    const bool is_short = extensions <= MOST_EXTENSIONS && overrun_ms <= LONGEST_OVERRUN_MS;
+    const bool is_extended = is_over && (extensions == 1 || is_short);
     const bool had_callbacks = checked_ms >= protected_until_ms + EXTENSION_MS;
     if (is_extended) {
         slice_end_ms = end;
