@@ -77,6 +77,17 @@ PodAnswer refused(const Call &call, const PodWorker &pod) {
     }
 }
 
+// For a pod that does not run here. The API server is asked only if the pod may have left: it would call this
+// node back, and a board that starts cannot afford those connections. Offline, no further pod starts.
+Fate fate_of_absent(const PodWorker *pod, const Registry &registry) {
+    const bool is_expected =
+        pod == nullptr ? !registry.is_listed && !registry.has_resumed : !pod->is_away && !pod->is_finished();
+    if (is_expected) {
+        return Fate::soon;
+    }
+    return registry.is_listed ? Fate::elsewhere : Fate::missed;
+}
+
 } // namespace
 
 async::Task<PodAnswer> LocalPods::call(const std::string &space, const std::string &name,
@@ -84,10 +95,13 @@ async::Task<PodAnswer> LocalPods::call(const std::string &space, const std::stri
     const PodPtr pod = registry_.find(space, name);
     if (pod == nullptr) {
         PodAnswer none;
-        none.fate = Fate::elsewhere;
+        none.fate = fate_of_absent(nullptr, registry_);
         co_return none;
     }
     PodAnswer answer = co_await ask(pod, request);
+    if (answer.fate == Fate::elsewhere) {
+        answer.fate = fate_of_absent(pod.get(), registry_);
+    }
     co_return answer;
 }
 

@@ -71,6 +71,9 @@ class Registry {
         }
     }
 
+    bool is_listed = false;   // the control plane has listed the node's pods
+    bool has_resumed = false; // pods were started before that
+
   private:
     std::map<Key, PodPtr> pods_;
 };

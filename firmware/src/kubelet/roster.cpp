@@ -71,6 +71,7 @@ void Roster::resume() {
                 node_.facts.ip = (*object)["status"]["hostIP"].text();
             }
             pod->is_resumed_offline = true;
+            registry_.has_resumed = true;
             registry_.put(pod);
             pod->start();
         }
@@ -175,6 +176,7 @@ void Roster::listed() {
         }
     }
     if (!known.is_set()) {
+        registry_.is_listed = true;
         known.set();
         sort_leftovers();
     }

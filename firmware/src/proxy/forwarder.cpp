@@ -4,8 +4,10 @@
 #include "kube32/base/sort.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/formats/crc32.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
 
 #include <algorithm>
 
@@ -56,7 +58,8 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
         co_await loop_.sleep(uint32_t(limits::proxy_hold_retry_ms));
         const std::optional<ServicePort> now =
             port.is_pod() ? port : table_.find(port.space, port.service, port.port);
-        if (!now) {
+        // A request that waits for a driver must not go to a workload that takes over its Service.
+        if (!now || (port.is_device && !now->is_device)) {
             answer = PodAnswer();
             answer.fate = Fate::no_port;
             answer.cause = words(text::routes::no_port, port.space, port.service, unsigned(port.port));
@@ -74,7 +77,9 @@ async::Task<PodAnswer> Forwarder::try_each(const ServicePort &port, const PodReq
     Fate fate = port.waits ? Fate::soon : Fate::missed;
     // The table may be from a time when a Device's driver on this node was not Ready, such as a safe boot.
     if (port.is_device && port.endpoints.empty() && !request.only) {
-        const std::string driver = port.service + "-driver";
+        std::string_view device = port.service;
+        consume(device, names::device_route_prefix);
+        const std::string driver = std::string(device) + "-driver";
         PodAnswer answer = co_await local_.call(port.space, driver, request);
         if (answer.is_answered() || answer.fate == Fate::lost || answer.fate == Fate::late) {
             co_return answer;

@@ -2,6 +2,7 @@
 #include "kube32/proxy/service_calls.hpp"
 #include "kube32/base/memory.hpp"
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/proxy/egress.hpp"
@@ -19,6 +20,7 @@ namespace {
 constexpr uint16_t https_port = 443;
 // The rules must get a Device's report also while the heap is low.
 constexpr size_t unchecked_response_bytes = 2048;
+constexpr uint32_t report_start_bytes = 2048;
 
 struct Name {
     std::string_view space;
@@ -98,6 +100,37 @@ template <class Wanted> Headers read_headers(std::string_view lines, Wanted want
     return found;
 }
 
+// What the host of a call names. A stand-in is a Service or host that acts as a Device where there is none.
+enum class Callee : uint8_t { service, device_or_stand_in, device };
+
+// Rules, pages and built-in drivers call nothing but Devices, so their modules need not say so.
+Callee callee_of(const Caller &caller, const wasm::ServiceCall &call, std::string_view host) {
+    const JsonView component = (*caller.pod)["metadata"]["labels"][names::label_component];
+    if (component.is(names::component_page)) {
+        // Its Deployment is PAGE, and the Service of its project's rules PAGE-rules.
+        const bool is_own_rules =
+            host.ends_with("-rules") && caller.name.starts_with(host.substr(0, host.rfind('-') + 1));
+        return is_own_rules ? Callee::service : Callee::device;
+    }
+    if (component.is(names::component_rules)) {
+        return Callee::device;
+    }
+    const auto is_mark = [](std::string_view header) { return net::same_name(header, names::header_device); };
+    const bool has_header = !read_headers(call.headers, is_mark).empty();
+    const JsonView container = *(*caller.pod)["spec"]["containers"].begin();
+    const bool is_built_in_driver = container["image"].text().starts_with(names::image_driver);
+    return has_header || is_built_in_driver ? Callee::device_or_stand_in : Callee::service;
+}
+
+// The route to the Device that a host names.
+std::optional<ServicePort> device_of(const RouteTable &table, const Url &url, std::string_view space) {
+    const Name name = service_of(url.host, space);
+    if (name.space.empty() || name.service.empty()) {
+        return std::nullopt;
+    }
+    return table.find_device(name.space, name.service, url.port);
+}
+
 } // namespace
 
 bool ServiceCalls::is_for_api_server(const wasm::ServiceCall &call, std::string_view space) {
@@ -136,7 +169,17 @@ async::Task<int32_t> ServiceCalls::ask_api_server(Caller caller, wasm::ServiceCa
 async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, uint64_t wait_ms,
                                        std::string &body) {
     const Url url(call.url);
-    if (is_api_server(url.host, caller.space)) {
+    const Callee callee = table_.has_device_routes() ? callee_of(caller, call, url.host) : Callee::service;
+    std::optional<ServicePort> port;
+    if (callee != Callee::service) {
+        port = device_of(table_, url, caller.space);
+    }
+    if (!port && callee == Callee::device) {
+        co_return abi::K32_ERR_NOENT;
+    }
+    const bool is_command_for_stand_in =
+        !port && callee != Callee::service && !net::same_name(call.method, "GET");
+    if (!port && is_api_server(url.host, caller.space)) {
         const int32_t status = co_await ask_api_server(std::move(caller), call, wait_ms, body);
         co_return status;
     }
@@ -147,7 +190,7 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     request.body += as_text(call.body);
     request.client = caller.space + "/" + caller.name;
-    if (is_outside(table_, url.host, caller.space)) {
+    if (!port && is_outside(table_, url.host, caller.space)) {
         request.target = call.url;
         request.headers = read_headers(call.headers, is_for_servers);
         const int32_t status = co_await call_outside(api_, request, wait_ms, call.capacity, body);
@@ -161,8 +204,7 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     const bool is_address = url.host[0] >= '0' && url.host[0] <= '9';
     const Name name = is_address ? Name{{}, url.host} : service_of(url.host, caller.space);
-    std::optional<ServicePort> port;
-    if (!name.service.empty()) {
+    if (!port && !name.service.empty()) {
         port = table_.find(name.space, name.service, url.port);
     }
     if (!port) {
@@ -186,6 +228,12 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     // It ends a little before the call does, so that the pod learns that nobody has seen its request.
     const uint64_t margin_ms = 2 * limits::proxy_hold_retry_ms;
     const uint64_t until_ms = loop_.now_ms() + (wait_ms > margin_ms ? wait_ms - margin_ms : 0);
+    if (is_command_for_stand_in) {
+        const bool is_stand_in = co_await acts_as_device(*port, request, until_ms);
+        if (!is_stand_in) {
+            co_return abi::K32_ERR_NOENT;
+        }
+    }
     PodAnswer answer = co_await forwarder_.send(std::move(*port), request, until_ms);
     switch (answer.fate) {
     case Fate::answered:
@@ -205,6 +253,16 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     const int32_t status = co_await read(std::move(answer), call.capacity, body);
     co_return status;
+}
+
+// Whether the response to GET / begins like a Device's report.
+async::Task<bool> ServiceCalls::acts_as_device(const ServicePort &port, const PodRequest &command,
+                                               uint64_t until_ms) {
+    const PodRequest query{"GET", "/", command.headers, {}, command.client, command.only, true};
+    PodAnswer answer = co_await forwarder_.send(port, query, until_ms);
+    std::string start;
+    co_await read(std::move(answer), report_start_bytes, start);
+    co_return contains(start, "\"ok\"") && (contains(start, "\"readings\"") || contains(start, "\"error\""));
 }
 
 async::Task<int32_t> ServiceCalls::read(PodAnswer answer, uint32_t capacity, std::string &body) {

@@ -2,6 +2,7 @@
 #include "kube32/proxy/table.hpp"
 
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/names.hpp"
 
 namespace kube32::proxy {
 
@@ -65,6 +66,7 @@ Error RouteTable::replace(std::string text) {
         return Error::of(ErrorKind::argument, text::routes::table, "it has no services");
     }
     has_local_events_ = (*table)["localEvents"].is("true");
+    has_device_routes_ = (*table)["deviceRoutes"].is("true");
     table_ = std::move(table);
     return {};
 }
@@ -89,6 +91,20 @@ std::optional<ServicePort> RouteTable::find(std::string_view space, std::string_
                                          : one["namespace"].is(space) && one["name"].is(service);
         return is_it && (port == 0 || port_of(row["port"]) == port);
     });
+}
+
+std::optional<ServicePort> RouteTable::find_device(std::string_view space, std::string_view device,
+                                                   uint16_t port) const {
+    std::optional<ServicePort> found =
+        find(space, std::string(names::device_route_prefix).append(device), port);
+    if (found) {
+        return found;
+    }
+    found = find(space, device, port);
+    if (found && !found->is_device) {
+        found.reset();
+    }
+    return found;
 }
 
 std::optional<ServicePort> RouteTable::of_node_port(uint16_t port) const {

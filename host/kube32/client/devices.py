@@ -6,10 +6,10 @@ from urllib.parse import quote
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.contract import resource_of
+from kube32.contract import resource_of, text
 from kube32.contract.devices import REPORTS
 from kube32.formats.devices import parse_report
-from kube32.formats.objects import Obj, key_of, name_of, namespace_of, status_of
+from kube32.formats.objects import Obj, controller_of, key_of, name_of, namespace_of, status_of
 
 _TIMEOUT_S = 10.0
 
@@ -90,7 +90,7 @@ class RemoteDevice:
 
     async def _send(self, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:
         # Not through the Service, which may belong to something else with the same name.
-        pod = status_of(self._device).get("podName") or f"{name_of(self._device)}-driver"
+        pod = status_of(self._device).get("podName") or await self._new_driver()
         target = f"{resource_of('Pod').object_path(namespace_of(self._device), pod, 'proxy')}/{path}"
         headers = {"Content-Type": "application/json"} if body else None
         answer = await self._request(method, target, headers, body)
@@ -99,6 +99,23 @@ class RemoteDevice:
             second = await self._request(method, target + "?describe=true" * bool(path))
             return answer if second[0] == HTTPStatus.FORBIDDEN else second
         return answer
+
+    async def _new_driver(self) -> str:
+        """The name of the driver, while the Device's status lacks it. Raises ApiError if another pod has it."""
+        name = f"{name_of(self._device)}-driver"
+        try:
+            pod = await self._client.find("Pod", name, namespace_of(self._device))
+        except ApiError as error:
+            if error.code != HTTPStatus.FORBIDDEN:
+                raise
+            pod = None
+        if pod and (controller_of(pod) or {}).get("kind") != "Device":
+            status = {
+                "reason": "ServiceUnavailable",
+                "message": text.devices.name_taken(kind="Pod", name=name),
+            }
+            raise ApiError.from_status(HTTPStatus.SERVICE_UNAVAILABLE, status)
+        return name
 
     async def _request(
         self, method: str, target: str, headers: dict[str, str] | None = None, body: bytes | None = None

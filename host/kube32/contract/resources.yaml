@@ -752,6 +752,7 @@ names:
   console_unreadable: storage-unreadable
   image_prefix: "wasm://"
   image_inline: "wasm://inline/"                 # the module that came with the object, in ann_wasm_base64
+  image_driver: "wasm://embedded/driver-"        # a built-in driver, followed by its name
   image_stored: "wasm://sd/"                     # a file of the node's storage, else a Module
   image_oci: "oci://"                            # an artifact in a registry, which the control plane pulls and pins
   module_oci: oci-artifact                       # stands for its Module in requests by digest
@@ -819,6 +820,9 @@ names:
   flash_storage_foreign: foreign                 # the partition holds other data, so it is not used
   label_device: kube32.io/device                 # of a Device's pod and Service
   label_driver: kube32.io/driver
+  label_component: app.kubernetes.io/component
+  component_page: project-page                   # its value on the objects of a project's page
+  component_rules: rules-engine                  # and on a pod that runs rules
   label_project: kube32.io/project               # of the objects that kube32-cli deploy has made for a project
   label_defaults: kube32.io/defaults             # of a project's program and Python Devices: the release whose defaults they keep
   label_rules: kube32.io/rules                   # the name of the rules, on each of their objects
@@ -889,6 +893,8 @@ names:
   header_not_here: X-Kube32-Not-Here
   header_not_delivered: X-Kube32-Not-Delivered   # an answer of a proxy: no pod saw anything of the request
   header_generation: X-Kube32-Generation         # keeps an abandoned request from running after a later one: kubelet.yaml
+  header_device: X-Kube32-Device                 # of a pod's call: its host is the name of a Device
+  device_route_prefix: device/                   # in a route table, before the name of a Device; no Service's name has a slash
   service_cidr: 10.96.0.0/16                     # clusterIPs: names that nothing routes; the first is default/kubernetes
   pod_cidr: 10.128.0.0/9                         # pods' addresses: numbers that nothing routes either
   egress_protected: "0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3"  # pods call these only if they are allowed explicitly

@@ -263,6 +263,7 @@ class Controllers:
             ingresses=watches["Ingress"],
             classes=watches["IngressClass"],
             policies=watches["NetworkPolicy"],
+            devices=watches["Device"],
             pods=watches["Pod"],
             nodes=watches["Node"],
             limits=self._limits,

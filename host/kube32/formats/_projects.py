@@ -6,8 +6,8 @@ from kube32.formats.objects import Obj, annotation, labels_of
 SHARED_WITH = NAMES.ann_shared_with
 """The annotation with the projects that list an object, besides the one in its label."""
 WORKLOADS = ("Deployment", "DaemonSet", "Job", "Pod")
-COMPONENT = "app.kubernetes.io/component"
-PAGE_COMPONENT, RULES_COMPONENT = "project-page", "rules-engine"
+COMPONENT = NAMES.label_component
+PAGE_COMPONENT, RULES_COMPONENT = NAMES.component_page, NAMES.component_rules
 """Its values on the objects of a project's page, and on a pod that runs rules."""
 LAYOUT_COMPONENT, LAYOUT_KEY = "project-layout", "layout.json"
 """Its value on the ConfigMap with a project's layout, and the key of that layout."""

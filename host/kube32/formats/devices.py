@@ -2,7 +2,7 @@
 
 import orjson
 
-from kube32.contract import text
+from kube32.contract import NAMES, text
 from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS, STRAPPING_PINS
 from kube32.formats.objects import Obj, spec_of
 
@@ -18,6 +18,12 @@ def built_in_of(spec: Obj) -> Obj:
 def driver_of(device: Obj) -> Obj:
     """The driver's entry in devices.yaml, with the defaults."""
     return DEFAULTS | built_in_of(spec_of(device))
+
+
+def _service_spec(name: str) -> Obj:
+    """The spec of the Service of the Device with this name."""
+    port = {"name": "http", "port": 80, "protocol": "TCP", "targetPort": "http"}
+    return {"selector": {NAMES.label_device: name}, "ports": [port]}
 
 
 def i2c_of(device: Obj) -> Obj:

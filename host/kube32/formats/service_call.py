@@ -16,6 +16,8 @@ class Caller:
     is_node: bool = False
     # Returns the pod's present labels.
     labels: Callable[[], Mapping[str, str]] = dict
+    # That of the pod's first container.
+    image: str = ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -170,6 +170,7 @@ class Kubelet:
             is_saved = resumable.is_resumable(worker)
             if (worker.context.is_started_offline or is_saved) and self.registry.worker(*worker.key) is None:
                 self.registry.add(worker)
+                self.registry.has_resumed = True
                 self._unconfirmed[worker] = is_saved
                 worker.start()
 
@@ -311,6 +312,7 @@ class Kubelet:
     async def _become_ready(self, saved_names: dict[str, str]) -> None:
         assert self._node_status is not None and self._services is not None
         await self._informer.synced.wait()
+        self.registry.is_listed = True
         uids = {w.uid for w in self.registry.all()}
         present = uids | {w.uid for w in self._leaving.values()}
         for uid in await asyncio.to_thread(saved_pods, self._data_dir / "pods", present):

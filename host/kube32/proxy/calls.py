@@ -1,6 +1,7 @@
 """What pods ask by k32_http_call: from a URL to a pod of a Service, the API server or an outside host."""
 
 import asyncio
+from dataclasses import replace
 from functools import lru_cache
 from http import HTTPStatus
 from ipaddress import ip_network
@@ -13,6 +14,7 @@ from kube32.egress.policy import covers
 from kube32.formats.headers import is_for_servers
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.formats.urls import path_fault
+from kube32.proxy._devices import REPORT_START_BYTES, Callee, callee_of, device_port, is_report
 from kube32.proxy.egress import CallRefused, Egress
 from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.pods import PodAnswer, PodRequest
@@ -56,21 +58,41 @@ class ServiceCalls:
     async def _answer(self, caller: Caller, call: ServiceCall) -> Answer:
         url = urlsplit(call.url)
         target = call.target
-        host = url.hostname or ""
-        if is_api_server(host, caller.namespace):
+        host, table = url.hostname or "", self._forwarder.table
+        name = _service_name(host, caller.namespace)
+        callee = callee_of(caller, call, host) if table.device_routes else Callee.SERVICE
+        device = device_port(table, *name, url.port) if name and callee is not Callee.SERVICE else None
+        if device is None and callee is Callee.DEVICE:
+            return _ERRORS["K32_ERR_NOENT"], b""
+        if device is None and is_api_server(host, caller.namespace):
             if url.port not in _API_PORTS:
                 return _ERRORS["K32_ERR_CONNREFUSED"], b""
             return await self._ask_api_server(caller, call, target)
-        if self._egress and not caller.is_node and is_outside(self._forwarder.table, host, caller.namespace):
+        if (
+            self._egress
+            and device is None
+            and not caller.is_node
+            and is_outside(table, host, caller.namespace)
+        ):
             return await self._egress.call(f"{caller.namespace}/{caller.name}", call)
         if url.scheme == "https":
             return _ERRORS["K32_ERR_NOTSUP"], b""
         if path_fault(url.path):
             return _ERRORS["K32_ERR_INVAL"], b""
-        port = service_of(self._forwarder.table, host, url.port, caller.namespace)
+        port = device or service_of(table, host, url.port, caller.namespace)
         if port is None:
             return _ERRORS["K32_ERR_NOENT"], b""
+        is_command_for_stand_in = (
+            device is None and callee is not Callee.SERVICE and call.method.upper() != "GET"
+        )
+        if is_command_for_stand_in and not await self._acts_as_device(port, caller, call):
+            return _ERRORS["K32_ERR_NOENT"], b""
         return await self._ask_pod(port, caller, call, target)
+
+    async def _acts_as_device(self, port: ServicePort, caller: Caller, command: ServiceCall) -> bool:
+        query = replace(command, method="GET", body=b"", capacity=REPORT_START_BYTES)
+        _, body = await self._ask_pod(port, caller, query, "/")
+        return is_report(body)
 
     async def _ask_api_server(self, caller: Caller, call: ServiceCall, target: str) -> Answer:
         """Asks as the pod's ServiceAccount, or with the credential that the pod itself sends."""

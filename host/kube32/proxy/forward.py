@@ -5,7 +5,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from zlib import crc32
 
-from kube32.contract import Limits, text
+from kube32.contract import NAMES, Limits, text
 from kube32.formats.waiting import RoomFull, Try, WaitingRoom
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, Pods
 from kube32.proxy.table import Endpoint, RouteTable, ServicePort
@@ -56,10 +56,13 @@ class Forwarder:
         Raises NoAnswer; or TransportError or TimeoutError, after which a pod may have seen the request.
         """
         end = None if hold_s is None else asyncio.get_running_loop().time() + hold_s
+        first = self._table().find(namespace, service, port)
+        was_device = first is not None and first.is_device
 
         async def attempt(held: bool) -> Try[PodAnswer]:
             found = self._table().find(namespace, service, port)
-            if found is None:
+            # A request that waits for a driver must not go to a workload that takes over its Service.
+            if found is None or (was_device and not found.is_device):
                 raise NoAnswer(_no_port(namespace, service, port), no_port=True)
             return await self._try_each(found, request, held=held)
 
@@ -77,8 +80,9 @@ class Forwarder:
         soon = port.waits
         # The table may be from a time when a Device's driver on this node was not Ready.
         if port.is_device and not port.endpoints and request.only is None:
+            driver = port.service.removeprefix(NAMES.device_route_prefix) + "-driver"
             with suppress(NotDelivered):
-                return Try(await self._local.call(port.namespace, f"{port.service}-driver", request))
+                return Try(await self._local.call(port.namespace, driver, request))
         for endpoint in self._in_turn(port, request):
             try:
                 return Try(await self._ask(port.namespace, endpoint, request))

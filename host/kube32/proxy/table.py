@@ -78,6 +78,8 @@ class RouteTable:
     local_events: bool = False
     # The namespace and the pod selector of each such policy. A control plane before 0.4.0 sends none.
     policies: tuple[tuple[str, Obj], ...] = ()
+    # Whether each Device has a route. A control plane up to 0.6.0 lists only Services.
+    device_routes: bool = False
 
     def is_restricted(self, namespace: str, labels: Mapping[str, str]) -> bool:
         """Whether a NetworkPolicy for egress may select a pod with these labels."""
@@ -109,6 +111,7 @@ def parse(data: bytes) -> RouteTable:
             tuple(map(_text, found.get("restricted", ()))),
             found.get("localEvents") is True,
             tuple((_text(each["namespace"]), {**each["podSelector"]}) for each in found.get("policies", ())),
+            found.get("deviceRoutes") is True,
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

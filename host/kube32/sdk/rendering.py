@@ -5,7 +5,7 @@ from typing import Any
 
 from jinja2 import Environment, PackageLoader, StrictUndefined
 
-from kube32.contract import ABI, AbiFunction
+from kube32.contract import ABI, NAMES, AbiFunction
 from kube32.contract.devices import REPORTS
 from kube32.contract.hardware import HARDWARE_LIMITS, LATIN1_FONT, MODIFIER_BITS
 
@@ -93,6 +93,7 @@ def bindings(file: str) -> str:
             modifiers=[name.lower() for name in MODIFIER_BITS],
             font=_font_columns(),
             report_bytes=REPORTS["sdk_bytes"],
+            device_header=f"{NAMES.header_device}: 1",
         )
     )
 

@@ -49,11 +49,12 @@ class LocalPods:
             )
             if refused.status == HTTPStatus.SERVICE_UNAVAILABLE or refused.kind == "no_handler":
                 kind = refused.kind
+                is_absent = kind == "not_running"
                 raise NotDelivered(
                     words,
-                    soon=kind == "frozen",
+                    soon=kind == "frozen" or (is_absent and self._calls._is_expected(namespace, pod)),
                     busy=kind in ("busy", "busy_bytes"),
-                    elsewhere=kind == "not_running",
+                    elsewhere=is_absent and self._calls._may_have_left(namespace, pod),
                 ) from None
             known = is_known(refused.kind)
             return failed(pod_failure(refused.kind) if known else failure_in_words(refused.status, words))

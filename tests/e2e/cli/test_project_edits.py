@@ -25,7 +25,9 @@ from kube32.formats.objects import is_deleting, is_true
 from tests.conftest import BIN
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.devkit import k32node
+from tests.e2e.support.namesakes import ask_program, deploy_program, selectors, take_service
 from tests.e2e.support.ota_images import NEXT, OLD, image
+from tests.e2e.support.page import Phone
 from tests.e2e.support.projects import DEPLOYMENTS, House, house_with_two_boards, switch
 from tests.patience import PATIENCE
 
@@ -235,6 +237,94 @@ def test_an_edit_takes_effect_whole_or_changes_nothing(tmp_path, control_plane_k
                 check(house, files)
     assert len(outcomes) == 3, outcomes
     assert all(files.stage >= STAGES.index("drop") for files in projects)
+
+
+SHARED_NAMES = ("gate", "pump", "level")
+
+
+class Street:
+    """Programs, and a shop whose rules hold a switch on while a number is set. All draw from the same names.
+
+    Each on_ method is an edit.
+    """
+
+    def __init__(self, house, rng):
+        self.house, self.rng = house, rng
+        self.programs = {}  # with the names of their Services
+        self.output = self.number = self.node = self.phone = None
+        self.cases = set()
+
+    def on_program(self):
+        name = self.rng.choice([name for name in SHARED_NAMES if name not in self.programs] or SHARED_NAMES)
+        said = deploy_program(self.house, name)
+        is_second = name in (self.output, self.number)
+        if name not in self.programs:
+            assert (f"device/{name} has the name" in said) == is_second, said
+            self.programs[name] = f"{name}-program" if is_second else name
+            self.cases.add("program second" if is_second else "")
+
+    def on_shop(self):
+        self.output, self.number = self.rng.sample(SHARED_NAMES, 2)
+        self.node = self.rng.choice(NODES)
+        self.house.cluster.cli("remove", "shop", "--yes", code=None)
+        self.wait_for_services(without_devices=True)
+        devices = {"node": self.node, "page": "public", "devices": {self.output: switch(PINS[0])}}
+        rule = {"while": f"{self.number} > 0", "then": f"{self.output} on"}
+        rules = {"name": "shop", "numbers": {self.number: {"max": 9}}, "rules": [rule]}
+        said = self.house.cluster.cli(
+            "deploy", self.house.write("shop", json.dumps(devices), json.dumps(rules)), code=None
+        )
+        for name, kind in ((self.output, "Device"), (self.number, "number")):
+            is_taken = name in self.programs.values()
+            assert (f"device/{name}: the Service {name} belongs to project {name}" in said) == is_taken, said
+            self.cases.add(f"{kind} second" if is_taken else "")
+        self.phone = Phone(said).wait(self.house.cluster)
+
+    def on_removed_program(self):
+        if self.programs:
+            name = self.rng.choice(sorted(self.programs))
+            self.house.cluster.cli("remove", name, "--yes")
+            del self.programs[name]
+            self.wait_for_services()
+
+    def on_other_tool(self):
+        free = [name for name in (self.output, self.number) if name and name not in self.programs.values()]
+        if free and self.programs:
+            take_service(self.house, self.rng.choice(free), self.rng.choice(sorted(self.programs)))
+            self.cases.add("taken")
+
+    def wait_for_services(self, *, without_devices=False):
+        wanted = {*self.programs.values(), *(() if without_devices else (self.output, self.number))}
+        self.house.cluster.until(
+            "the Services", lambda: selectors(self.house).keys() & {*SHARED_NAMES} == wanted & {*SHARED_NAMES}
+        )
+
+    def check(self):
+        for value in (1, 0) if self.output else ():
+            self.house.act(self.number, action="set", value=value)
+            self.house.turns(self.node, PINS[0], bool(value))
+        for name in (self.output, self.number) if self.output else ():
+            report = f'"device":"{name}"'.encode()
+            self.house.cluster.until(
+                f"the page has {name}", lambda part=report: part in self.phone.ask("state")[1]
+            )
+        for name, service in self.programs.items():
+            assert selectors(self.house)[service][1] == {"app": name}
+            assert ask_program(self.house, service, "seen") == []
+
+
+@pytest.mark.parametrize("seed", SEEDS.split(",") if SEEDS else ["1"])
+def test_rules_and_pages_reach_their_devices_whatever_shares_their_names(tmp_path, control_plane_kind, seed):
+    rng = Random(seed)
+    edits = ("on_program", "on_shop", "on_removed_program", "on_other_tool")
+    with house_with_two_boards(tmp_path, control_plane_kind, PODS) as house:
+        street = Street(house, rng)
+        first = (*["on_program"] * len(SHARED_NAMES), "on_shop")
+        for edit in (*first, *(edit for _ in range(ROUNDS) for edit in rng.sample(edits, len(edits)))):
+            getattr(street, edit)()
+            print(edit, street.programs, street.output, street.number, street.node)
+            street.check()
+    assert SEEDS or street.cases >= {"program second", "Device second", "number second", "taken"}
 
 
 BOARDS = ("card", "shed")

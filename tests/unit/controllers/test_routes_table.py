@@ -159,3 +159,31 @@ def test_ingresses_of_another_class_are_not_ours() -> None:
         ],
     )
     assert [i["name"] for i in made["ingresses"]] == ["none", "ours"]
+
+
+def device_rows(selector, owner="device-uid", others=(), target="http"):
+    device = obj("gate", metadata={"uid": "device-uid"})
+    pod = obj(
+        "gate-driver",
+        metadata={"ownerReferences": [{"uid": owner, "controller": True}]},
+        spec={"nodeName": "card"},
+        status={"conditions": [{"type": "Ready", "status": "True"}]},
+    )
+    services = [service("gate", {"port": 80, "protocol": "TCP", "targetPort": target}, selector=selector)]
+    slices = [endpoints("gate", *((name, "card", True) for name in ("gate-driver", *others)))]
+    cluster = Cluster(
+        services if selector else (), slices, (), (), (), (), (), [device], {("default", "gate-driver"): pod}
+    )
+    return [row for row in orjson.loads(make(cluster))["services"] if row["name"] != "gate"]
+
+
+def test_a_device_gets_a_route_only_if_its_service_does_not_lead_to_its_driver_alone():
+    own = {NAMES.label_device: "gate"}
+    port = {"name": "http", "port": 80, "endpoints": [{"node": "card", "pod": "gate-driver"}]}
+    route = {"namespace": "default", "name": "device/gate", "device": True, "ports": [port]}
+    assert device_rows(own) == []
+    for selector in (None, {"app": "gate"}, {NAMES.label_device: "lamp"}):
+        assert device_rows(selector) == [route]
+    assert device_rows(own, others=["impostor"]) == device_rows(own, target="absent") == [route]
+    (blocked,) = device_rows(own, owner="another")
+    assert "device" not in blocked and blocked["ports"][0]["endpoints"] == []

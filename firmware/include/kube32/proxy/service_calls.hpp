@@ -28,6 +28,7 @@ class ServiceCalls {
   private:
     async::Task<int32_t> ask_api_server(Caller caller, wasm::ServiceCall call, uint64_t wait_ms,
                                         std::string &body);
+    async::Task<bool> acts_as_device(const ServicePort &port, const PodRequest &command, uint64_t until_ms);
     async::Task<int32_t> read(PodAnswer answer, uint32_t capacity, std::string &body);
 
     async::Loop &loop_;

@@ -41,6 +41,11 @@ class RouteTable {
 
     // `port` 0: the first one. A clusterIP may stand for the Service's name, and then `space` is nothing.
     std::optional<ServicePort> find(std::string_view space, std::string_view service, uint16_t port) const;
+    // The Device's own route if it has one, or else the Service of its name if that selects drivers.
+    std::optional<ServicePort> find_device(std::string_view space, std::string_view device,
+                                           uint16_t port) const;
+    // Whether each Device has a route. A control plane up to 0.6.0 lists only Services.
+    bool has_device_routes() const { return has_device_routes_; }
     std::optional<ServicePort> of_node_port(uint16_t port) const;
     std::vector<uint16_t> node_ports() const;
     // Whether a NetworkPolicy for egress selects a pod with these labels.
@@ -56,6 +61,7 @@ class RouteTable {
     template <class Fits> std::optional<ServicePort> first(Fits fits) const;
     client::ObjectPtr table_;
     bool has_local_events_ = false;
+    bool has_device_routes_ = false;
 };
 
 } // namespace kube32::proxy

@@ -3,6 +3,7 @@
 // A board has neither flags nor public root certificates, so both come from a ConfigMap.
 #include "kube32/api/call.hpp"
 #include "kube32/api/egress.hpp"
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/names.hpp"
@@ -69,8 +70,18 @@ Value review_address(const Call &call, const Value &caller, std::string_view add
     return make_json("{allowed:$,node:$}", is_allowed, is_node);
 }
 
+// A Device's route stands for the Service that the Device should have.
+Value service_of_route(const Cluster &cluster, std::string_view key) {
+    std::string_view name = key;
+    const std::string_view space = consume_until(name, '/');
+    if (!consume(name, names::device_route_prefix)) {
+        return cluster.get(Kind::Service, key);
+    }
+    return make_json("{metadata:{namespace:$},spec:$}", space, devices::service_spec(name));
+}
+
 Value review_service(const Call &call, const Value &caller, int64_t port) {
-    const Value service = call.cluster.get(Kind::Service, call.q("service"));
+    const Value service = service_of_route(call.cluster, call.q("service"));
     const Value space = call.cluster.get(Kind::Namespace, namespace_of(service));
     Value target;
     for (const Value &row : service.at("spec.ports")) {

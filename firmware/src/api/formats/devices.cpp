@@ -1,6 +1,7 @@
 #include "kube32/api/formats/devices.hpp"
 
 #include "kube32/generated/api_devices.hpp"
+#include "kube32/generated/names.hpp"
 
 namespace kube32::api::devices {
 
@@ -13,6 +14,11 @@ Value driver_of(const Value &device) {
     Value driver = Value::wrap(defaults);
     driver.update(built_in_of(device["spec"]));
     return driver;
+}
+
+Value service_spec(std::string_view name) {
+    return make_json("{selector:{$:$},ports:[{name:'http',port:80,protocol:'TCP',targetPort:'http'}]}",
+                     names::label_device, name);
 }
 
 Value i2c_of(const Value &device) {

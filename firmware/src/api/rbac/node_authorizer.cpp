@@ -65,11 +65,14 @@ struct NodeAccess {
         return is_also_allowed || asks("get update patch") ? if_related(call.name == node) : asks("create");
     }
 
-    // The node forwards the requests of Services to their pods.
+    // The node forwards the requests of Services to their pods, and those for a Device to its driver.
     Decision proxied_pod() const {
         const std::string_view target = call.name; // "pod", "pod:port" or "http:pod:port"
         const Value pod =
             call.cluster.get(Kind::Pod, call.ns, after_last(target.substr(0, target.rfind(':')), ':'));
+        if (controller_of(pod).is("kind", "Device")) {
+            return true;
+        }
         for (const Value &service : call.cluster.list(Kind::Service, call.ns)) {
             if (const Value &selector = service.at("spec.selector");
                 selector && has_labels(labels_of(pod), selector)) {

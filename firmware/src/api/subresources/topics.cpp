@@ -53,7 +53,7 @@ bool hears_topic(const Value &pod, std::string_view topic) {
     for (const Value &container : pod.at("spec.containers")) {
         // A built-in driver only publishes. Otherwise each reading would go to each node with a Device.
         const bool is_driver = controller_of(pod).is("kind", "Device") &&
-                               container.str("image").starts_with("wasm://embedded/driver-");
+                               container.str("image").starts_with(names::image_driver);
         if (!is_driver && may_open_channels(container)) {
             return true;
         }

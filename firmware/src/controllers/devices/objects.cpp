@@ -126,8 +126,8 @@ void mount_program(const Value &program, Value &pod, Value &container) {
 } // namespace
 
 Value service_of(const Value &device) {
-    return make_json("{metadata:$,spec:{selector:{$:$},ports:[{name:'http',port:80,targetPort:'http'}]}}",
-                     dependent_metadata(device, ""), names::label_device, name_of(device));
+    return make_json("{metadata:$,spec:$}", dependent_metadata(device, ""),
+                     devices::service_spec(name_of(device)));
 }
 
 Value pod_of(const Value &device, const Value &last_node) {
@@ -153,7 +153,7 @@ Value pod_of(const Value &device, const Value &last_node) {
     }
     Value container = make_json(
         "{name:'driver',image:$,ports:[{name:'http',containerPort:7000}],env:$,resources:{limits:$}}",
-        spec["image"] ? cat(spec["image"]) : cat("wasm://embedded/driver-", spec["driver"]),
+        spec["image"] ? cat(spec["image"]) : cat(names::image_driver, spec["driver"]),
         driver_environment(device, i2c, interval_ms), driver_limits(spec, driver));
     connect_own_driver(spec, annotations, container);
     Value pod = make_json("{metadata:$,spec:{nodeSelector:$,enableServiceLinks:false,containers:[],"

@@ -54,10 +54,17 @@ class RouteController final : public Controller {
              {Kind::Service, Kind::Ingress, Kind::IngressClass, Kind::NetworkPolicy, Kind::Pod, Kind::Node}) {
             watch(kind);
         }
+        cluster.subscribe(Kind::Device, *this);
         add("table");
     }
 
     void changed(Kind kind, const Value &old, const Value &now) override {
+        if (kind == Kind::Device) {
+            if (uid_of(old) != uid_of(now)) {
+                add_after("table", limits::routes_settle_ms);
+            }
+            return;
+        }
         if (kind == Kind::Node ? incarnation_of(old) == incarnation_of(now)
                                : kind == Kind::Pod && !pod_facts_differ(old, now)) {
             return;

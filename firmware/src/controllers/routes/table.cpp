@@ -2,6 +2,7 @@
 #include "table.hpp"
 
 #include "kube32/api/computed/facts.hpp"
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_workloads.hpp"
@@ -31,6 +32,24 @@ Value port_route(const Value &service, const Value &port, const std::vector<PodF
                      port["nodePort"], port["port"], waits);
 }
 
+bool selects_only_driver(const Cluster &cluster, const Value &device, const Value &wanted) {
+    const Value service = cluster.get(Kind::Service, key_of(device));
+    const Value &port = service.at("spec.ports").item(0), &wanted_port = wanted.at("spec.ports").item(0);
+    const bool has_port =
+        port["protocol"] == wanted_port["protocol"] && port["targetPort"] == wanted_port["targetPort"];
+    if (!has_port || service.at("spec.selector") != wanted.at("spec.selector") ||
+        service.is("spec.type", "ExternalName")) {
+        return false;
+    }
+    const std::string driver = cat(name_of(device), "-driver");
+    for (const PodFacts &pod : pods_of_service(cluster, service)) {
+        if (pod.takes_requests(service) && pod.name.str() != driver) {
+            return false;
+        }
+    }
+    return true;
+}
+
 // Writes the table as text, one port or rule at a time: as a Value it would take several times the memory.
 class RouteWriter {
   public:
@@ -49,6 +68,8 @@ class RouteWriter {
             is_full_ = false;
             if (kind == Kind::Service) {
                 write_service(object);
+            } else if (kind == Kind::Device) {
+                write_device(object);
             } else if (is_ingress_served(cluster_, object)) {
                 write_ingress(object);
             }
@@ -95,6 +116,24 @@ class RouteWriter {
             }
         }
         text_ += spec.is("sessionAffinity", "ClientIP") ? "],\"sticky\":true}" : "]}";
+    }
+
+    // A Device gets a route of its own only if its name does not lead to its driver.
+    void write_device(const Value &device) {
+        const Value wanted = make_json("{spec:$}", devices::service_spec(name_of(device)));
+        const Value pod = cluster_.get(Kind::Pod, cat(key_of(device), "-driver"));
+        const bool is_foreign = pod && !controller_of(pod).is("uid", uid_of(device));
+        if (!is_foreign && selects_only_driver(cluster_, device, wanted)) {
+            return;
+        }
+        std::vector<PodFacts> driver;
+        if (pod && !is_foreign) {
+            driver.emplace_back(pod);
+        }
+        // With `device`, a node tries its own pod of the driver's name.
+        write_item(make_json("{device:?,name:$,namespace:$,ports:[$]}", !is_foreign,
+                             cat(names::device_route_prefix, name_of(device)), namespace_of(device),
+                             port_route(wanted, wanted.at("spec.ports").item(0), driver)));
     }
 
     // The port is 0 if the Service has none of that name.
@@ -147,7 +186,7 @@ bool is_ingress_served(const Cluster &cluster, const Value &ingress) {
 
 Failure make_route_table(Cluster &cluster, std::string &into) {
     RouteWriter writer(cluster, into);
-    into = "{\"ingresses\":[";
+    into = "{\"deviceRoutes\":true,\"ingresses\":[";
     writer.write_all(Kind::Ingress);
     Value restricted;
     std::string policies;
@@ -164,6 +203,7 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
     }
     into += cat("],\"localEvents\":true", policies, restricted ? "],\"restricted\":" : "", restricted,
                 ",\"services\":[");
+    writer.write_all(Kind::Device);
     writer.write_all(Kind::Service);
     into += "]}";
     return writer.lacks_memory ? out_of_memory() : Failure();

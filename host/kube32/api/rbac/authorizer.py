@@ -18,7 +18,7 @@ from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidde
 from kube32.contract import NAMES, RESOURCES, Resource, resource_of, text
 from kube32.formats.legacy import ABI_MARK
 from kube32.formats.needs import config_names
-from kube32.formats.objects import metadata_of, status_of
+from kube32.formats.objects import controller_of, metadata_of, status_of
 from kube32.formats.pins import is_pin, pins
 from kube32.store import Store
 
@@ -184,13 +184,15 @@ class NodeAccess:
         return self._unrelated()
 
     def _proxied(self, info: RequestInfo) -> str | None:
-        """Allows pods that a Service in their namespace selects: the node forwards the Service's requests to them."""
+        """Allows the pods to which a node forwards requests: drivers, and those that a Service selects."""
         name = (
             info.name.rpartition(":")[0].rpartition(":")[2] or info.name
         )  # the name can be "pod", "pod:port" or "http:pod:port"
         entry = self._store.get(resource_of("Pod").object_key(info.namespace, name))
         if entry is None:
             return text.requests.node_proxy()
+        if (controller_of(entry.obj) or {}).get("kind") == "Device":
+            return None
         labels = entry.obj["metadata"].get("labels") or {}
         services, _ = self._store.scan(resource_of("Service").object_key(info.namespace, ""))
         for service in services:

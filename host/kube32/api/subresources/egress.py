@@ -15,6 +15,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import bad_request, dump, forbidden_because, method_not_allowed
 from kube32.contract import ABI, NAMES, resource_of, text
 from kube32.egress.policy import Destination, allows, port_number
+from kube32.formats.devices import _service_spec
 from kube32.formats.grants import grants_of
 from kube32.formats.label_selectors import selects
 from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
@@ -46,7 +47,10 @@ class _Caller:
 
     def review_service(self, service: str, port: int) -> Obj:
         namespace, _, name = service.partition("/")
-        spec = spec_of(_get(self.cluster, "Service", namespace, name))
+        if name.startswith(NAMES.device_route_prefix):
+            spec = _service_spec(name.removeprefix(NAMES.device_route_prefix))
+        else:
+            spec = spec_of(_get(self.cluster, "Service", namespace, name))
         target = next(
             (
                 row.get("targetPort", port)

@@ -1,6 +1,7 @@
-"""Leaves a Service's name to the Device that has the same name as the program, if anything calls that Device.
+"""Decides whether a program or a Device of the same name gets the Service of that name, and reports the conflict.
 
-Otherwise the program keeps the name, as in 0.5.0.
+Whichever has the Service keeps it. Within one project, a Device that anything calls gets it in any case, because
+nodes up to 0.6.0 reach a Device only through its Service.
 """
 
 import json
@@ -8,11 +9,15 @@ import re
 from contextlib import suppress
 
 from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
+from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import _if_allowed, project_of
 from kube32.cli.projects.plan import Plan
+from kube32.contract import NAMES
 from kube32.formats import _findings
 from kube32.formats._projects import owners_of
-from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.formats.objects import Obj, controller_of, name_of, spec_of
 from kube32.formats.text_files import TextError
 from kube32.rules import reader
 from kube32.sdk import _imports
@@ -29,19 +34,104 @@ def choose(wanted: Wanted, *, must_rename: bool = False) -> list[str]:
     if wanted.program.folder_name and (must_rename or _is_called(wanted, name)):
         service["metadata"]["name"] = _other_name(name)
         return []
-    return [
-        f"device/{name}: rules and programs cannot reach {name}, because the program's Service has the same name; "
-        "rename the Device"
-    ]
+    return [_conflict(name, "the program")]
+
+
+def _conflict(name: str, owner: str) -> str:
+    return (
+        f"device/{name}: the Service {name} belongs to {owner}. Rules, pages and Device() do not need it, but they "
+        f"cannot reach {name} if their node or the control plane runs 0.6.0 or earlier"
+    )
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    """As `choose`. A renamed Service keeps its NodePort, and never returns to the Device's name."""
-    if not (service := _hiding_service(wanted)):
+    """Gives the program's Services their names. Raises CliError if both names of one belong to Devices."""
+    assert wanted.program
+    if service := _hiding_service(wanted):
+        await _yield_to_own_device(cluster, plan, wanted, service)
+    for service in _services(wanted.program.objects):
+        if not _selects_drivers(service):
+            await _yield_to_stored_device(cluster, plan, wanted.program, service)
+
+
+async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
+    """Names each Device of the plan whose Service or pod is another's, and each that a planned Service hides."""
+    found, devices = plan.inventory, {step.name for step in plan.steps}
+    planned = [*(plan.program.objects if plan.program else ()), *(change.manifest for change in plan.changes)]
+    stored = await _if_allowed(cluster, "Service", cluster.namespace) if devices else None
+    deleted = set(map(name_of, _services(plan.deleted_others)))
+    services = {name_of(obj): obj for obj in stored or () if name_of(obj) in devices - deleted}
+    owners = {name: _owner(obj) for name, obj in services.items()}
+    for service in _services(planned):
+        if (name := name_of(service)) in devices or name in found.devices:
+            services[name], owners[name] = service, "this project"
+    plan.warnings += [
+        _conflict(name, owners[name]) for name in sorted(services) if not _selects_drivers(services[name])
+    ]
+    for name in sorted(devices):
+        if (pod := found.driver(name)) and not _is_of_device(pod):
+            plan.warnings.append(
+                f"device/{name}: its driver cannot start while the pod {name_of(pod)} belongs to {_owner(pod)}; "
+                "rename one of the two"
+            )
+
+
+def _owner(obj: Obj) -> str:
+    return f"project {project_of(obj)}" if project_of(obj) else "another workload"
+
+
+def _services(objects: list[Obj]) -> list[Obj]:
+    return [obj for obj in objects if obj["kind"] == "Service"]
+
+
+def _selects_drivers(service: Obj) -> bool:
+    return bool({NAMES.label_device, NAMES.label_driver} & (spec_of(service).get("selector") or {}).keys())
+
+
+def _is_of_device(obj: Obj) -> bool:
+    return (controller_of(obj) or {}).get("kind") == "Device"
+
+
+async def _serves_device(cluster: Cluster, plan: Plan, name: str) -> bool:
+    """Whether the Service of this name is a Device's, or is about to be."""
+    stored = await cluster.found("Service", name)
+    return _is_of_device(stored) and _selects_drivers(stored) if stored else name in plan.inventory.devices
+
+
+def _was_renamed(plan: Plan, name: str) -> bool:
+    return _other_name(name) in map(name_of, _services(plan.inventory.objects_of(plan.project)))
+
+
+async def _yield_to_stored_device(cluster: Cluster, plan: Plan, program: Program, service: Obj) -> None:
+    """A Service that the user has not named keeps its new name when the Device is deleted."""
+    name, other = name_of(service), _other_name(name_of(service))
+    if service["metadata"].get("namespace", cluster.namespace) != cluster.namespace:
         return
+    if await _serves_device(cluster, plan, name):
+        if await _serves_device(cluster, plan, other):
+            raise CliError(f"the Services {name} and {other} belong to Devices; rename the program", 1)
+        plan.warnings.append(f"the program's Service is {other}, because device/{name} has the name {name}")
+    elif not (program.folder_name and _was_renamed(plan, name)):
+        return
+    service["metadata"]["name"] = other
+    for ingress in program.objects:
+        for backend in _backends(spec_of(ingress)) if ingress["kind"] == "Ingress" else ():
+            if backend.get("name") == name:
+                backend["name"] = other
+
+
+def _backends(ingress_spec: Obj) -> list[Obj]:
+    """The references to Services."""
+    rules = ingress_spec.get("rules") or ()
+    paths = [path for rule in rules for path in (rule.get("http") or {}).get("paths") or ()]
+    backends = [ingress_spec.get("defaultBackend"), *(path.get("backend") for path in paths)]
+    return [backend["service"] for backend in backends if backend and backend.get("service")]
+
+
+async def _yield_to_own_device(cluster: Cluster, plan: Plan, wanted: Wanted, service: Obj) -> None:
+    """As `choose`. A renamed Service keeps its NodePort, and never returns to the Device's name."""
     found, name = plan.inventory, name_of(service)
-    own = {name_of(obj) for obj in found.objects_of(plan.project) if obj["kind"] == "Service"}
-    plan.warnings += choose(wanted, must_rename=_other_name(name) in own or bool(found.rules_using(name)))
+    choose(wanted, must_rename=_was_renamed(plan, name) or bool(found.rules_using(name)))
     if name_of(service) == name:
         return
     earlier = await cluster.found("Service", name) or {}

@@ -22,6 +22,7 @@ from kube32.cli.projects import (
     _layout_plan,
     _page_plan,
     _secret_plan,
+    _service_name,
     _workloads,
     capacity,
     inventory,
@@ -85,6 +86,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await _layout_plan.add(cluster, plan, wanted)
     await _page_plan.add(cluster, plan, wanted)
     await _alias.add(cluster, plan)
+    await _service_name.warn_of_conflicts(cluster, plan)
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))

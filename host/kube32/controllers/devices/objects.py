@@ -3,7 +3,7 @@
 import orjson
 
 from kube32.contract import NAMES, text
-from kube32.formats.devices import driver_of, i2c_of, pin_resources, variable_name
+from kube32.formats.devices import _service_spec, driver_of, i2c_of, pin_resources, variable_name
 from kube32.formats.objects import (
     Obj,
     condition,
@@ -35,9 +35,7 @@ def _metadata(device: Obj, name: str) -> Obj:
 
 def service_of(device: Obj) -> Obj:
     """The Service that the Device should have."""
-    ports = [{"name": "http", "port": 80, "targetPort": "http"}]
-    spec = {"selector": {NAMES.label_device: name_of(device)}, "ports": ports}
-    return {"metadata": _metadata(device, name_of(device)), "spec": spec}
+    return {"metadata": _metadata(device, name_of(device)), "spec": _service_spec(name_of(device))}
 
 
 def pod_of(device: Obj, last_node: Obj) -> Obj:
@@ -62,7 +60,7 @@ def pod_of(device: Obj, last_node: Obj) -> Obj:
         selector["kubernetes.io/hostname"] = node
     container = {
         "name": "driver",
-        "image": spec.get("image") or f"wasm://embedded/driver-{spec['driver']}",
+        "image": spec.get("image") or NAMES.image_driver + spec["driver"],
         "ports": [{"name": "http", "containerPort": _POD_PORT}],
         "env": _environment(device, interval_ms),
         "resources": {"limits": _limits(device)},

@@ -47,7 +47,9 @@ class RoutesController:
         limits: Limits,
         events: EventRecorder,
         policies: Informer | None = None,
+        devices: Informer | None = None,
     ) -> None:
+        self._devices = devices
         self._policies = policies
         self._client = client
         self._services = services
@@ -81,6 +83,8 @@ class RoutesController:
         ]
         if self._policies is not None:
             ends.append(self._policies.subscribe(self._on_change))
+        if self._devices is not None:
+            ends.append(self._devices.subscribe(self._on_device))
         self._changed.set()
         try:
             async with asyncio.TaskGroup() as group:
@@ -107,9 +111,14 @@ class RoutesController:
     def _on_change(self, kind: str, obj: Obj, old: Obj | None) -> None:
         self._changed.set()
 
+    def _on_device(self, kind: str, device: Obj, old: Obj | None) -> None:
+        if _comes_or_goes(kind, device, old):
+            self._changed.set()
+
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
-        # Slices tell which endpoints are ready. Pods only tell for which of them requests wait.
-        if self._held_up.see(kind, pod):
+        # Slices tell which endpoints are ready. Pods tell for which of them requests wait, and who has a driver's name.
+        changes_driver = name_of(pod).endswith("-driver") and _comes_or_goes(kind, pod, old)
+        if self._held_up.see(kind, pod) or changes_driver:
             self._changed.set()
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
@@ -147,6 +156,8 @@ class RoutesController:
                 self._held_up.pods,
                 self._held_up.unlisted(self._slices.items.values()),
                 () if self._policies is None else self._policies.items.values(),
+                () if self._devices is None else self._devices.items.values(),
+                self._pods.items,
             )
         )
         self._table = table
@@ -213,6 +224,10 @@ class RoutesController:
         if uid_of(ingress) not in self._told:
             self._told.add(uid_of(ingress))
             self._events.event(ingress, why, **fields)
+
+
+def _comes_or_goes(kind: str, obj: Obj, old: Obj | None) -> bool:
+    return kind == "DELETED" or old is None or uid_of(old) != uid_of(obj)
 
 
 def _life(node: Obj) -> tuple[object, ...]:

@@ -1,11 +1,12 @@
 """Makes the route table for nodes, as JSON. The same objects always make the same bytes. Pure."""
 
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
 
 import orjson
 
 from kube32.contract import NAMES
+from kube32.controllers.routes._devices import device_routes
 from kube32.egress.policy import restricts_egress
 from kube32.formats.objects import (
     Key,
@@ -37,6 +38,8 @@ class Cluster:
     held_up: Iterable[Obj]
     unlisted: Iterable[Obj]
     policies: Iterable[Obj] = ()
+    devices: Iterable[Obj] = ()
+    pods_by_key: Mapping[Key, Obj] = field(default_factory=dict)
 
 
 def make(cluster: Cluster) -> bytes:
@@ -48,9 +51,11 @@ def make(cluster: Cluster) -> bytes:
     services = sorted(cluster.services, key=key_of)
     late = _Late(list(cluster.held_up), list(cluster.unlisted))
     known = {key_of(s): s for s in services}
+    rows = {key_of(s): _service(s, slices.get(key_of(s), []), late) for s in services if _has_ports(s)}
     found: Obj = {
+        "deviceRoutes": True,
         "localEvents": True,
-        "services": [_service(s, slices.get(key_of(s), []), late) for s in services if _has_ports(s)],
+        "services": [*device_routes(cluster.devices, cluster.pods_by_key, known, rows), *rows.values()],
         "ingresses": [
             {"namespace": namespace_of(i), "name": name_of(i), "rules": list(_rules(i, known))}
             for i in served(cluster.ingresses, cluster.classes)

@@ -19,6 +19,17 @@ class LocalCalls:
         self._registry = registry
         self._limits = limits
 
+    def _is_expected(self, namespace: str, pod: str) -> bool:
+        """Whether a pod that does not run is about to. Offline, no further pod starts."""
+        worker = self._registry.worker(namespace, pod)
+        if worker is None:
+            return not (self._registry.is_listed or self._registry.has_resumed)
+        return not (worker.away or worker.terminal)
+
+    def _may_have_left(self, namespace: str, pod: str) -> bool:
+        """Whether the API server may know better what became of a pod that does not run."""
+        return self._registry.is_listed and not self._is_expected(namespace, pod)
+
     async def call(
         self, namespace: str, pod: str, method: str, target: str, headers: list[tuple[str, str]], body: bytes
     ) -> tuple[int, list[tuple[str, str]], bytes | bytearray | RunningBody]:

@@ -23,6 +23,8 @@ class Registry:
         self._receivers: dict[tuple[str, str], int] = {}
         # Takes what was published on a topic into the node's channel of that name.
         self.feed: Callable[[str, str, bytes], object] = lambda *_: None
+        # Whether the control plane has listed the node's pods, and whether pods were started before that.
+        self.is_listed = self.has_resumed = False
 
     def all(self) -> list[PodWorker]:
         """Every worker, as a copy: any thread may iterate over it."""

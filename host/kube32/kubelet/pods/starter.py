@@ -244,7 +244,10 @@ class Starter:
         if answer is None:
             return None
         caller = Caller(
-            *context.key, lambda: context.tokens.mounted(context.pod), labels=lambda: labels_of(context.pod)
+            *context.key,
+            lambda: context.tokens.mounted(context.pod),
+            labels=lambda: labels_of(context.pod),
+            image=context.pod["spec"]["containers"][0].get("image", ""),
         )
         return lambda call: asyncio.run_coroutine_threadsafe(answer(caller, call), loop)
 

@@ -11,6 +11,8 @@ inline constexpr char first_mux_address[] = "0x70";
 Value built_in_of(const Value &spec);
 // The same with the defaults.
 Value driver_of(const Value &device);
+// The spec of the Service of the Device with this name.
+Value service_spec(std::string_view name);
 // spec.i2c with its defaults; null if the Device is not on a bus.
 Value i2c_of(const Value &device);
 // The environment variable of a pin or a setting: CONFIG_HEATER_C for heater-c.

@@ -13,7 +13,7 @@ _urls = {}
 def _get(url: str, max_bytes: int = 2048) -> bytes:
     """Empty if nothing has that address."""
     try:
-        response = requests.get(url, max_bytes=max_bytes)
+        response = requests.get(url, headers={"X-Kube32-Device": 1}, max_bytes=max_bytes)
     except OSError as error:
         if error.errno not in (2, 22, 40):  # ENOENT, EINVAL, and ELOOP for the program's own Service
             raise

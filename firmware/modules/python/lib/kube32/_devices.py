@@ -26,7 +26,9 @@ class Device:
             raise OSError(f"device {self.name}: {error}")
 
     def _call(self, url: str, action: dict | None) -> dict[str, object]:
-        response = requests.request("POST" if action else "GET", url, json=action)
+        response = requests.request(
+            "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
+        )
         report = response.json()
         if report.get("ok"):
             return report["readings"]
