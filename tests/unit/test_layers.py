@@ -216,7 +216,7 @@ API = """
     kinds listener yaml_answers
     tables selectors
     custom
-    counts printers admission
+    counts _subscribers printers admission
     routes
     schema
     http

@@ -8,6 +8,7 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Protocol
 
+from kube32.api._subscribers import Subscribers
 from kube32.api.computed import Views
 from kube32.api.counts import MoveCounts, RequestCounts
 from kube32.api.custom.controller import CustomKinds
@@ -84,6 +85,10 @@ class Cluster:
     # Called with the namespace, the Device's name and the payload of each event on a Device's topic.
     device_event: Callable[[str, str, bytes], None] = lambda *_: None
     mqtt: MqttBridge | None = None
+    _subscribers: Subscribers = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._subscribers = Subscribers(self.store)
 
     @classmethod
     def open(
@@ -152,6 +157,7 @@ class Cluster:
         if self._end_own_service is not None:
             self._end_own_service()
         await self.custom_kinds.close()
+        self._subscribers.close()
         self.hub.close()
         self.computed.close()
         self.views.close()

@@ -6,20 +6,21 @@ and only the first event waits for it.
 """
 
 import asyncio
+from contextlib import closing
 from typing import Any
 from urllib.parse import quote, urlencode
 
 import orjson
 
+from kube32.api._subscribers import Subscribers
 from kube32.api.cluster import Cluster
 from kube32.api.http import BodyCut, Request, Response
 from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, timeout, too_large
 from kube32.contract import K32S, NAMES, Limits, resource_of, text
-from kube32.formats.grants import grants_of
-from kube32.formats.legacy import ABI_MARK, with_legacy_events
-from kube32.formats.objects import annotation, controller_of, name_of
+from kube32.formats.legacy import with_legacy_events
+from kube32.formats.objects import name_of
 from kube32.formats.topics import topics_of
 from kube32.store import Store
 
@@ -48,7 +49,8 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     if only:
         targets = [(_node_of_pod(cluster.store, info.namespace, only), only)]
     else:
-        targets = _targets(cluster.store, info.namespace, topic, node_of(user) or "", request.q("local"))
+        hearers = cluster._subscribers.of(info.namespace, topic)
+        targets = _targets(cluster.store, hearers, topic, node_of(user) or "", request.q("local"))
     if topic.startswith(NAMES.device_topic_prefix):
         cluster.device_event(info.namespace, topic.removeprefix(NAMES.device_topic_prefix), payload)
     path = f"/events/{quote(info.namespace, safe='')}/{quote(topic, safe='')}"
@@ -66,8 +68,7 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
 
 def _limits_in(cluster: Cluster, namespace: str) -> Limits:
     """Events may be larger in a namespace that has legacy pods."""
-    pods, _ = cluster.store.scan(resource_of("Pod").object_key(namespace, ""))
-    legacy = any(annotation(entry.obj, ABI_MARK) for entry in pods)
+    legacy = cluster._subscribers.has_legacy_pods(namespace)
     return with_legacy_events(cluster.limits) if legacy else cluster.limits
 
 
@@ -90,17 +91,19 @@ async def _payload(request: Request, limits: Limits) -> bytes:
 
 def subscribed_nodes(store: Store, namespace: str, topic: str) -> list[str]:
     """Returns the ready nodes that run pods of this namespace which may hear the topic."""
-    return [node for node, _ in _targets(store, namespace, topic, "", "")]
+    with closing(Subscribers(store)) as index:
+        return [node for node, _ in _targets(store, index.of(namespace, topic), topic, "", "")]
 
 
-def _targets(store: Store, namespace: str, topic: str, origin: str, local: str) -> list[tuple[str, str]]:
+def _targets(
+    store: Store, hearers: list[dict[str, Any]], topic: str, origin: str, local: str
+) -> list[tuple[str, str]]:
     """Returns ready nodes, each with "" for all its pods or with the name of one.
 
     A pod may have migrated to or from the node `origin` since that served the pods in `local`. On the nodes
     that this concerns, the remaining subscribers get the event one by one.
     """
-    entries, _ = store.scan(resource_of("Pod").object_key(namespace, ""))
-    pods = [(node, e.obj) for e in entries if _hears(e.obj, topic) and (node := _live_node(e.obj))]
+    pods = [(node, pod) for pod in hearers if (node := _live_node(pod))]
     served = {name_of(pod) for node, pod in pods if node == origin} if local == "*" else set(local.split(","))
     by_pod = {origin, *(node for node, pod in pods if name_of(pod) in served)} if local else set()
     targets: dict[tuple[str, str], None] = {}
@@ -110,18 +113,6 @@ def _targets(store: Store, namespace: str, topic: str, origin: str, local: str) 
         elif name_of(pod) not in served and topic in topics_of(pod["metadata"].get("annotations") or {}):
             targets[node, name_of(pod)] = None
     return [target for target in targets if is_ready(store, target[0])]
-
-
-def _hears(pod: dict[str, Any], topic: str) -> bool:
-    """Whether a pod subscribes to the topic, or may have opened the channel of that name."""
-    if topic in topics_of(pod["metadata"].get("annotations") or {}):
-        return True
-    # A built-in driver only publishes. Otherwise each reading would go to each node with a Device.
-    is_driver = (controller_of(pod) or {}).get("kind") == "Device"
-    return any(
-        "ipc" in grants_of(c) and not (is_driver and c.get("image", "").startswith("wasm://embedded/driver-"))
-        for c in (pod.get("spec") or {}).get("containers") or ()
-    )
 
 
 def is_ready(store: Store, node: str) -> bool:

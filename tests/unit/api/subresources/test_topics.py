@@ -11,7 +11,7 @@ from tests.unit.api.world import World
 
 from kube32.api.status import ApiFailure
 from kube32.api.subresources.topics import handle
-from kube32.contract import LIMITS, Limits
+from kube32.contract import LIMITS, Limits, resource_of
 
 # For events that are to time out.
 # The request must reach the kubelet within this limit, also on a busy machine.
@@ -71,6 +71,27 @@ async def test_each_node_with_subscribers_gets_the_event_once(world: World) -> N
     assert await publish(world, b"fire") == 3
     assert nodes["a"].events == nodes["b"].events == [("/events/default/alarm", b"fire")]
     assert nodes["c"].events == []
+
+
+async def test_an_event_parses_no_pod_and_follows_their_changes(world, monkeypatch):
+    kubelet = Subscriber()
+    await world.kubelet("a", kubelet)
+    for number in range(20):
+        subscribe(world, f"other-{number}", "a", "other")
+    assert await publish(world) == 0
+    subscribe(world, "ears", "a")
+    with monkeypatch.context() as patch:
+        patch.setattr("kube32.api._subscribers.grants_of", None)
+        patch.setattr(type(world.store), "scan", None)
+        assert await publish(world) == 1
+    key = resource_of("Pod").object_key("default", "ears")
+    pod = world.store.get(key).obj
+    world.store.put(key, pod | {"metadata": pod["metadata"] | {"annotations": {}}})
+    assert await publish(world) == 0
+    world.store.put(key, pod)
+    assert await publish(world) == 1
+    world.store.delete(key)
+    assert await publish(world) == 0
 
 
 async def test_nobody_subscribed_is_no_fault(world: World) -> None:
