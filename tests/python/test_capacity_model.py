@@ -156,6 +156,16 @@ def test_saved_state_that_exceeds_the_flash_is_a_problem(tmp_path):
     assert verdict(tmp_path, with_pin, "devkit-octal", memory="2048Ki").problems == []
 
 
+def test_the_pod_of_a_daemon_set_is_counted(tmp_path):
+    labels = {"app": "a"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "a"}]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    manifest = {"apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": {"name": "a"}, "spec": spec}
+    files = {"main.py": "import kube32", "pod.yaml": json.dumps(manifest)}
+    (problem,) = verdict(tmp_path, files, "cardputer", memory="192Ki").problems
+    assert "the largest users are daemonset/a" in problem
+
+
 def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
     done = run("check", write(tmp_path / "app", listed(*[{"driver": "flag"}] * 65, page="public")))
     assert done.exit_code == 1 and "a page shows at most 64 Devices" in done.stdout

@@ -270,7 +270,8 @@ def test_a_devkit_runs_sixteen_devices_beside_its_rules(own_cluster, control_pla
     own_cluster.cli("deploy", folder)
     for pin in pins:
         house.turns("control", pin, True)
-    house.write("large", devices | {"s4": switch(4) | {"memory": "140Ki"}}, json.dumps(rules))
+    larger = {f"s{pin}": switch(pin) | {"memory": "64Ki"} for pin in pins[:3]}
+    house.write("large", devices | larger, json.dumps(rules))
     assert "bytes of memory" in house.refusal("deploy", folder)
     house.write("large", devices | {"s4": switch(18)}, json.dumps(rules))
     own_cluster.cli("deploy", folder)

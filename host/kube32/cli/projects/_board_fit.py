@@ -51,7 +51,7 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
         return Verdict([], [])
 
     def site() -> Site:
-        pods = [replace(start, node=board) for start in capacity._turnover(plan)[0]]
+        pods = [replace(start, node=board) for start in _arriving(plan)]
         return _completed(plan, wanted, _sites.of_board(board, limits, pods))
 
     if wanted.python_programs:
@@ -122,11 +122,21 @@ def _titles(plan: Plan) -> set[str]:
     return found | {start.title for start in capacity._turnover(plan)[0]}
 
 
+def _arriving(plan: Plan) -> list[_sites.Start]:
+    """The pods that the plan starts. One stands for those of a new DaemonSet."""
+    starts, _ = capacity._turnover(plan)
+    if (main := plan.main) and main.kind == "DaemonSet" and not main.pods:
+        pod = manifests.pod_of(main.after) or {}
+        metadata = {"name": name_of(main.after)} | pod.get("metadata", {})  # a template has no name
+        starts.append(_sites.Start(_objects.short_title(main.after), pod | {"metadata": metadata}, main.node))
+    return starts
+
+
 async def sites_of(cluster: Cluster, plan: Plan, wanted: Wanted) -> list[Site]:
     """Of each node on which the project has a pod."""
     nodes, own = plan.inventory.nodes or {}, _titles(plan)
-    starts, gone = capacity._turnover(plan)
-    starts = [replace(start, node=start.node or _required_node(plan, start.pod)) for start in starts]
+    _, gone = capacity._turnover(plan)
+    starts = [replace(start, node=start.node or _required_node(plan, start.pod)) for start in _arriving(plan)]
     staying = [_sites.running(pod) for pod in _sites.staying(plan, gone).values()]
     used = {start.node for start in starts + staying if start.title in own}
     found = []

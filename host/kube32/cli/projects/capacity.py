@@ -44,6 +44,8 @@ _CAPACITY_S = 10.0
 _MOST_REPLICAS = 32  # more than a board runs
 # Earlier releases let any new pod wait for capacity, but did not have these.
 _SIGNALS = {"esp32.io/spi", "esp32.io/strip", "esp32.io/edges"}
+# The scheduler's refusals with these words name neither amounts nor users.
+_IN_REFUSALS = {"RMT": resources.RMT_CHANNELS, "not enough memory": resources.REQUESTS}
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
@@ -301,8 +303,9 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         node, cause = _place(start, nodes, load)
         placed.setdefault(node, []).append(start)
         if cause:
-            of_senders = shortage(node, placed[node], resources.RMT_CHANNELS) if "RMT" in cause else ""
-            return f"{start.subject}: {of_senders or _explained(cause, start, nodes, staying)}"
+            among = [resource for word, resource in _IN_REFUSALS.items() if word in cause and node]
+            cause = shortage(node, placed[node], *among) or _explained(cause, start, nodes, staying)
+            return f"{start.subject}: {cause}"
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
     shortages = (shortage(name, arriving, resources.MEMORY) for name, arriving in placed.items())
     return next(filter(None, shortages), "")

@@ -36,7 +36,7 @@ def needs(pod: Obj, overhead: int, *, memory: int = 0, held: int | None = None) 
     yield Need(resources.POD_SETTINGS, settings)
     # As Roster::object_charge in the firmware, which needs two more copies of an object to receive it.
     yield Need(resources.OBJECT_HEAP, settings)
-    yield Need(resources.OBJECT_HEAP, 2 * settings, "the largest while it is received")
+    yield Need(resources.OBJECT_HEAP, 2 * settings, "receiving the largest")
     if request := request_of(pod):
         yield from _of_request(request)
     else:  # a pod with hardware restarts instead

@@ -92,7 +92,8 @@ POD_SETTINGS = _ceiling(
 )
 OBJECT_HEAP = Resource(
     "",
-    "{place} may lack the memory for its Pod objects; shorten the variables, arguments and annotations of {users}",
+    "{place} may lack the memory for its Pod objects, mostly for {users}; shorten their variables, arguments "
+    "and annotations",
     is_bytes=True,
 )
 LEGACY_ABI = _ceiling(

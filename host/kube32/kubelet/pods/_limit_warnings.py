@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from kube32.contract import CONSTANTS, NAMES
 from kube32.formats import _fat_names
+from kube32.formats._capacity import resources
 from kube32.formats._flash_storage import bytes_needed
-from kube32.formats.footprint import allocatable_bytes
 from kube32.kubelet.calls.buckets import TokenBucket
 from kube32.system import confined
 from kube32.wasm import Mount
@@ -30,6 +30,9 @@ class LimitWarnings:
         has_memory_limit: bool,
         storage: Path | None,
     ) -> None:
+        from kube32.formats._capacity.offers import offers  # slow to import
+
+        self._offers = offers(board)
         self._storage = storage
         self._board = board
         self._limits = board.limits
@@ -63,8 +66,7 @@ class LimitWarnings:
 
     def memory_grew(self, size: int) -> None:
         """The planner checks a container that has a limit."""
-        budget = allocatable_bytes(self._board.memory_bytes, self._limits)
-        most = min(self._limits.pod_memory_default_max_bytes, budget)
+        most = min(self._offers[resources.DEFAULT_MEMORY], self._offers[resources.REQUESTS])
         if size > most and not self._has_memory_limit:
             self._warn(
                 f"gives a pod without a memory limit at most {most >> 10}Ki",
@@ -77,9 +79,7 @@ class LimitWarnings:
             mount.on_growth = partial(self._empty_dir_grew, mount.path)
         elif mount.claim and self._board.has_card_slot:
             mount.on_change = partial(self._check_card_name, mount.source)
-        elif (
-            mount.claim and self._board.board.flash_storage_bytes
-        ):  # the planner warns of a board without any
+        elif mount.claim and self._offers[resources.STORAGE]:  # the planner warns of a board without any
             mount.on_change = self._check_flash
             mount.measure = self._flash_space
 
@@ -88,16 +88,16 @@ class LimitWarnings:
         used = bytes_needed([0])
         for found in confined.walk(self._storage, ignore_errors=True) if self._storage else ():
             used += bytes_needed([found.status.st_size if stat.S_ISREG(found.status.st_mode) else 0])
-            if used > self._board.board.flash_storage_bytes:
+            if used > self._offers[resources.STORAGE]:
                 break
         return used
 
     def _flash_space(self) -> tuple[int, int]:
-        capacity = self._board.board.flash_storage_bytes
+        capacity = self._offers[resources.STORAGE]
         return capacity, max(capacity - self._flash_used(), 0)
 
     def _check_flash(self, _: tuple[str, ...]) -> None:
-        capacity = self._board.board.flash_storage_bytes
+        capacity = self._offers[resources.STORAGE]
         limit = f"stores {capacity} bytes of files"
         if limit not in self._logged and self._flash_used() > capacity:
             self._warn(limit, "those of all its pods together take more; delete old data")
