@@ -124,7 +124,7 @@ class Driver(Stored, Running):
         assert self.is_on is False, self.log
 
     def restarted(self, **config):
-        return Driver(self.kind, env=self._env, state=self.state, saved=self._saved, **config)
+        return type(self)(self.kind, env=self._env, state=self.state, saved=self._saved, **config)
 
 
 class Board(Driver):

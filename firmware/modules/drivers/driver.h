@@ -18,7 +18,7 @@ static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
 static const char *act(Text body);
 #ifdef HAS_ANY_OUTPUT
-// own_output.h defines these.
+// The headers that own_driver.h includes define these.
 #define HAS_CONTROL
 static void start_output(void), put_output_state(void), put_all_readings(void), put_whole_description(void);
 static const char *output_failure(void);

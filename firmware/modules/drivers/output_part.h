@@ -43,11 +43,16 @@ static PinLevels resting_levels;
 static uint64_t shared_pins, last_shared_low, last_shared_high;
 static uint8_t node_has_timers;
 
-// The output whose command is in progress, and what a failed "on" returns to.
-static struct {
+// What an output returns to if its command fails.
+typedef struct {
     uint64_t off_at_ms, manual_at_ms, on_at_ms;
-    OutputPart *part;
     uint8_t is_on, brightness, control;
+} PreviousState;
+
+// The output whose command is in progress.
+static struct {
+    PreviousState state;
+    OutputPart *part;
 } before_command;
 
 // The driver may have a saved state of its own. A record for each restored output follows that: this mark,
@@ -161,13 +166,13 @@ NOINLINE static void set_timers(uint64_t pins) {
     }
 }
 
-static void undo_command(OutputState *output) {
-    output->off_at_ms = before_command.off_at_ms;
-    output->manual_at_ms = before_command.manual_at_ms;
-    output->on_at_ms = before_command.on_at_ms;
-    output->is_on = before_command.is_on;
-    output->brightness = before_command.brightness;
-    output->control = before_command.control;
+NOINLINE static void undo_command(OutputState *output, const PreviousState *previous) {
+    output->off_at_ms = previous->off_at_ms;
+    output->manual_at_ms = previous->manual_at_ms;
+    output->on_at_ms = previous->on_at_ms;
+    output->is_on = previous->is_on;
+    output->brightness = previous->brightness;
+    output->control = previous->control;
 }
 
 NOINLINE static void disown_pins(uint64_t pins) {
@@ -271,7 +276,7 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     }
     const int is_undone = is_commanded && level && part->result != WRITE_DONE;
     if (is_undone)
-        undo_command(output);
+        undo_command(output, &before_command.state);
     set_timers(pins_of(part) | shared_pins);
     if (output->is_unsaved) {
         const int32_t error = save_state(part);
@@ -283,20 +288,24 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     return part->written != level || output->is_unsaved ? FAILURE_RETRY_MS : REPORT_MS;
 }
 
+// A `set` with only the driver's own members, such as a speed, writes the present level again.
+NOINLINE static int only_repeats_level(const Text *members) {
+    int has_member = 0;
+    for (uint32_t i = MEMBER_ON; i < MEMBER_COUNT; i++)
+        has_member |= members[i].at != 0;
+    return !has_member && text_is(members[MEMBER_ACTION], "\"set\"");
+}
+
 // Returns why the command is refused, or 0. Then `part->result` tells whether the part has taken it.
 static const char *command_part(OutputPart *part, const Text *members) {
     OutputState *output = &part->state;
-    before_command.off_at_ms = output->off_at_ms;
-    before_command.manual_at_ms = output->manual_at_ms;
-    before_command.on_at_ms = output->on_at_ms;
-    before_command.is_on = output->is_on;
-    before_command.brightness = output->brightness;
-    before_command.control = output->control;
-    // A `set` with only the driver's own members, such as a speed, writes the present level again.
-    int only_repeats = text_is(members[MEMBER_ACTION], "\"set\"");
-    for (uint32_t i = MEMBER_ON; i < MEMBER_COUNT; i++)
-        only_repeats &= !members[i].at;
-    const char *refusal = only_repeats ? 0 : take_command(output, members);
+    before_command.state.off_at_ms = output->off_at_ms;
+    before_command.state.manual_at_ms = output->manual_at_ms;
+    before_command.state.on_at_ms = output->on_at_ms;
+    before_command.state.is_on = output->is_on;
+    before_command.state.brightness = output->brightness;
+    before_command.state.control = output->control;
+    const char *refusal = only_repeats_level(members) ? 0 : take_command(output, members);
     if (refusal)
         return refusal;
     before_command.part = text_is(members[MEMBER_ACTION], "\"release\"") ? 0 : part;

@@ -5,7 +5,9 @@
 
 #include "expiry.h"
 #ifdef HAS_ANY_OUTPUT
-#include "own_output.h"
+#include "own_commands.h"
+#include "own_description.h"
+#include "own_settings.h"
 #endif
 
 // The result of measure() if the part has sent nothing. It becomes the failure after max-age-s.

@@ -35,8 +35,6 @@ static struct {
     const OutputPart *main, *climate;
     // The latest JSON value that the driver has accepted, or "". The mode is never "off".
     char values[FEATURE_COUNT][FEATURE_BYTES];
-    // A bit for each feature that `act` has accepted since the level of its output was written.
-    uint32_t unapplied;
     uint8_t is_unsaved;
 } output_features;
 
@@ -108,8 +106,6 @@ NOINLINE static const char *act_and_remember(Text body) {
     for (uint32_t i = 0; !refusal && i < FEATURE_COUNT; i++)
         if (given >> i & 1)
             remember_feature(i, text_from(values[i]));
-    if (!refusal)
-        output_features.unapplied |= given;
     return refusal;
 }
 

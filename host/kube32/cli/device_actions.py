@@ -213,10 +213,11 @@ def _supported_action(name: str, words: Sequence[str], actions: Obj) -> Obj:
 
 
 def _off_words(words: Sequence[str], description: Obj) -> list[str]:
-    """The words of a command that turn an output off."""
-    if words[0] == "off":
-        return ["off"]
-    outputs = [_outputs.MAIN, *_outputs.further(description.get("entities", {}))]
+    """The words of a command that turn an output off. A cover's `stop` is its "off"."""
+    declared = _outputs.further(description.get("entities", {}))
+    if words[0] == "off" or (words[0] == "stop" and declared.get("state") == "cover"):
+        return [words[0]]
+    outputs = [_outputs.MAIN, *declared, *description.get("outputs", ())]
     offs = {f"{name}={level}" for name in outputs for level in ("off", "false")}
     is_set = words[0] == "set" or "=" in words[0]
     return [word for word in words if is_set and word in offs]

@@ -9,6 +9,11 @@ from kube32.python import _declared, _library, _memory, _mpy, _omitted, _pruning
 
 DRIVER = "kube32/driver.py"
 _COLLECTION_BYTES = 768
+# Constants, and functions of math. The runtime never looks these up in an object of the library.
+_SPARE_NAME = re.compile(
+    rb"\0([A-Z][A-Z0-9_]{3,}|a?(?:sin|cos|tan)h?|atan2|log(?:2|10)|l?gamma|erfc?|expm1|(?:fr|ld)exp|fabs|fmod|modf"
+    rb"|copysign|degrees|radians|is(?:close|finite|inf|nan))(?=\0)"
+)
 
 
 def library_for(
@@ -49,10 +54,9 @@ def library_for(
     in_library, in_program = _texts(modules.values()), _texts(map(_mpy.Module, own))
     # A name that the runtime already has, such as that of a constant of uctypes, takes no heap.
     built_in = runtime.runtime().data
-    spare = set(re.findall(rb"\0([A-Z][A-Z0-9_]{3,})(?=\0)", built_in)) - in_library - in_program
-    private = [
-        name for name in _private_names(sources) & in_library - in_program if name + b"\0" not in built_in
-    ]
+    spare = set(_SPARE_NAME.findall(built_in)) - in_library - in_program
+    renamable = _private_names(sources, with_functions=is_tight) & in_library - in_program
+    private = [name for name in renamable if name + b"\0" not in built_in]
     private.sort(key=lambda name: (-len(name), name))
     new_names = dict(zip(private, sorted(spare), strict=False))
     renamed = {path: module.renamed(new_names) for path, module in modules.items()}
@@ -76,8 +80,11 @@ def _texts(modules: Iterable[_mpy.Module]) -> set[bytes]:
     }
 
 
-def _private_names(sources: Mapping[str, str]) -> set[bytes]:
-    """The variables, attributes and parameters whose spelling neither a caller nor a traceback depends on."""
+def _private_names(sources: Mapping[str, str], *, with_functions: bool) -> set[bytes]:
+    """The variables, attributes and parameters whose spelling neither a caller nor a traceback depends on.
+
+    `with_functions` adds the functions of the driver's parts, although a traceback then shows their new names.
+    """
     private: set[str] = set()
     kept = {part for name in _library.paths() for part in name.split(".")}
     for path, text in sources.items():
@@ -85,11 +92,17 @@ def _private_names(sources: Mapping[str, str]) -> set[bytes]:
         for node in ast.walk(ast.parse(text)):
             match node:
                 case ast.FunctionDef(name, arguments) | ast.AsyncFunctionDef(name, arguments):
-                    kept.add(name)
+                    (private if is_internal and with_functions else kept).add(name)
                     group = private if is_internal or _is_private(name) else kept
                     group.update(each.arg for each in (*arguments.args, *arguments.kwonlyargs))
                 case ast.ClassDef(name) | ast.Constant(str(name)) | ast.keyword(str(name)):
                     kept.add(name)
+                case ast.alias(name) if not is_internal and not _is_private(name):  # `repl` may compile it
+                    kept.add(name)
+                case ast.Attribute(_, name, ast.Store()) if is_internal:
+                    private.add(name)
+                case ast.Assign(targets, col_offset=0) if is_internal:
+                    private.update(_pruning._variables_in(ast.Tuple(targets)))
                 case ast.Name(name) | ast.Attribute(_, name) if _is_private(name):
                     private.add(name)
     return {name.encode() for name in private - kept}

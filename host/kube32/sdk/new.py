@@ -25,7 +25,8 @@ _DRIVER_HEADERS = (
     *("include/answer.h", "include/request.h"),
     *("drivers/driver.h", "drivers/calibration.h", "drivers/sensor.h", "drivers/i2c_sensor.h"),
     *("drivers/own_driver.h", "drivers/own_output.h", "drivers/expiry.h", "drivers/json.h"),
-    *("drivers/own_entities.h", "drivers/own_features.h"),
+    *("drivers/own_entities.h", "drivers/own_features.h", "drivers/own_settings.h"),
+    *("drivers/own_commands.h", "drivers/own_description.h", "drivers/output_command.h"),
     *("drivers/output_logic.h", "drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
 _SECRETS = "/secrets.yaml\n"

@@ -1,6 +1,7 @@
 // The module _k32driver, which gives kube32.driver a timer and the output logic of the drivers in C.
 #include <string.h>
 
+#include "py/objlist.h"
 #include "py/objtuple.h"
 
 #include "port.h"
@@ -13,7 +14,7 @@
 #include "include/request.h"
 
 #include "drivers/expiry.h"
-#include "drivers/output_part.h"
+#include "drivers/output_command.h"
 
 // The functions of the library.
 enum { CALL_TICK, CALL_WRITE, CALL_CLAIM, CALL_PUBLISH };
@@ -50,7 +51,12 @@ NOINLINE static OutputPart *find_part(mp_obj_t owner) {
 // An output that has not started is off.
 NOINLINE static OutputPart *part_of(mp_obj_t owner) {
     OutputPart *part = find_part(owner);
-    return part ? part : &(m_new0(PythonOutput, 1))->part;
+    if (part) {
+        return part;
+    }
+    PythonOutput *output = m_new0(PythonOutput, 1);
+    output->owner = owner;
+    return &output->part;
 }
 
 // Calls `write` or `claim`. A timer or a pin's handler must not enter the output logic from a sleep in there.
@@ -185,45 +191,52 @@ static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_VAR(start_output_obj, START_ARGUMENTS, start_output);
 
-static mp_obj_t json_of(mp_obj_t value) {
-    vstr_t text;
-    mp_print_t print;
-    vstr_init_print(&text, 8, &print);
-    mp_print_ext_t extended = {print, ",", ":"};
-    mp_obj_print_helper(&extended.base, value, PRINT_JSON);
-    return mp_obj_new_str_from_vstr(&text);
-}
-
-// split(action, members, keeps_for_s, is_dimmable) takes the members for `send` out of a dict, and returns
-// them.
-static mp_obj_t split_command(size_t count, const mp_obj_t *arguments) {
-    (void)count;
-    const qstr keys[MEMBER_COUNT] = {0, MP_QSTR_on, mp_obj_is_true(arguments[2]) ? 0 : MP_QSTR_for_s,
-                                     MP_QSTR_rule, mp_obj_is_true(arguments[3]) ? MP_QSTR_brightness_pct : 0};
-    mp_obj_t texts[MEMBER_COUNT] = {json_of(arguments[0])};
-    mp_map_t *members = mp_obj_dict_get_map(arguments[1]);
-    for (size_t i = MEMBER_ON; i < MEMBER_COUNT; i++) {
-        const mp_map_elem_t *found =
-            keys[i] ? mp_map_lookup(members, MP_OBJ_NEW_QSTR(keys[i]), MP_MAP_LOOKUP_REMOVE_IF_FOUND) : NULL;
-        texts[i] = found ? json_of(found->value) : mp_const_none;
-    }
-    return mp_obj_new_tuple(MEMBER_COUNT, texts);
-}
-static MP_DEFINE_CONST_FUN_OBJ_VAR(split_command_obj, 4, split_command);
-
-// send(output, *members) takes each member as JSON or None. It returns why the command is refused, or the
-// result of the write.
-static mp_obj_t send_command(size_t count, const mp_obj_t *arguments) {
-    (void)count;
-    OutputPart *part = part_of(arguments[0]);
-    Text members[MEMBER_COUNT];
+// Converts the members in a dict to JSON. Each text is a block of the heap, which its address keeps alive.
+static void read_members(mp_obj_dict_t *dict, Text *members) {
+    static const qstr_short_t keys[MEMBER_COUNT] = {MP_QSTR_action, MP_QSTR_on, MP_QSTR_for_s, MP_QSTR_rule,
+                                                    MP_QSTR_brightness_pct};
     for (size_t i = 0; i < MEMBER_COUNT; i++) {
-        members[i] = text_of(arguments[1 + i]);
+        const mp_map_elem_t *found = mp_map_lookup(&dict->map, MP_OBJ_NEW_QSTR(keys[i]), MP_MAP_LOOKUP);
+        vstr_t text = {0};
+        if (found) {
+            mp_print_ext_t print = {.item_separator = ",", .key_separator = ":"};
+            vstr_init_print(&text, 8, &print.base);
+            mp_obj_print_helper(&print.base, found->value, PRINT_JSON);
+        }
+        members[i] = (Text){text.buf, text.len};
     }
-    const char *refusal = command_part(part, members);
-    return refusal ? mp_obj_new_str_from_cstr(refusal) : MP_OBJ_NEW_SMALL_INT(part->result);
 }
-static MP_DEFINE_CONST_FUN_OBJ_VAR(send_command_obj, 1 + MEMBER_COUNT, send_command);
+
+static void drop_other_members(OutputPart *part) {
+    mp_store_attr(owner_of(part), MP_QSTR_others, mp_const_none);
+}
+
+// send(entries, refusal) carries out a command. `entries` is a list of tuples, each with an output, a dict of
+// its members, and its turn. All have the same action, for_s and rule. `refusal` is a message or None.
+// The result is the status, and either the refusal, or the output whose write has failed, or None.
+static mp_obj_t send_command(mp_obj_t entries, mp_obj_t refusal) {
+    const mp_obj_list_t *given = MP_OBJ_TO_PTR(entries);
+    CommandList list = {.count = given->len, .refusal = text_of(refusal).at};
+    list.entries = m_new0(CommandEntry, list.count);
+    for (size_t i = 0; i < list.count; i++) {
+        const mp_obj_tuple_t *fields = MP_OBJ_TO_PTR(given->items[i]);
+        read_members(MP_OBJ_TO_PTR(fields->items[1]), list.members);
+        CommandEntry *entry = &list.entries[i];
+        entry->level = list.members[MEMBER_ON];
+        entry->brightness = list.members[MEMBER_BRIGHTNESS];
+        entry->turn = MP_OBJ_SMALL_INT_VALUE(fields->items[2]);
+        entry->part = part_of(fields->items[0]);
+    }
+    check_command(&list);
+    mp_obj_t result[] = {MP_OBJ_NEW_SMALL_INT(write_command(&list)), mp_const_none};
+    if (list.refusal) {
+        result[1] = mp_obj_new_str_from_cstr(list.refusal);
+    } else if (list.culprit) {
+        result[1] = owner_of(list.culprit);
+    }
+    return mp_obj_new_tuple(2, result);
+}
+static MP_DEFINE_CONST_FUN_OBJ_2(send_command_obj, send_command);
 
 static mp_obj_t observe(mp_obj_t owner, mp_obj_t is_seen_on) {
     PythonOutput *output = (PythonOutput *)part_of(owner);
@@ -310,7 +323,6 @@ static const mp_rom_map_elem_t driver_members[] = {
     {MP_ROM_QSTR(MP_QSTR_max_age), MP_ROM_PTR(&max_age_obj)},
     {MP_ROM_QSTR(MP_QSTR_bind), MP_ROM_PTR(&bind_outputs_obj)},
     {MP_ROM_QSTR(MP_QSTR_start), MP_ROM_PTR(&start_output_obj)},
-    {MP_ROM_QSTR(MP_QSTR_split), MP_ROM_PTR(&split_command_obj)},
     {MP_ROM_QSTR(MP_QSTR_add_control), MP_ROM_PTR(&add_control_obj)},
     {MP_ROM_QSTR(MP_QSTR_wait_ms), MP_ROM_PTR(&longest_wait_obj)},
     {MP_ROM_QSTR(MP_QSTR_writes), MP_ROM_PTR(&count_writes_obj)},

@@ -31,16 +31,16 @@ def _fixed(text: str) -> int:
 
 def calibrate(driver: ModuleType, values: dict, name: str) -> None:
     """Corrects one reading in place."""
-    kind, declared = type(values[name]), driver._entities.get(name, {})
+    kind, declared = type(values[name]), driver.entities.get(name, {})
     if kind not in (int, float):
         return
     if declared.get("scaled"):
         values[name] = _Decimal(round(values[name]), declared.get("decimals", 0))
-    if not (entry := driver._variable("CALIBRATION_", name)):
+    if not (entry := driver.variable("CALIBRATION_", name)):
         return
     *numbers, added, unit = entry.split(",", 6)
     value = _fixed(repr(values[name]))
-    if valid := driver._variable("VALID_", name):
+    if valid := driver.variable("VALID_", name):
         first, second = map(_fixed, valid.split(","))
         if (value - first) * (value - second) > 0:
             raise ValueError("a reading is outside its valid range: check the sensor and its wires")

@@ -21,14 +21,14 @@ _USES_ENTITY = const(1)  # as in _driver_switch.py
 
 
 def declare(driver: ModuleType, name: str, function: Callable, members: dict) -> Callable:
-    driver._actions[name] = (function, members)
+    driver.actions[name] = (function, members)
     find_switch(driver)
     return function
 
 
 def find_switch(driver: ModuleType) -> None:
     """A driver with the reading `on`, and with `on` in its action `set`, is an output. So are some entities."""
-    if "on" in driver._units and members_of(driver, "set").get("on") is bool:  # only if `set` takes levels
+    if "on" in driver.units and members_of(driver, "set").get("on") is bool:  # only if `set` takes levels
         from kube32._driver_switch import Output
 
         Output.get(driver, "on")
@@ -37,7 +37,7 @@ def find_switch(driver: ModuleType) -> None:
 
 
 def members_of(driver: ModuleType, name: str) -> dict:
-    return driver._actions.get(name, (None, {}))[1]
+    return driver.actions.get(name, (None, {}))[1]
 
 
 def check(driver: ModuleType, name: str, members: dict) -> None:
@@ -65,14 +65,14 @@ def has_bus() -> bool:
 
 def free_bus(driver: ModuleType) -> None:
     """Lets a reading that is in progress end, or else cancels it, and discards the reply that it waited for."""
-    if driver._is_async() or _k32.join(_BEFORE_MS):
+    if driver.is_async or _k32.join(_BEFORE_MS):
         return
     _k32.cancel()
-    driver._due_ms = 0
+    driver.due_ms = 0
     start = heard = _k32.uptime_ms()
-    while driver._uart and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
-        if count := driver._uart.any():
-            driver._uart.read(count)
+    while driver.serial_port and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
+        if count := driver.serial_port.any():
+            driver.serial_port.read(count)
             heard = now
         _k32.sleep(5, False)
 
@@ -82,17 +82,17 @@ def act(driver: ModuleType, body: bytes) -> tuple[int, str]:
     try:
         members = json.loads(body)
         name = members.pop("action", None) if isinstance(members, dict) else None
-        if name and driver._output and (result := driver._output.command(name, members)):
-            driver._tick(0 if result[1] else _k32driver.wait_ms(_AFTER_OUTPUT_MS))
+        if name and driver.any_output and (result := driver.any_output.command(name, members)):
+            driver.tick(0 if result[1] else _k32driver.wait_ms(_AFTER_OUTPUT_MS))
             return result
-        if name not in driver._actions:
-            names = set(driver._actions) | set(("set", "toggle") if driver._output else ())
+        if name not in driver.actions:
+            names = set(driver.actions) | set(("set", "toggle") if driver.any_output else ())
             raise ValueError("the actions are: " + ", ".join(sorted(names)))
         check(driver, name, members)
         free_bus(driver)
-        call(driver._actions[name][0], **members)
+        call(driver.actions[name][0], **members)
     except (ValueError, TypeError, OSError) as error:
-        return 503 if isinstance(error, OSError) else 400, driver._message(error)
-    driver._due_ms = 0
-    driver._tick(_k32driver.wait_ms(_AFTER_MS))
+        return 503 if isinstance(error, OSError) else 400, driver.message_of(error)
+    driver.due_ms = 0
+    driver.tick(_k32driver.wait_ms(_AFTER_MS))
     return 200 if name == "set" else 0, ""

@@ -4,21 +4,23 @@ from kube32._driver_outputs import Named
 
 
 class Climate(Named):
+    is_switch = False
     mode = None  # the latest one in which it was on
 
     def key(self, key: str) -> str:
         """Without a main output, the bare settings are its own."""
         driver = self.driver
         found = super().key(key)
-        is_free = "on" not in driver._outputs and (key == "max-on-s" or key not in driver._own_settings)
-        return key if is_free and found.startswith("all.") and driver._variable("CONFIG_", key) else found
+        is_free = "on" not in driver.outputs_by_name and (key == "max-on-s" or key not in driver.own_settings)
+        return key if is_free and found.startswith("all.") and driver.variable("CONFIG_", key) else found
 
     def value(self, is_on: bool) -> str:
-        modes = [mode for mode in self.driver._entities["mode"]["options"] if mode != "off"]
+        modes = [mode for mode in self.driver.entities["mode"]["options"] if mode != "off"]
         return (self.mode or modes[0]) if is_on else "off"
 
-    def level_in(self, members: dict) -> bool | None:
-        return members["mode"] != "off" if "mode" in members else None
+    def take_level(self, members: dict) -> dict:
+        """The mode stays among the members."""
+        return {"on": members["mode"] != "off"} if "mode" in members else {}
 
     def set(self, percent: int, members: dict) -> None:
         members.setdefault("mode", self.value(percent > 0))

@@ -1,32 +1,42 @@
 """A cover as an output. It is on while it moves, and `stop` is its "off"."""
 
+from micropython import const
+
 from kube32._driver_actions import call, check, has_bus
 from kube32._driver_outputs import Named
+from kube32._driver_switch import carry_out
 
+_TURN_REFUSABLE = const(1)  # as in output_command.h
 # The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
 _DOORS = ("door", "garage", "gate", None)
 
 
 class Cover(Named):
-    _may_move = _was_moving = False
+    is_switch = _may_move = _was_moving = False
 
     def key(self, key: str) -> str:
         """No setting can start the motor."""
         return super().key(key) if key == "max-on-s" else "state.no-" + key
 
     def start(self) -> None:
-        if not self._has_started:
-            self._may_move = self.driver._entities["state"].get("class") not in _DOORS and has_bus()
+        if not self.has_started:
+            self._may_move = self.driver.entities["state"].get("class") not in _DOORS and has_bus()
             super().start(not self._may_move)
 
-    def level_in(self, members: dict) -> bool | None:
-        return "position_pct" in members or None
+    def take_level(self, members: dict) -> dict:
+        return {"on": True} if "position_pct" in members else {}
 
     def command(self, name: str, members: dict) -> tuple[int, str] | None:
-        if name not in ("open", "close", "stop") or name not in self.driver._actions:
+        if name not in ("open", "close", "stop") or name not in self.driver.actions:
             return None
-        check(self.driver, name, members)
-        return self.send("set", {"on": name != "stop"}, lambda: self._act(name, members))
+        refusal = None
+        try:
+            check(self.driver, name, members)
+        except ValueError as error:
+            refusal = str(error)
+        self._may_move |= name == "stop"  # so a plain `stop` follows one that is refused
+        self.others = lambda: self._act(name, members)
+        return carry_out("set", [(self, {"on": name != "stop"}, _TURN_REFUSABLE)], {}, refusal)
 
     def set(self, percent: int, members: dict) -> None:
         if members:
@@ -37,7 +47,7 @@ class Cover(Named):
             self._act("stop", members)
 
     def _act(self, name: str, members: dict) -> None:
-        call(self.driver._actions[name][0], **members)
+        call(self.driver.actions[name][0], **members)
         self._may_move = name != "stop"
 
     def observe(self, values: dict) -> None:

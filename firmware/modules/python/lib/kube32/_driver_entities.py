@@ -10,26 +10,26 @@ def declare(driver: ModuleType, name: str, type: str, device_class: str | None, 
     members["type"] = type
     if device_class:
         members["class"] = device_class
-    driver._entities[name] = members
-    if driver._actions:  # not in a basic library
+    driver.entities[name] = members
+    if driver.actions:  # not in a basic library
         sys.modules["kube32._driver_actions"].find_switch(driver)
 
 
 def find_outputs(driver: ModuleType, settable: dict) -> None:
     """Makes an output of each entity that a user can turn on. `settable` has the members of `set`."""
-    for name, declared in driver._entities.items():
+    for name, declared in driver.entities.items():
         kind, options = declared["type"], declared.get("options", ())
         if (name, kind) in (("on", "fan"), ("on", "light"), ("mode", "climate")):
             from kube32._driver_features import enable
 
             enable(driver)
-        if name == "on" or name not in driver._units or "category" in declared:
+        if name == "on" or name not in driver.units or "category" in declared:
             continue
         if kind in ("switch", "valve", "light", "fan") and settable.get(name) is bool:
             from kube32._driver_outputs import Named as Kind
         elif (name, kind) == ("mode", "climate") and name in settable and "off" in options and options[1:]:
             from kube32._driver_climate import Climate as Kind
-        elif (name, kind) == ("state", "cover") and not driver._actions.get("stop", (0, 1))[1]:
+        elif (name, kind) == ("state", "cover") and not driver.actions.get("stop", (0, 1))[1]:
             from kube32._driver_cover import Cover as Kind
         else:
             continue
@@ -39,7 +39,7 @@ def find_outputs(driver: ModuleType, settable: dict) -> None:
 def check(driver: ModuleType, members: dict, kinds: dict) -> None:
     """For `set`. Raises ValueError."""
     for key, value in members.items():
-        kind, limits = kinds.get(key), driver._entities.get(key, {})
+        kind, limits = kinds.get(key), driver.entities.get(key, {})
         if kind is int and type(value) is float:  # not in a basic library
             members[key] = _rounded(driver, key, value, limits)
         if type(value) is kind or {type(value), kind} == {int, float}:  # the caller refuses any other
@@ -48,7 +48,7 @@ def check(driver: ModuleType, members: dict, kinds: dict) -> None:
 
 def _rounded(driver: ModuleType, key: str, value: float, limits: dict) -> float:
     """Home Assistant does not round a temperature that it has converted."""
-    if driver._units.get(key) in ("C", "F", "°C", "°F") and value % 1 > 0:
+    if driver.units.get(key) in ("C", "F", "°C", "°F") and value % 1 > 0:
         least, step = limits.get("min", 0), max(1, limits.get("step", 1))
         return round(least + round((value - least) / step) * step)
     return value

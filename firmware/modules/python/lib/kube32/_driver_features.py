@@ -40,24 +40,26 @@ class Features:
         self.driver = driver
         self._chosen, self._saved_keys, self._is_unsaved = {}, (), False
 
+    def outputs_to_repeat(self, members: dict) -> list:
+        """The running outputs whose features a `set` changes, so that their functions must run again."""
+        return [
+            output
+            for name, output in self.driver.outputs_by_name.items()
+            if output.function
+            and _k32driver.state(output)[0]
+            and any(key in members for key in _keys_of(name))
+        ]
+
     def command(self, members: dict, result: tuple[int, str] | None) -> tuple[int, str] | None:
         """Completes a `set`. `result` is None if no output has taken it."""
         driver = self.driver
-        for name, output in driver._outputs.items():
-            is_running = output.function and _k32driver.state(output)[0]
-            if not is_running or not any(key in members for key in _keys_of(name)):
-                continue
-            if not result:
-                result = output.send("set", members)  # so that its function runs again
-            elif not result[1] and name not in members:
-                result = output.send("set", {})
-        if not result and "set" in driver._actions:
+        if not result and "set" in driver.actions:
             check(driver, "set", members)
             free_bus(driver)
-            call(driver._actions["set"][0], **members)
-            driver._due_ms, result = 0, (200, "")
+            call(driver.actions["set"][0], **members)
+            driver.due_ms, result = 0, (200, "")
         if result and not result[1]:
-            for name in driver._outputs:
+            for name in driver.outputs_by_name:
                 self._remember(_keys_of(name), members)
         return result
 
@@ -68,21 +70,21 @@ class Features:
                 if key in self._saved_keys and self._chosen.get(key) != members[key]:
                     self._is_unsaved = True
                 self._chosen[key] = members[key]
-                if driver._error and key in driver._units:
-                    driver._readings[key] = members[key]
+                if driver.last_error and key in driver.units:
+                    driver.last_readings[key] = members[key]
 
     def add_to(self, level: dict) -> None:
         """Completes the `output` of a report whose readings fail."""
-        for name in self.driver._outputs:
+        for name in self.driver.outputs_by_name:
             for key in _keys_of(name):
-                if name in level and key in self.driver._readings:
-                    level.setdefault(key, self.driver._readings[key])
+                if name in level and key in self.driver.last_readings:
+                    level.setdefault(key, self.driver.last_readings[key])
 
     def restore(self, output: object) -> None:
         """Gives the driver the saved members, before the output gets its first level."""
         driver = self.driver
         keys = tuple(key for key in _keys_of(output.name) if key in members_of(driver, "set"))
-        if not keys or driver._variable("CONFIG_", output.key("restore")) not in ("true", "on", "1"):
+        if not keys or driver.variable("CONFIG_", output.key("restore")) not in ("true", "on", "1"):
             return
         self._saved_keys += keys
         try:
@@ -94,7 +96,7 @@ class Features:
             if "mode" in members:
                 output.mode = members.pop("mode")
             if members:
-                call(driver._actions["set"][0], **members)
+                call(driver.actions["set"][0], **members)
         except Exception as error:
             print("cannot restore", ", ".join(keys))
             sys.print_exception(error)
@@ -103,7 +105,7 @@ class Features:
         """At the flash's write limit, it brings the next reading forward, whose tick calls it again."""
         driver = self.driver
         if self._is_unsaved:
-            text = driver._json(
+            text = driver.to_json(
                 {key: value for key, value in self._chosen.items() if key in self._saved_keys}
             )
             try:
@@ -113,7 +115,7 @@ class Features:
                 self._is_unsaved = False
                 print("cannot save", text, error)
         if self._is_unsaved:
-            driver._due_ms = min(driver._due_ms, _k32.uptime_ms() + _RETRY_MS)
+            driver.due_ms = min(driver.due_ms, _k32.uptime_ms() + _RETRY_MS)
 
 
 def _stored() -> tuple[bytes, bytes, bytes]:

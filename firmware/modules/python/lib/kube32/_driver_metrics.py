@@ -7,10 +7,12 @@ if False:  # for editors
 
 
 def serve(driver: ModuleType) -> None:
-    report = driver._report()
+    report = driver.report_now()
     resp_begin(200, "text/plain; version=0.0.4")
-    resp_write('kube32_device_up{device="%s"} %d\n' % (driver._name, report["ok"]))
+    resp_write('kube32_device_up{device="%s"} %d\n' % (driver.device_name, report["ok"]))
     for name, value in report.get("readings", {}).items():
         if value is not None and type(value) is not str:
             number = int(value) if type(value) is bool else value
-            resp_write('kube32_device_reading{device="%s",reading="%s"} %r\n' % (driver._name, name, number))
+            resp_write(
+                'kube32_device_reading{device="%s",reading="%s"} %r\n' % (driver.device_name, name, number)
+            )

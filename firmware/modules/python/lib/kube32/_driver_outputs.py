@@ -6,9 +6,9 @@ import _k32
 import _k32driver
 from micropython import const
 
-from kube32._driver_actions import act, check, members_of
+from kube32._driver_actions import act, members_of
 from kube32._driver_group import FEATURES, Group
-from kube32._driver_switch import Output
+from kube32._driver_switch import Output, carry_out, taken
 
 if False:  # for editors
     from collections.abc import Callable
@@ -18,6 +18,10 @@ _MOST = const(16)
 # The results of a write, as in output_part.h.
 _SHARED = const(3)
 _FOLLOWED = const(4)
+# When an entry of a command is written, as in output_command.h.
+_TURN_REFUSABLE = const(1)
+_TURN_FOLLOWING = const(2)
+_TURN_LAST = const(3)
 _USES_DIMMABLE = const(1)  # as in _driver_switch.py
 _RESERVED = ("action", "all", "for_s", "on", "rule")
 
@@ -38,12 +42,12 @@ class Named(Output):
 
     def key(self, key: str) -> str:
         own = f"{self.name}.{key}"
-        return own if self.driver._variable("CONFIG_", own) else "all." + key
+        return own if self.driver.variable("CONFIG_", own) else "all." + key
 
     def start(self, keeps_level: bool = False) -> None:
         """A Device whose main output is restored expects the rest of its part to stay as it is."""
-        if not self._has_started:
-            super().start(keeps_level or self.driver._variable("CONFIG_", "restore") in ("true", "on", "1"))
+        if not self.has_started:
+            super().start(keeps_level or self.driver.variable("CONFIG_", "restore") in ("true", "on", "1"))
 
     def find_features(self) -> None:
         """Call it when the driver has declared everything."""
@@ -73,8 +77,8 @@ class Named(Output):
     def observe(self, values: dict) -> None:
         super().observe(values)
         # Another output's "off" may repeat these members.
-        if self._seen is False and self.name in self.driver._earlier:
-            self.driver._earlier[self.name] = self.value(False)
+        if self._seen is False and self.name in self.driver.earlier:
+            self.driver.earlier[self.name] = self.value(False)
 
     def add_level(self, report: dict) -> None:
         if not self._has_failed:
@@ -87,16 +91,16 @@ class Named(Output):
         if units.setdefault(self.name, "bool") == "bool":
             actions.setdefault("set", {}).update({self.name: "bool"}, action="set", for_s="s")
 
-    def level_in(self, members: dict) -> object:
-        """What the members of a `set` ask of it; None for nothing."""
-        return members.get(self.name)
+    def take_level(self, members: dict) -> dict:
+        """Takes what a `set` asks of it out of the members, and returns that as the member `on`."""
+        return {"on": members.pop(self.name)} if self.name in members else {}
 
     def command(self, name: str, members: dict) -> tuple[int, str] | None:
         return None
 
     def serve(self, method: bytes, body: bytes) -> tuple[int, dict]:
         """Under /outputs/NAME, it responds like a Device that has nothing else."""
-        status, error = (503, self._error) if self._has_failed else (200, "")
+        status, error = (503, self.error) if self._has_failed else (200, "")
         if method == b"POST":
             status, error = self._post(body)
         elif method != b"GET":
@@ -112,17 +116,14 @@ class Named(Output):
         except (ValueError, TypeError):
             return 400, "send a JSON object"
         name = str(members.pop("action", ""))
-        if name == "set" and any(key in members for key in FEATURES):
+        settable = members_of(self.driver, "set")
+        if name == "set" and any(key in members and f"{self.name}_{key}" in settable for key in FEATURES):
             return act(self.driver, json.dumps(self._for_device(members)))
-        known = ("on", "for_s", "rule")
-        if _USES_DIMMABLE and self.dimmable:
-            known += ("brightness_pct",)
-        if surplus := [key for key in members if key not in known]:
-            if members.get("on") is False:
-                self.send(name, {"on": False})
-            return 400, f"{name} has no member {surplus[0]}"
-        _k32driver.set_timer(self.driver._tick, 0)
-        return self.send(name, members)
+        own = taken(members, "on", _USES_DIMMABLE and self.dimmable and "brightness_pct")
+        common = taken(members, "for_s", "rule")
+        refusal = f"{name} has no member {min(members)}" if members else None
+        _k32driver.set_timer(self.driver.tick, 0)
+        return carry_out(name, [(self, own, _TURN_LAST)], common, refusal)
 
     def _for_device(self, members: dict) -> dict:
         """The same `set`, with the names that its members have on the whole Device."""
@@ -138,14 +139,14 @@ def _control_of(output: Output) -> dict:
 
 def _handle(driver: ModuleType, head: bytes, body: bytes) -> None:
     method, target = head.split(None, 2)[:2]
-    for name, output in driver._outputs.items():
-        if name != "on" and target == b"/outputs/" + name:
-            driver._output.start()
+    for name, output in driver.outputs_by_name.items():
+        if name != "on" and target.partition(b"?")[0] == b"/outputs/" + name:
+            driver.any_output.start()
             status, report = output.serve(method, body)
             _k32.resp_begin(status, "application/json")
-            _k32.resp_write(driver._json(report))
+            _k32.resp_write(driver.to_json(report))
             return
-    driver._handle(head, body)
+    driver.handle(head, body)
 
 
 def declare(
@@ -158,97 +159,58 @@ def declare(
         if not (output := Named.add(driver, name)):
             raise ValueError(f"an output cannot be named {name!r}, or the Device has {_MOST} already")
         output.attach(lambda on, index=index: function(index, on), dimmable)
-        driver._entities.setdefault(name, {"type": type})
+        driver.entities.setdefault(name, {"type": type})
     return function
 
 
 def _is_free(driver: ModuleType, name: str) -> bool:
     """Whether the Device can have one more output, with this name."""
     is_word = type(name) is str and all(each.isalpha() or each in "0123456789_-" for each in name)
-    return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(driver._outputs) < _MOST
+    return is_word and 0 < len(name) <= 24 and name not in _RESERVED and len(driver.outputs_by_name) < _MOST
 
 
-def _brightness_key(output: Output) -> str:
-    return "brightness_pct" if output.name == "on" else output.name + "_brightness_pct"
-
-
-def _set(driver: ModuleType, members: dict) -> tuple[int, str] | None:
-    """Takes a `set` that names outputs. Those that it turns off are off even if the rest is refused."""
-    levels = {}
-    for name, output in driver._outputs.items():
-        if (level := members.get(name) if name == "on" else output.level_in(members)) is not None:
-            levels[output] = level
-        elif _USES_DIMMABLE and output.dimmable and _brightness_key(output) in members:
-            levels[output] = None
-    if all(output.name == "on" for output in levels):
-        if "on" not in driver._outputs and "set" not in driver._actions:
-            raise ValueError("the outputs are: " + ", ".join(sorted(driver._outputs)))
-        return None
-    try:
-        result = _set_levels(driver, levels, members.copy())
-    except ValueError as error:
-        result = 400, str(error)
-    for output, level in levels.items():
-        if result[1] and level is False:
-            output.send("set", {"on": False})
-    return result
-
-
-def _set_levels(driver: ModuleType, levels: dict[Output, object], members: dict) -> tuple[int, str]:
-    """`for_s` is the main output's if the command has `on`, and otherwise that of each output.
-
-    An output whose level is None only gets a brightness.
-    """
-    common = {key: members.pop(key) for key in ("for_s", "rule") if key in members}
-    commands, main = {}, driver._outputs.get("on")
-    for output, level in levels.items():
-        commands[output] = {}
-        if _USES_DIMMABLE and output.dimmable and _brightness_key(output) in members:
-            commands[output]["brightness_pct"] = members.pop(_brightness_key(output))
-        if level is None:
-            continue
-        if type(level) is not bool:
-            raise ValueError(f"{output.name} must be of type bool")
-        if level and (rule := _control_of(output).get("blocked_by")):
-            raise ValueError(f"blocked by {rule}")
-        commands[output].update(common, on=level)
-        if levels.get(main) is not None and output is not main:
-            commands[output].pop("for_s", None)
-        if output.function:
-            del members[output.name]
-    if "for_s" in common and all(level is None for level in levels.values()):
-        raise ValueError("for_s needs an output that is turned on")
-    check(driver, "set", members)
-
-    # The driver's own action gets all its members in one call. An output that is turned on makes that call,
-    # because only such a command can be refused.
-    order = sorted(commands, key=lambda output: (levels[output] is not False, output is main))
+def _set(driver: ModuleType, members: dict, repeated: list[Output]) -> tuple[int, str] | None:
+    """Takes a `set` that concerns a named output. The `repeated` outputs get their present levels again."""
+    members, listed = members.copy(), {}
+    for name, output in driver.outputs_by_name.items():
+        own = taken(members, "on") if name == "on" else output.take_level(members)
+        if _USES_DIMMABLE and output.dimmable:
+            key = "brightness_pct" if name == "on" else name + "_brightness_pct"
+            if key in members:
+                own["brightness_pct"] = members.pop(key)
+        if own:
+            listed[output] = own
+    # The valves open before the main output, which may be their pump.
+    order = sorted(listed, key=lambda output: (listed[output].get("on") is not False, output.name == "on"))
     shared = [output for output in order if not output.function]
-    leader = shared[-1] if shared else order[0]
-    for output in order:
-        if output is leader and len(shared) > 1:
-            result = _set_together(shared, commands, members)
-        elif output is leader:
-            result = output.send("set", members | commands[output])
-        elif output.function:
-            result = output.send("set", commands[output])
-        else:
-            continue
-        if result[1]:
-            break
-    return result
+    order += [output for output in repeated if output not in listed]
+    if all(output.name == "on" for output in order):
+        if "on" not in driver.outputs_by_name and "set" not in driver.actions:
+            raise ValueError("the outputs are: " + ", ".join(sorted(driver.outputs_by_name)))
+        return None
+    entries = _set_together(shared, listed, members)
+    entries += [(output, listed.get(output, {}), _TURN_LAST) for output in order if output.function]
+    invalid = [output.name for output, own in listed.items() if type(own.get("on", False)) is not bool]
+    return carry_out("set", entries, members, f"{invalid[0]} must be of type bool" if invalid else None)
 
 
-def _set_together(shared: list[Output], commands: dict[Output, dict], members: dict) -> tuple[int, str]:
-    leader = shared.pop()
+def _set_together(shared: list[Output], listed: dict[Output, dict], members: dict) -> list[tuple]:
+    """The entries of the outputs that the driver's own action sets. It gets all their levels in one call.
+
+    The last output makes that call, because it is one that is turned on, if there is any.
+    """
+    if not shared:
+        return []
+    leader, followers = shared[-1], shared[:-1]
 
     def write() -> int:
+        for output in shared:
+            if output.is_switch:
+                members[output.name] = listed[output]["on"]
         leader.set(100, members)
         return _SHARED
 
-    result = leader.send("set", commands[leader], write)
-    for output in () if result[1] else shared:
-        if (own := output.send("set", commands[output], lambda: _FOLLOWED))[1]:  # its max-on-s is shorter
-            output.send("set", {"on": False})
-            result = own
-    return result
+    for output in followers:
+        leader.others, output.others = write, lambda: _FOLLOWED
+    entries = [(leader, listed[leader], _TURN_REFUSABLE)]
+    return entries + [(output, listed[output], _TURN_FOLLOWING) for output in followers]

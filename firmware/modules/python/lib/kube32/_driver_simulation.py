@@ -14,17 +14,16 @@ def apply(driver: ModuleType, change: str) -> None:
     """The change is JSON: readings, or whether the part is plugged in."""
     global _is_plugged, _read_part
     if not _read_part:
-        _read_part, is_async = driver._read, driver._is_async()
-        driver._is_async = lambda: is_async
+        _read_part = driver.reader
     change = json.loads(change)
     if type(change) is bool:
         _is_plugged = change
     else:
         for name, text in change.items():
-            _values[name] = _value(text, driver._entities.get(name, {}))
-    driver._excused = (OSError,) if _values and _is_plugged else ()
-    driver._read, driver._due_ms = _read, 0
-    driver._tick()
+            _values[name] = _value(text, driver.entities.get(name, {}))
+    driver.excused = (OSError,) if _values and _is_plugged else ()
+    driver.reader, driver.due_ms = _read, 0
+    driver.tick()
     print("the part is simulated")
 
 
