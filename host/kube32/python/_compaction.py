@@ -29,6 +29,7 @@ def library_for(
     With `is_basic`, declared entities do not become outputs.
     """
     sources = {path: _library.sources()[path] for path in paths}
+    sources = {path: _without(text, "not in a compact library") for path, text in sources.items()}
     if is_basic:
         unused = _memory._unused_parts(trees) - {_memory._OUTPUT}
         sources = {
@@ -41,6 +42,8 @@ def library_for(
         sources = _pruning.specialized(sources, trees)
         if not _declared.may_set_levels(trees, with_entities=not is_basic):
             sources = {path: _without(text, "only if `set` takes levels") for path, text in sources.items()}
+    # The compiler knows `const` without its import.
+    sources = {path: text.replace("from micropython import const\n", "") for path, text in sources.items()}
     sources = {path: _library._shortened(text) for path, text in sources.items()}
     if _memory._OUTPUT in sources and _memory.is_output(trees):
         # At the end of the driver's set-up, the heap may have no free block of this module's size.
@@ -65,7 +68,7 @@ def library_for(
 
 def _without(source: str, comment: str) -> str:
     """Removes each `if` statement whose line ends with the comment."""
-    return re.sub(rf"(?m)^( +)if .*  # {comment}\n(?:\n|\1 .*\n)+", r"\1pass\n", source)
+    return re.sub(rf"(?m)^( *)if .*  # {comment}\n(?:\n|\1 .*\n)+", r"\1pass\n", source)
 
 
 @lru_cache(256)

@@ -8,14 +8,14 @@ from kube32.python._references import References
 
 RUNTIME_BYTES = 39_400
 """What a pod with one page of the flat runtime uses before it loads any code, without GROWTH_BYTES."""
-GROWTH_BYTES = 800
+GROWTH_BYTES = 1200
 """Of that runtime's constants since 0.5.0. The margins cover it, so that a project still fits its older board."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
 _MEDIUM_BYTES = 62 << 10  # fits a Cardputer beside a small pod
 _HEAP_PER_CODE_BYTE, _HEAP_PER_MODULE = 1.5, 300
 # The same for a compact library, and the part of it that does not grow with its code.
-_COMPACT_PER_CODE_BYTE, _COMPACT_PER_MODULE, _COMPACT_FIXED_BYTES = 1.25, 270, 1070
+_COMPACT_PER_CODE_BYTE, _COMPACT_PER_MODULE, _COMPACT_FIXED_BYTES = 1.25, 270, 1320
 REQUEST_BYTES = 3 << 10
 """The least free heap with which a driver can respond."""
 _TIGHT_BYTES = 6 << 10

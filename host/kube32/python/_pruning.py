@@ -89,8 +89,15 @@ def unused_in(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict
 
 
 def specialized(sources: Mapping[str, str], program: Iterable[ast.Module]) -> dict[str, str]:
-    """Clears each constant _USES_WORD of the library whose word is in no name or string of the program."""
-    values = (value for tree in program for node in ast.walk(tree) for _, value in ast.iter_fields(node))
+    """Clears each constant _USES_WORD of the library whose word is in no name or string of the program.
+
+    A coroutine or a generator function counts as the word "async".
+    """
+    nodes = [node for tree in program for node in ast.walk(tree)]
+    values = [value for node in nodes for _, value in ast.iter_fields(node)]
+    values += [
+        "async" for node in nodes if isinstance(node, ast.AsyncFunctionDef | ast.Yield | ast.YieldFrom)
+    ]
     words = " ".join(value for value in values if isinstance(value, str)).upper()
 
     def definition(found: re.Match[str]) -> str:

@@ -1,6 +1,7 @@
 """The pod's interface to its node. Each part is loaded on first use, because its code takes the pod's memory."""
 
 import _k32
+from micropython import const
 
 if False:  # for editors
     from collections.abc import Callable
@@ -21,6 +22,7 @@ if False:  # for editors
     from ._timers import after as after
     from ._timers import every as every
 
+_USES_ASYNC = const(1)  # as in _driver_switch.py
 _PARTS = (
     ("_server", "route", "Request", "Response"),
     ("_timers", "every", "after", "Timer"),
@@ -66,7 +68,7 @@ def _call(handler: Callable, *arguments: object) -> None:
 
     try:
         result = handler(*arguments)
-        if hasattr(result, "send"):
+        if _USES_ASYNC and hasattr(result, "send"):
             core = sys.modules.get("asyncio.core")
             if not (core and core._io_queue.map):
                 raise RuntimeError("an async handler needs asyncio.run() in the main program")

@@ -17,7 +17,9 @@ _AFTER_MS = const(1000)
 _AFTER_OUTPUT_MS = const(250)
 # A part is taken to have finished its reply after a pause of this length.
 _QUIET_MS = const(50)
-_USES_ENTITY = const(1)  # as in _driver_switch.py
+_USES_ASYNC = const(1)  # as in _driver_switch.py
+_USES_ENTITY = const(1)
+_USES_UART = const(1)
 
 
 def declare(driver: ModuleType, name: str, function: Callable, members: dict) -> Callable:
@@ -55,7 +57,8 @@ def check(driver: ModuleType, name: str, members: dict) -> None:
 
 
 def call(function: Callable, *arguments: object, **members: object) -> None:
-    if hasattr(function(*arguments, **members), "send"):
+    result = function(*arguments, **members)
+    if _USES_ASYNC and hasattr(result, "send"):
         raise RuntimeError("only a reading can be async")
 
 
@@ -69,12 +72,13 @@ def free_bus(driver: ModuleType) -> None:
         return
     _k32.cancel()
     driver.due_ms = 0
-    start = heard = _k32.uptime_ms()
-    while driver.serial_port and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
-        if count := driver.serial_port.any():
-            driver.serial_port.read(count)
-            heard = now
-        _k32.sleep(5, False)
+    if _USES_UART:
+        start = heard = _k32.uptime_ms()
+        while driver.serial_port and (now := _k32.uptime_ms()) < min(heard + _QUIET_MS, start + _BEFORE_MS):
+            if count := driver.serial_port.any():
+                driver.serial_port.read(count)
+                heard = now
+            _k32.sleep(5, False)
 
 
 def act(driver: ModuleType, body: bytes) -> tuple[int, str]:

@@ -17,9 +17,10 @@ _ATTEMPTS = const(3)  # before a failure is reported, as in the built-in drivers
 _RETRY_MS = const(1000)
 _EVENT_RETRY_MS = const(50)
 _EVENT_BYTES = const(1024)  # a board refuses more as if it were busy
-_USES_SCALED = const(1)  # as in _driver_switch.py
+_USES_ASYNC = const(1)  # as in _driver_switch.py
+_USES_SCALED = const(1)
 device_name = _getenv("DEVICE_NAME")
-if not device_name:
+if not device_name:  # not in a compact library
     raise RuntimeError("kube32.driver works only in a Device: name this file as a driver in devices.yaml")
 reader, is_async = dict, False  # a Device with only actions is healthy
 units, actions, last_readings, entities, own_settings = {}, {}, {}, {}, set()
@@ -29,7 +30,6 @@ earlier = {}  # the latest value of each member that an output has given the act
 excused = ()  # the exceptions of a part that is only simulated
 last_error, failures, read_at, has_news = "no reading yet", 0, 0, False
 due_ms = read_ms = _k32.uptime_ms()
-_self = sys.modules[__name__]
 
 
 def variable(prefix: str, key: str) -> str | None:
@@ -128,13 +128,13 @@ def handle(head: bytes, body: bytes) -> None:
     if path == b"metrics":
         from kube32._driver_metrics import serve
 
-        serve(_self)
+        serve(sys.modules[__name__])
         return
     status, refusal = 0, ""
     if path:
         status, refusal = 404, "no such path"
     elif method == b"POST" and (actions or any_output):
-        status, refusal = sys.modules["kube32._driver_actions"].act(_self, body)
+        status, refusal = sys.modules["kube32._driver_actions"].act(sys.modules[__name__], body)
     elif method != b"GET":
         status, refusal = 400, "the actions are: none" if method == b"POST" else "use GET or POST"
     report = report_now(refusal)
@@ -170,7 +170,7 @@ def _checked(values: dict) -> dict:
         if variable("CALIBRATION_", name) or (_USES_SCALED and "scaled" in entities.get(name, ())):
             from kube32._calibration import calibrate
 
-            calibrate(_self, result, name)
+            calibrate(sys.modules[__name__], result, name)
     return result
 
 
@@ -179,7 +179,8 @@ def _measure() -> None:
     global last_readings, last_error, failures, read_at, read_ms, due_ms, has_news
     try:
         writes = _k32driver.writes()
-        if hasattr(values := reader(), "send"):
+        values = reader()
+        if _USES_ASYNC and hasattr(values, "send"):
             from kube32._driver_async import result_of
 
             values = result_of(values)
@@ -217,7 +218,7 @@ def _describe() -> None:
     all_units.update(levels)
     write = _k32.resp_write
     _k32.resp_begin(200, "application/json")
-    write('{"driver":' + to_json(_k32.getenv("DEVICE_DRIVER")) + ',"actions":')
+    write('{"driver":' + to_json(_getenv("DEVICE_DRIVER")) + ',"actions":')
     write(to_json([all_actions[name] for name in sorted(all_actions)]))
     for key, members in (("readings", all_units), ("levels", levels), ("entities", entities)):
         if members or members is all_units:
