@@ -7,7 +7,15 @@ import click
 
 from kube32.cli.cluster import Cluster, Target, run_in_cluster
 from kube32.cli.errors import CliError
-from kube32.cli.firmware import Standing, image_of, standings, update, why_not, without_firmware
+from kube32.cli.firmware import (
+    Standing,
+    _pods_to_restart,
+    image_of,
+    standings,
+    update,
+    why_not,
+    without_firmware,
+)
 from kube32.contract import paths
 from kube32.formats import firmware_image
 from kube32.formats.firmware_image import FirmwareImage, ImageError
@@ -38,6 +46,12 @@ _LINUX = "native"  # the kind of k32node, which has every board's drivers
 @sha256_option
 @signing_commands.option
 @click.option("--older", is_flag=True, help="Allow a downgrade.")
+@click.option(
+    "--restart",
+    multiple=True,
+    metavar="POD",
+    help="Restart this pod without its state instead of saving it in flash; NAME or NAMESPACE/NAME, repeatable.",
+)
 @click.option("--dry-run", is_flag=True, help="Print the plan without changing anything.")
 @click.option(
     "--kubeconfig", type=_PATH, help="Path to the kubeconfig (default: $KUBECONFIG or ~/.kube/config)."
@@ -54,6 +68,7 @@ def update_node(
     cluster_name: str,
     sha256: str = "",
     signing_key: SigningKey | None = None,
+    restart: Sequence[str] = (),
 ) -> None:
     """Install an OTA update on a running node.
 
@@ -79,10 +94,11 @@ def update_node(
             return 0
         if why := why_not(node, image, older=older):
             raise CliError(why, 1)
+        restarted = await _pods_to_restart(cluster, restart, [node.node])
         if dry_run:
             print(f"{node.node}: would update from {node.version} to {image.version}, using {image.path}")
             return 0
-        await update(cluster, node, image, lambda line: print(line, flush=True))
+        await update(cluster, node, image, lambda line: print(line, flush=True), restarted.get(node.node, ()))
         return 0
 
     run_in_cluster(Target(kubeconfig, cluster_name, ""), verb, program="kube32-build")

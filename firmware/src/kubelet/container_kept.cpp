@@ -3,6 +3,7 @@
 
 #include "exits.hpp"
 #include "pod.hpp"
+#include "saving_space.hpp"
 #include "settings.hpp"
 #include "words.hpp"
 
@@ -10,6 +11,7 @@
 #include "kube32/base/node_log.hpp"
 #include "kube32/formats/k32s_writer.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_fit.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/platform/files.hpp"
@@ -49,6 +51,9 @@ async::Task<std::string> Container::save() {
     }
     if (pod_.claim() != nullptr) { // without k32_init it would find unconfigured pins and an empty screen
         co_return words(text::hardware::not_saved);
+    }
+    if (is_listed(pod_, node_.restarted_pods)) {
+        co_return words(text::fit::restarted);
     }
     const std::string called(run_->running_call());
     const bool is_frozen = co_await run_->freeze(Run::move, limits::pod_freeze_timeout_ms);

@@ -3,17 +3,20 @@
 #include "endpoints.hpp"
 
 #include "query.hpp"
+#include "saving_space.hpp"
 #include "storage/layout.hpp"
 
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages_code.hpp"
 #include "kube32/generated/messages_fit.hpp"
+#include "kube32/hardware/board.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/wasm/device_call.hpp"
 
 #include <algorithm>
+#include <numeric>
 
 namespace kube32::kubelet {
 
@@ -100,6 +103,13 @@ async::Task<void> Endpoints::capacity(Request request) {
         put(text, "largestBytes", memory::largest_for_pod());
         put(text, "podOverheadBytes", limits::pod_pool_overhead_bytes);
     }
+    if (node_.hardware != nullptr && node_.hardware->has_layout()) {
+        put(text, "pwmOutputs", hardware::pwm_outputs);
+        put(text, "pwmTimers", hardware::pwm_timers);
+    }
+    if (const auto gaps = platform::free_file_gaps()) {
+        put(text, "flashFreeBytes", std::accumulate(gaps->begin(), gaps->end(), uint64_t(0)));
+    }
     text.begin("pods");
     for (const PodPtr &pod : registry_.all()) {
         put(text, pod->space() + "/" + pod->name(), has_pool ? pool_bytes(*pod) : pod->memory_bytes());
@@ -134,25 +144,10 @@ async::Task<void> Endpoints::preload(Request request) {
 }
 
 std::string Endpoints::unsavable() {
-    // Globals, tables, channels, the pod's record, and the rest of their last sectors.
-    constexpr uint64_t overhead_bytes = 16 * 1024;
-    uint64_t needed = 0;
-    for (const PodPtr &pod : registry_.all()) {
-        std::vector<std::string> left;
-        for (const auto &[name, volume] : volumes_to_save(pod->empty_dirs(), left)) {
-            needed += volume->snapshot_bytes();
-        }
-        for (const auto &container : pod->containers()) {
-            if (Run *run = container->run(); run && !run->has_ended() && run->entry_point().empty()) {
-                needed += run->memory_bytes() + container->saved_config_bytes() + overhead_bytes;
-            }
-        }
-    }
-    if (needed > platform::free_file_bytes()) {
-        node_.modules.make_room();
-    }
-    const uint64_t free = platform::free_file_bytes();
-    return needed > free ? words(text::fit::flash, needed, node_.facts.name, free) : std::string();
+    const SavingSpace space = check_saving_space(registry_, node_.modules, "");
+    return space.excess.empty()
+               ? std::string()
+               : words(text::fit::flash, space.needed_bytes, node_.facts.name, space.free_bytes);
 }
 
 async::Task<void> Endpoints::footprint(Request request) {

@@ -3,11 +3,13 @@
 
 #include "../net/work_ticket.hpp"
 #include "query.hpp"
+#include "saving_space.hpp"
 #include "words.hpp"
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/formats/sha256.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_fit.hpp"
@@ -47,6 +49,33 @@ std::string version_of(std::string_view query) {
     const bool is_word =
         std::all_of(version.begin(), version.end(), [](char c) { return c > ' ' && c < 0x7F; });
     return version.empty() || version.size() > most_version_chars || !is_word ? "?" : version;
+}
+
+// The first entry of a list of NAMESPACE/NAME that is no pod of this node; empty if there is none.
+std::string unknown_pod_in(std::string_view list, const Registry &registry) {
+    while (!list.empty()) {
+        const std::string_view entry = consume_until(list, ',');
+        std::string_view name = entry;
+        const std::string_view space = consume_until(name, '/');
+        if (!entry.empty() && registry.find(std::string(space), std::string(name)) == nullptr) {
+            return std::string(entry);
+        }
+    }
+    return {};
+}
+
+// Why the pods that are not in `restarted` cannot all be saved; empty if they can.
+std::string why_unsaved(Node &node, const Registry &registry, std::string_view restarted) {
+    const SavingSpace space = check_saving_space(registry, node.modules, restarted);
+    if (space.excess.empty()) {
+        return {};
+    }
+    std::string options;
+    for (const std::string &pod : space.excess) {
+        options.append(options.empty() ? "" : " ").append("--restart ").append(pod);
+    }
+    return words(text::fit::flash, space.needed_bytes, node.facts.name, space.free_bytes) +
+           words(text::fit::flash_restart, options);
 }
 
 } // namespace
@@ -136,7 +165,9 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
         }
         return std::string();
     }();
-    const std::string unsaved = unsavable();
+    const std::string restarted = net::parameter(request.query, "restart").value_or("");
+    const std::string unknown = unknown_pod_in(restarted, registry_);
+    const std::string unsaved = why_unsaved(node_, registry_, restarted);
     if (!is_signed(exchange, image.sha256)) {
         // Not within the call: GCC 12 destroys one of two such temporaries twice.
         std::string why = words(text::firmware::unsigned_, name);
@@ -152,6 +183,8 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
         co_await refuse(exchange, "RequestEntityTooLarge",
                         words(text::firmware::too_large, static_cast<unsigned long long>(size), name,
                               static_cast<unsigned long long>(firmware.room())));
+    } else if (!unknown.empty()) {
+        co_await refuse(exchange, "BadRequest", words(text::fit::restart_unknown, unknown, name));
     } else if (!moving.empty()) {
         co_await refuse(exchange, "Conflict", words(text::firmware::moving, moving));
     } else if (!unsaved.empty()) {
@@ -164,6 +197,7 @@ async::Task<bool> Endpoints::try_firmware(Request &request) {
             co_await refuse(exchange, reason_of(error), std::string(error.text()));
             co_return false;
         }
+        node_.restarted_pods = restarted;
         co_await exchange.answer(200, json_type, R"({"slot":")" + firmware.other_slot() + R"("})");
         node_.events.tell_of_node(events::FirmwareUpdating, image.version, firmware.other_slot());
         firmware.start_anew();

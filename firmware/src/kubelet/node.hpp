@@ -35,6 +35,7 @@ struct Node {
     uint32_t max_pods = 0;
     bool is_safe_boot = false;
     Throttle starts = {};
+    std::string restarted_pods = {}; // which an OTA update does not save; see saving_space.hpp
 };
 
 } // namespace kube32::kubelet

@@ -2,7 +2,7 @@
 
 import asyncio
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
@@ -16,7 +16,7 @@ from kube32.client.transport import TransportError
 from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.firmware_image import FirmwareImage, ImageError, is_older, read
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, node_of
 
 Tell = Callable[[str], None]
 
@@ -129,14 +129,38 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
     return ""
 
 
-async def update(cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell) -> None:
-    """Gives a node the image, and returns when it is confirmed. Raises CliError; FellBack if the old one is back."""
+async def _pods_to_restart(
+    cluster: Cluster, names: Sequence[str], nodes: Sequence[str]
+) -> dict[str, list[str]]:
+    """The NAMESPACE/NAME of the pods that --restart names, by node. Raises CliError for one on none of `nodes`."""
+    found: dict[str, list[str]] = {}
+    for given in names:
+        namespace, _, name = given.rpartition("/")
+        namespace = namespace or cluster.namespace
+        pod = await cluster.client.find("Pod", name, namespace) if name else None
+        if pod is None:
+            raise CliError(
+                f"--restart {given}: pod not found in namespace {namespace}; give NAME or NAMESPACE/NAME", 1
+            )
+        if node_of(pod) not in nodes:
+            raise CliError(f"--restart {given}: the pod is not on a node that is being updated", 1)
+        found.setdefault(node_of(pod), []).append(f"{namespace}/{name}")
+    return found
+
+
+async def update(
+    cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
+) -> None:
+    """Gives a node the image, and returns when it is confirmed. Raises CliError; FellBack if the old one is back.
+
+    The pods in `restart`, each as NAMESPACE/NAME, are not saved and restart without their state.
+    """
     size = f"{len(image.content):,} bytes"
     again = "another build of " if image.version == node.version else ""
     tell(f"{node.node}: running {node.version}; sending {again}{image.version}, {size}")
     residents = await _resident_programs.on_node(cluster, node.node)
     try:
-        await _send(cluster, node.node, image, tell)
+        await _send(cluster, node.node, image, tell, restart)
         tell(f"{node.node}: image written; the node is saving its pods and rebooting")
         await _confirmed(cluster, node, image, tell)
     except FellBack:
@@ -151,11 +175,13 @@ async def update(cluster: Cluster, node: Standing, image: FirmwareImage, tell: T
     await _resident_programs.bring_back(cluster, node.node, residents, tell)
 
 
-async def _send(cluster: Cluster, node: str, image: FirmwareImage, tell: Tell) -> None:
+async def _send(
+    cluster: Cluster, node: str, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
+) -> None:
     """Uploads the image. Retries if the node lacks capacity, because requests can fill its heap for a moment."""
     for attempts_left in reversed(range(_SEND_ATTEMPTS)):
         try:
-            await _upload(cluster, node, image)
+            await _upload(cluster, node, image, restart)
             return
         except ApiError as error:
             if error.code != HTTPStatus.INSUFFICIENT_STORAGE or not attempts_left:
@@ -164,13 +190,15 @@ async def _send(cluster: Cluster, node: str, image: FirmwareImage, tell: Tell) -
         await asyncio.sleep(_RESEND_S)
 
 
-async def _upload(cluster: Cluster, node: str, image: FirmwareImage) -> None:
+async def _upload(cluster: Cluster, node: str, image: FirmwareImage, restart: Sequence[str]) -> None:
     path = resource_of("Node").object_path("", quote(node, safe=""), "proxy") + KUBELET["firmware"].path()
     headers = {"Content-Type": "application/octet-stream", "Content-Length": str(len(image.content))}
     response = await cluster.client.raw(
         "PUT",
         path,
-        query=KUBELET["firmware"].query(sha256=image.sha256, version=image.version),
+        query=KUBELET["firmware"].query(
+            sha256=image.sha256, version=image.version, restart=",".join(restart) or None
+        ),
         headers=headers,
         body=image.content,
         timeout_s=_SEND_S,
@@ -260,15 +288,17 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
     return steps
 
 
-async def roll_out(cluster: Cluster, steps: Sequence[Step], tell: Tell) -> int:
+async def roll_out(
+    cluster: Cluster, steps: Sequence[Step], tell: Tell, restart: Mapping[str, Sequence[str]] | None = None
+) -> int:
     """Does one step after the other, and returns how many nodes were updated. The first that fails ends it: raises
-    CliError, which says who has what.
+    CliError, which says who has what. `restart` has, by node, the pods that are not saved.
     """
     wanted = [step for step in steps if step.image is not None]
     for done, step in enumerate(wanted):
         assert step.image is not None
         try:
-            await update(cluster, step.node, step.image, tell)
+            await update(cluster, step.node, step.image, tell, (restart or {}).get(step.node.node, ()))
         except CliError as error:
             left = [later.node.node for later in wanted[done + 1 :]]
             untouched = f"; not attempted: {', '.join(left)}" if left else ""

@@ -64,6 +64,12 @@ def status(context: click.Context, nodes: Sequence[str], selector: str, output: 
 )
 @_selector
 @click.option("--older", is_flag=True, help="Allow a downgrade.")
+@click.option(
+    "--restart",
+    multiple=True,
+    metavar="POD",
+    help="Restart this pod without its state instead of saving it in flash; NAME or NAMESPACE/NAME, repeatable.",
+)
 @click.option("--dry-run", is_flag=True, help="Print the plan without changing anything.")
 @click.pass_context
 def rollout(
@@ -73,6 +79,7 @@ def rollout(
     selector: str,
     older: bool,
     dry_run: bool,
+    restart: Sequence[str] = (),
 ) -> None:
     """Roll out an OTA update, one node at a time.
 
@@ -81,7 +88,7 @@ def rollout(
     before the next starts, and a rollback stops the rollout. Before a node reboots, its pods migrate or are
     saved on the node.
     """
-    from kube32.cli.firmware import image_of, plan, roll_out, standings
+    from kube32.cli.firmware import _pods_to_restart, image_of, plan, roll_out, standings
 
     async def verb(cluster: Cluster) -> int:
         found = [image_of(path) for path in images]
@@ -89,13 +96,14 @@ def rollout(
         steps = plan(await standings(cluster, names, selector), found, older=older)
         if not steps:
             raise CliError("found no matching node that supports OTA updates", 1)
+        restarted = await _pods_to_restart(cluster, restart, [step.node.node for step in steps])
         for step in steps:
             if step.image is None:
                 print(f"{step.node.node}: skipped (running {step.node.version}): {step.why}")
             elif dry_run:
                 print(f"{step.node.node}: would update from {step.node.version} to {step.image.version}")
         if not dry_run:
-            count = await roll_out(cluster, steps, lambda line: print(line, flush=True))
+            count = await roll_out(cluster, steps, lambda line: print(line, flush=True), restarted)
             print(f"{count} of {len(steps)} nodes updated")
         return 0
 

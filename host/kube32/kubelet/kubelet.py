@@ -300,7 +300,9 @@ class Kubelet:
             StorageEndpoint(self._storage, self.name, self._limits),
             self.count_held,
             self.called_from,
-            CapacityEndpoint(self.registry, self._heap, self._storage, self._limits),
+            CapacityEndpoint(
+                self.registry, self._heap, self._storage, self._limits, self._options.hardware is not None
+            ),
             HardwareEndpoint(
                 self._services, self.registry, lambda: self._options.memory_bytes - self._heap.used
             ),

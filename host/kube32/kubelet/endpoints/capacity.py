@@ -7,6 +7,7 @@ from pathlib import Path
 from aiohttp import web
 
 from kube32.contract import Limits
+from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.footprint import Footprint, ceilings, pool_overhead
 from kube32.formats.objects import Obj
 from kube32.kubelet.endpoints.answers import json_answer
@@ -21,11 +22,19 @@ from kube32.wasm import Heap, Instance
 class CapacityEndpoint:
     """Reads sizes only: no pod is frozen for it."""
 
-    def __init__(self, registry: Registry, heap: Heap, storage: NodeStorage | None, limits: Limits) -> None:
+    def __init__(
+        self,
+        registry: Registry,
+        heap: Heap,
+        storage: NodeStorage | None,
+        limits: Limits,
+        has_hardware: bool = False,
+    ) -> None:
         self._registry = registry
         self._heap = heap
         self._storage = storage
         self._limits = limits
+        self._has_hardware = has_hardware
 
     async def capacity(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         """The node's limits, free memory and assets."""
@@ -39,6 +48,8 @@ class CapacityEndpoint:
             },
             "assets": assets,
         }
+        if self._has_hardware:
+            found |= {"pwmOutputs": HARDWARE_LIMITS.pwm_outputs, "pwmTimers": HARDWARE_LIMITS.pwm_timers}
         if overhead := pool_overhead(self._limits):
             return json_answer({**found, "podOverheadBytes": overhead})
         return json_answer({**found, "modules": self._heap.modules})
