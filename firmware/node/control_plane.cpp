@@ -10,6 +10,7 @@
 #include "kube32/api/nodes/kubelets.hpp"
 #include "kube32/api/server.hpp"
 #include "kube32/api/workloads.hpp"
+#include "kube32/base/shrinking_pool.hpp"
 #include "kube32/controllers/migration.hpp"
 #include "kube32/controllers/workloads.hpp"
 #include "kube32/generated/board.hpp"
@@ -96,7 +97,8 @@ Value certificate_hosts(const Options &options, const ServerOptions &server) {
 void size_own_node(Options &options, size_t psram_bytes) {
     const bool is_large = psram_bytes >= limits::cluster_large_psram_bytes;
     options.pods = is_large ? limits::cluster_large_own_pods : limits::cluster_own_pods;
-    options.memory_bytes = is_large ? psram_bytes * 3 / 8 : limits::cluster_own_memory_bytes;
+    options.memory_bytes = is_large ? psram_bytes * 3 / 8 : limits::cluster_own_memory_start_bytes;
+    options.memory_floor_bytes = is_large ? 0 : limits::cluster_own_memory_bytes;
 }
 
 struct ControlPlane::Serving {
@@ -189,6 +191,9 @@ struct ControlPlane::Life {
         }
         Error error = co_await credentials.open(certificate_hosts(options, server));
         if (!error) {
+            if (memory::pod_pool_floor_bytes() == 0) { // the kubelet, which opens the pool, may start later
+                memory::let_pod_pool_shrink(size_t(options.memory_floor_bytes));
+            }
             serving = std::make_unique<Serving>(plane, credentials, pipe, server.psram_bytes);
             error = serving->start(options, server);
             options.server = serving->url;
@@ -226,6 +231,7 @@ async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
     if (options.is_safe_boot) {
         machine_.report(say(text::board::safe, unsigned(limits::board_crashes)));
     }
+    options.cluster_pods = uint32_t(api::Capacity(server.psram_bytes).pods);
     Life life{*this, std::move(server), api::Credentials(loop_, options.data_dir, options.name)};
     life.connect_own_node(options);
     Error error = co_await work(loop_, std::move(options), machine_, commands_);

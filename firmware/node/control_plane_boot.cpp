@@ -15,7 +15,11 @@ async::Task<void> serve_by_settings(async::Loop &loop, Options options, ServerOp
     constexpr uint32_t poll_ms = 100;
     constexpr uint32_t retry_s = 30;
     read_identity(machine, options);
-    options.memory_bytes = std::max(options.memory_bytes, pod_budget(machine).value_or(0));
+    const uint64_t least_bytes = pod_budget(machine).value_or(0);
+    options.memory_bytes = std::max(options.memory_bytes, least_bytes);
+    if (options.memory_floor_bytes != 0) {
+        options.memory_floor_bytes = std::max(options.memory_floor_bytes, least_bytes);
+    }
     server.plain_host = server.host;
     server.plain_port = plain_port(machine);
     server.names_itself = true;

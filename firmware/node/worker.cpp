@@ -79,6 +79,8 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.pod_port = options.pod_port;
     made.folder = options.data_dir;
     made.memory_bytes = options.memory_bytes;
+    made.memory_floor_bytes = options.memory_floor_bytes;
+    made.cluster_pods = options.cluster_pods;
     made.pods = options.pods;
     made.pipe = options.kubelet_pipe;
     made.labels = options.labels;

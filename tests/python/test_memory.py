@@ -177,13 +177,24 @@ def test_a_cardputer_holds_three_python_devices(own_cluster, tmp_path):
 RULES = "rules: [{when: relay4.on, then: relay5 on}]"
 
 
-@pytest.mark.parametrize(("budget", "count"), [("", 6), pytest.param("512Ki", 11, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize(
+    ("budget", "count"), [("279Ki", 6), pytest.param("512Ki", 11, marks=pytest.mark.nightly)]
+)
 def test_a_devkit_control_plane_holds_python_devices_and_rules(tmp_path, budget, count):
     with closing(Devkit(tmp_path)) as devkit:
         (tmp_path / "control").mkdir()
-        write(tmp_path / "control/settings", {"role": "control-plane", "name": "control", "budget": budget})
+        write(tmp_path / "control/settings", {"role": "control-plane", "name": "control"})
         options = ("--console", str(tmp_path / "tty"), "--listen", f"127.0.0.1:{devkit.port}", "--no-ingress")
-        devkit.start("control", *options, "--hardware", "devkit", program=devkit_program(), keeps=True)
+        devkit.start(
+            "control",
+            *options,
+            "--hardware",
+            "devkit",
+            "--memory",
+            budget,
+            program=devkit_program(),
+            keeps=True,
+        )
         pins = range(4, 4 + count)
         devkit.cli("deploy", write(tmp_path / "house", relays(pins) | {"rules.yaml": RULES}))
         switch_all(devkit, "control", [pins[0], pins[-1]])

@@ -2,6 +2,7 @@
 #include "kube32/base/memory.hpp"
 
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/shrinking_pool.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <algorithm>
@@ -25,11 +26,23 @@ void set_reserve(size_t bytes) {
 }
 
 bool has_free(Work work, size_t bytes) {
-    return admits(work, bytes, platform::heap_free_bytes(), reserve);
+    const size_t free = platform::heap_free_bytes();
+    if (admits(work, bytes, free, reserve)) {
+        return true;
+    }
+    const bool may_take_from_pool = work != Work::prefers && bytes <= pod_pool_bytes() + free;
+    return may_take_from_pool && yield_to_heap(bytes + reserve / 4 * size_t(work) - free);
 }
 
 bool has_room(Work work, size_t bytes) {
-    return has_free(work, bytes) && (bytes == 0 || platform::heap_has_block(bytes));
+    if (!has_free(work, bytes)) {
+        return false;
+    }
+    if (bytes == 0 || platform::heap_has_block(bytes)) {
+        return true;
+    }
+    // ESP-IDF's allocator looks only at gaps of the next size class.
+    return work != Work::prefers && yield_to_heap(bytes + bytes / 8) && platform::heap_has_block(bytes);
 }
 
 bool has_room_for(std::string &text, size_t more) {

@@ -2,9 +2,12 @@
 // all.
 #include "kube32/base/pod_pool.hpp"
 
+#include "pool_end.hpp"
+
 #include "kube32/base/array.hpp"
 #include "kube32/base/assert.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/shrinking_pool.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/mutex.hpp"
 
@@ -55,6 +58,14 @@ struct Pool {
         const auto place = reinterpret_cast<uintptr_t>(block);
         // An empty block at the end would begin at `end`, so none is made.
         return place >= reinterpret_cast<uintptr_t>(begin) && place < reinterpret_cast<uintptr_t>(end);
+    }
+
+    Header *last() const {
+        Header *at = begin;
+        while (next(at) != end) {
+            at = next(at);
+        }
+        return at;
     }
 
     void join_gaps() const {
@@ -223,6 +234,33 @@ void open_pod_pool(size_t bytes) {
     }
 }
 
+size_t unused_pool_end(bool may_move) {
+    const Guard guard(*pool.mutex);
+    if (may_move) {
+        pool.compact();
+    }
+    const Pool::Header *const last = pool.last();
+    return last->kind == Pool::Kind::gap ? (last->units - 1) * sizeof(Pool::Header) : 0;
+}
+
+void cut_pool_end(size_t bytes) {
+    const Guard guard(*pool.mutex);
+    Pool::Header *const last = pool.last();
+    const size_t units = bytes / sizeof(Pool::Header);
+    if (units == 0 || last->kind != Pool::Kind::gap ||
+        last->units <= units) { // another task has taken a block
+        return;
+    }
+    Pool::put(last, last->units - units, Pool::Kind::gap);
+    pool.end -= units;
+    pool.budget_bytes -= bytes;
+    // ESP-IDF's allocator shrinks a block in place, and so does the simulated heap.
+    Pool::Header *const before = pool.begin;
+    pool.begin =
+        static_cast<Pool::Header *>(std::realloc(before, size_t(pool.end - before) * sizeof *before));
+    KUBE32_ASSERT(pool.begin == before);
+}
+
 void expect_containers(size_t count) {
     pool.record_bytes = size_t(count * limits::pod_pool_overhead_bytes);
 }
@@ -307,7 +345,9 @@ void LinearMemory::unpin() {
 }
 
 void *take_record(size_t bytes) {
-    if (prefers_pool(bytes)) {
+    // A record at the pool's end would keep it from shrinking.
+    const bool may_shrink = pod_pool_floor_bytes() != 0 && pool.budget_bytes > pod_pool_floor_bytes();
+    if (!may_shrink && prefers_pool(bytes)) {
         const Guard guard(*pool.mutex);
         if (void *block = pool.take_high(bytes, false)) {
             return block;

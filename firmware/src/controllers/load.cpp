@@ -38,6 +38,7 @@ void Load::count(const Value &pod, const Value &other, std::string_view node) {
         return;
     }
     add_amounts(used.edit(node), pod_requests(other));
+    add_amount(charges, node, pod_charge(other));
     if (pod.at("metadata.ownerReferences") && owner_uids(pod) == owner_uids(other)) {
         add_amount(siblings, node, 1);
     }

@@ -7,14 +7,26 @@
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/controllers/placer.hpp"
 #include "kube32/controllers/saved_states.hpp"
+#include "kube32/formats/quantity.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace kube32::controllers {
 
 using namespace api;
+
+namespace {
+
+// The least pod budget of a node whose budget shrinks; 0 for any other.
+int64_t memory_floor(const Value &node) {
+    return std::max<int64_t>(Quantity::of(annotation(node, names::ann_memory_floor).str()).to_int(), 0);
+}
+
+} // namespace
 
 bool is_pinned_by_template(const Cluster &cluster, const Value &pod) {
     const Value &reference = controller_of(pod);
@@ -158,9 +170,26 @@ Value Choice::reasons_against(const Value &candidate) const {
     return refusals(candidate, true);
 }
 
-// The share of cpu, memory and pods that is left while the pod runs, from 0 to 1.
+// Whether the node would take the pod if its budget were only its floor. The memory above that is the
+// control plane's, so pods borrow it last.
+bool Choice::stays_within_floor(const Value &candidate) const {
+    const int64_t floor = memory_floor(candidate);
+    if (floor == 0) {
+        return true;
+    }
+    const int64_t free = floor - load_.charges[name_of(candidate)].integer();
+    const bool minds_pressure =
+        !tolerated(pod, make_json("{key:$,effect:'NoSchedule'}", names::taint_memory_pressure));
+    return free >= pod_charge(pod) && !(minds_pressure && free < int64_t(limits::node_memory_pressure_bytes));
+}
+
+// The share of cpu, memory and pods that is left while the pod runs, from 0 to 1. Of a budget that shrinks,
+// only the floor counts.
 double Choice::free_share(const Value &candidate) const {
-    const Value offered = allocatable(candidate);
+    Value offered = allocatable(candidate);
+    if (const int64_t floor = memory_floor(candidate); floor > int64_t(limits::pod_pool_overhead_bytes)) {
+        offered.set("memory", (floor - int64_t(limits::pod_pool_overhead_bytes)) / 1024 * 1024);
+    }
     double sum = 0;
     int count = 0;
     for (const char *name : {"cpu", "memory", "pods"}) {
@@ -212,7 +241,8 @@ bool Choice::choose() {
     reason.clear();
     Value fitting, counts;
     const bool keeps_files = bool(volume_claims(pod));
-    std::pair<bool, int64_t> best_rank; // storage that is not in flash counts first, then speed
+    // Memory within the floor counts first, then storage that is not in flash, then speed.
+    std::tuple<bool, bool, int64_t> best_rank;
     for (const Member &candidate : nodes) {
         if (only && only != candidate.key()) {
             continue;
@@ -222,7 +252,8 @@ bool Choice::choose() {
             add_amount(counts, refusal.str(), 1);
         }
         const int64_t speed = wants_fastest(pod) ? speed_of(candidate) : 0;
-        const std::pair rank(keeps_files && flash_capacity(candidate) == 0, speed);
+        const std::tuple rank(stays_within_floor(candidate), keeps_files && flash_capacity(candidate) == 0,
+                              speed);
         if (!found && rank >= best_rank) {
             if (rank > std::exchange(best_rank, rank)) {
                 fitting = Value();

@@ -7,6 +7,7 @@
 #include "fence.hpp"
 #include "lease.hpp"
 #include "node_reporter.hpp"
+#include "pool_demand.hpp"
 #include "roster.hpp"
 #include "saved_states.hpp"
 #include "speed.hpp"
@@ -15,6 +16,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/shrinking_pool.hpp"
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages.hpp"
@@ -34,7 +36,12 @@ namespace {
 
 constexpr uint64_t halt_grace_ms = 2000;
 
-// Opens the pod pool. The Node reports its size less one container's overhead, which is the largest pod.
+// A Node reports the budget less one container's overhead, which is the largest pod.
+uint64_t allocatable_of(uint64_t budget) {
+    return budget - std::min<uint64_t>(budget, limits::pod_pool_overhead_bytes);
+}
+
+// Opens the pod pool.
 Options within_heap(Options options) {
     uint64_t budget = memory::pod_pool_bytes();
     if (budget <
@@ -47,9 +54,18 @@ Options within_heap(Options options) {
         const uint64_t own = limits::node_own_bytes + limits::pod_stack_bytes + limits::pod_pool_slack_bytes;
         budget =
             free == 0 ? options.memory_bytes : std::min(free - std::min(free, own), options.memory_bytes);
+        if (options.memory_floor_bytes != 0) {
+            // With a large store the pool starts smaller, because unchecked allocations would not shrink it.
+            const uint64_t kept = limits::memory_reserve_bytes + limits::cluster_client_heap_bytes;
+            const uint64_t all = platform::heap_free_bytes();
+            const uint64_t spare = (all - std::min(all, kept)) / 1024 * 1024;
+            budget = std::min(budget, std::max(spare, options.memory_floor_bytes));
+        }
         memory::open_pod_pool(size_t(budget));
     }
-    options.memory_bytes = budget - std::min<uint64_t>(budget, limits::pod_pool_overhead_bytes);
+    options.memory_floor_bytes = std::min<uint64_t>(options.memory_floor_bytes, memory::pod_pool_bytes());
+    memory::let_pod_pool_shrink(size_t(options.memory_floor_bytes));
+    options.memory_bytes = allocatable_of(budget);
     return options;
 }
 
@@ -109,6 +125,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     }
     ~State() override {
         memory::set_last_resort(nullptr, nullptr);
+        memory::let_pod_pool_shrink(0);
         if (options_.firmware != nullptr) {
             options_.firmware->listen({});
         }
@@ -130,6 +147,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         if (!error) {
             services_.resume();
             tasks_.spawn(services_.keep_ports());
+        }
+        if (!error && options_.memory_floor_bytes != 0) {
+            tasks_.spawn(follow_pool());
         }
         return error;
     }
@@ -232,6 +252,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                                 const std::string &payload, std::string_view only);
     async::Task<void> collect_states();
     async::Task<void> become_ready();
+    async::Task<void> follow_pool();
     async::Task<void> write_crash(std::string description, std::function<void()> on_written);
 
     uint64_t used_bytes() const;
@@ -355,6 +376,20 @@ async::Task<void> Kubelet::State::collect_states() {
             co_await states_.collect(api_, registry_);
         }
         co_await async::wait_for(loop_, roster_.has_left, limits::state_collect_ms);
+    }
+}
+
+// Tells a shrinking pool what the pods need, and reports its size.
+async::Task<void> Kubelet::State::follow_pool() {
+    constexpr uint32_t pool_poll_ms = 500;
+    while (true) {
+        report_pool_demand(registry_, roster_, loop_.now_ms());
+        const uint64_t allocatable = allocatable_of(memory::pod_pool_bytes());
+        if (std::exchange(options_.memory_bytes, allocatable) != allocatable) {
+            node_.facts.memory_bytes = allocatable;
+            has_changed_.set();
+        }
+        co_await loop_.sleep(pool_poll_ms);
     }
 }
 

@@ -234,6 +234,11 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     std::string capabilities(layout.capabilities);
     capabilities += !has_microsd(options) ? "" : capabilities.empty() ? "SD" : ",SD";
     put_or_remove(text, old["annotations"], names::ann_capabilities, capabilities);
+    const JsonView noted = before != nullptr ? (*before)["metadata"]["annotations"] : JsonView();
+    for (const auto &[name, number] : {std::pair(names::ann_memory_floor, options.memory_floor_bytes),
+                                       {names::ann_cluster_pods, options.cluster_pods}}) {
+        put_or_remove(text, noted, name, number != 0 ? decimal(number) : "");
+    }
     if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
         std::array<char, 32> mops{};
         const auto tenths = unsigned(now.mops * 10 + 0.5); // a chip's printf has no floating point

@@ -112,7 +112,6 @@ Error Store::admit(memory::Work work, size_t bytes) {
     return memory::has_room(work, bytes) ? Error() : no_memory();
 }
 
-// Gives the memory of old states back; false when there are none.
 bool Store::forget_history() {
     const Guard guard(mutex_);
     const bool had_any = !ring_.is_empty();

@@ -105,7 +105,10 @@ def _custom_board(node: Node) -> str:
 
 
 async def _copy_unavailable_nodes(tested: Side, reference: Side) -> None:
-    """Cordoned, tainted and offline nodes take no pods, but they appear in the scheduler's messages."""
+    """Cordoned, tainted and offline nodes take no pods, but they appear in the scheduler's messages.
+
+    The floor of a pod budget is copied too, because it affects placement.
+    """
     for node in tested.nodes:
         spec = spec_of(node.obj)
         if not node.capacity:
@@ -114,4 +117,7 @@ async def _copy_unavailable_nodes(tested: Side, reference: Side) -> None:
             await reference.client.create("Node", copy)
         elif not node.is_schedulable:
             await reference.client.patch("Node", node.name, {"spec": spec})
+        if floor := annotation(node.obj, NAMES.ann_memory_floor):
+            noted = {"annotations": {NAMES.ann_memory_floor: floor}}
+            await reference.client.patch("Node", node.name, {"metadata": noted})
     await reference.survey()

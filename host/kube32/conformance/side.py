@@ -153,10 +153,11 @@ class Side:
             raise CannotRun(f"the {self.label} cluster has no Ready control plane node")
         own = self.nodes[0]
         if own.is_firmware and own.limits.profile == PROFILE:
-            is_large = (
-                parse_quantity(status_of(own.obj)["allocatable"]["memory"])
-                > own.limits.cluster_own_memory_max_bytes
-            )
+            if pod_limit := annotation(own.obj, NAMES.ann_cluster_pods):
+                is_large = pod_limit == str(own.limits.cluster_large_pods)
+            else:  # firmware up to 0.6.0
+                memory = parse_quantity(status_of(own.obj)["allocatable"]["memory"])
+                is_large = memory > own.limits.cluster_own_memory_max_bytes
             self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
     async def _node(self, obj: Obj) -> Node:

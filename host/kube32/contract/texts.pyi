@@ -229,6 +229,8 @@ class Capacity:
         """the control plane is low on memory; try again in 1 s"""
     def memory_of_pods(self, *, held: object, pods: object) -> str:
         """the control plane is low on memory, because the pods of its own node hold {held} KiB; delete objects, or delete or move a pod (the largest: {pods})"""
+    def snapshot_memory(self, *, size: object) -> str:
+        """the control plane has no memory for a snapshot of {size} bytes, because the pods of its own node hold it; delete or move a pod"""
     def pod_collected(self, *, pod: object) -> str:
         """the finished pod {pod} was deleted, because the control plane is at its capacity"""
 

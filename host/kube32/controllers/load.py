@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
+from kube32.controllers._memory_floor import charge_of
 from kube32.controllers.resources import requests
 from kube32.formats.hardware.requests import Request, request_of
 from kube32.formats.needs import Amounts
@@ -33,6 +34,7 @@ class _Share:
     family: _Family | None
     tenant: Tenant
     hardware: Request | None
+    charge: int
 
 
 def _family(pod: Obj) -> _Family | None:
@@ -61,7 +63,7 @@ class Load:
         affinity = (spec_of(pod).get("affinity") or {}).get("podAntiAffinity") or {}
         repels = tuple(affinity.get("requiredDuringSchedulingIgnoredDuringExecution") or ())
         tenant = Tenant(node, namespace_of(pod), labels_of(pod), repels)
-        share = _Share(node, requests(pod), _family(pod), tenant, request_of(pod))
+        share = _Share(node, requests(pod), _family(pod), tenant, request_of(pod), charge_of(pod))
         if self._shares.get(uid) == share:
             return
         self.remove(uid)
@@ -96,6 +98,11 @@ class Load:
         if own is None or own.node != node:
             return used
         return {name: amount - own.amounts.get(name, 0) for name, amount in used.items()}
+
+    def _charged(self, node: str, besides: Obj) -> int:
+        """Returns what the pods on a node take of a pod budget, without the pod `besides`."""
+        own = uid_of(besides)
+        return sum(share.charge for uid, share in self._shares.items() if share.node == node and uid != own)
 
     def tenants(self, besides: Obj) -> Iterator[Tenant]:
         """Returns the pods on all nodes, without the pod `besides`."""

@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass
 
 from kube32.contract import NAMES, text
+from kube32.controllers import _memory_floor
 from kube32.controllers.hardware_match import scan_label
 from kube32.controllers.load import Load
 from kube32.controllers.neighbours import Neighbours, matters
@@ -68,6 +69,7 @@ def choose(
 
     A pod that tolerates the taint of cordoned nodes may go to one, unless `allow_cordoned` is False, as in moves.
     With kube32.io/placement: fastest it goes to the fastest that fits.
+    It takes memory above the floor of a budget that shrinks only if no other node fits.
     With a PVC it goes to a node with flash storage only if no other one fits.
     `volumes_on` are the nodes that hold its claims: it must go there, and if they are several it can go nowhere.
     """
@@ -90,6 +92,7 @@ def choose(
             fitting.append(node)
     if not fitting:
         return Placement(None, _reason(len(nodes), refusals))
+    fitting = [node for node in fitting if _stays_within_floor(node, pod, load)] or fitting
     if next(volume_claims(pod), None) is not None:
         fitting = [node for node in fitting if not _flash_storage.capacity_of(node)] or fitting
     if wants_fastest(pod):
@@ -227,6 +230,11 @@ def is_cordoned(node: Obj) -> bool:
     return bool(spec_of(node).get("unschedulable"))
 
 
+def _stays_within_floor(node: Obj, pod: Obj, load: Load) -> bool:
+    floor = _memory_floor.floor_of(node)
+    return not floor or _memory_floor.stays_within(floor, load._charged(name_of(node), pod), pod)
+
+
 def _best(pod: Obj, fitting: list[Obj], load: Load, wanted: Amounts, near: Neighbours | None) -> Obj:
     """Returns the node with the most free capacity and the fewest siblings; of equal ones the first by name.
 
@@ -240,7 +248,7 @@ def _best(pod: Obj, fitting: list[Obj], load: Load, wanted: Amounts, near: Neigh
 
     def score(node: Obj) -> tuple[float, str]:
         name = name_of(node)
-        room = _room(allocatable(node), load.used(name, pod), wanted)
+        room = _room(_memory_floor.scored_offer(node), load.used(name, pod), wanted)
         spread = 1 - siblings[name] / most if most else 1.0
         liked = preferred_weight(node, pod) / heaviest if heaviest else 0.0
         company = 2 * near.liking(node) if near is not None else 0.0

@@ -10,7 +10,7 @@ from kube32.formats.hardware.layout import Layout
 
 @dataclass(frozen=True, slots=True)
 class BoardLimits:
-    """`memory_bytes` is the pod budget. A board with a card slot is assumed to have a card."""
+    """`memory_bytes` is the pod budget after a boot. A board with a card slot is assumed to have a card."""
 
     board: boards.Board
     layout: Layout | None
@@ -44,7 +44,7 @@ def of(board: boards.Board, layout: Layout | None = None, *, is_worker: bool) ->
         free = board.psram_bytes - limits.node_psram_own_bytes - limits.pod_stack_bytes
         pods, budget = limits.node_pods, min(free, limits.node_memory_bytes)
     elif board.psram_bytes < CONSTANTS.cluster_large_psram_bytes:
-        pods, budget = CONSTANTS.cluster_own_pods, CONSTANTS.cluster_own_memory_bytes
+        pods, budget = CONSTANTS.cluster_own_pods, CONSTANTS.cluster_own_memory_start_bytes
     else:
         pods, budget = CONSTANTS.cluster_large_own_pods, board.psram_bytes * 3 // 8
     return BoardLimits(board, layout, limits, pods, budget, is_control_plane)

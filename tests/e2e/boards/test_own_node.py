@@ -1,4 +1,4 @@
-"""A devkit control plane's own node, and a simulator node of the same size, follow the same rules."""
+"""A devkit control plane's own node at its floor, and a simulator node of the same size, follow the same rules."""
 
 from contextlib import closing
 
@@ -23,7 +23,7 @@ SLEEPER = """(module (import "env" "esp32_delay_ms" (func $delay (param i32))) (
 
 def start(cluster, node):
     if node == "control":
-        return cluster.boot()
+        return cluster.boot("--memory", str(CONSTANTS.cluster_own_memory_bytes))
     access = str(cluster.folder / "control" / "worker.kubeconfig")
     size = (
         "--profile",

@@ -253,13 +253,11 @@ def test_rules_start_elsewhere_when_a_board_stays_dead_after_a_power_cut(own_clu
 
 
 def test_a_devkit_runs_sixteen_devices_beside_its_rules(own_cluster, control_plane_kind):
-    options = ("--listen", f"127.0.0.1:{own_port()}", "--hardware", "devkit")
+    options = ("--listen", f"127.0.0.1:{own_port()}", "--hardware", "devkit", "--memory", "279Ki")
     if control_plane_kind == "firmware":
         own_cluster.start("control", "--control-plane", "--enable-flash", *options, program=devkit_program())
     else:
-        own_cluster.start(
-            "control", "--profile", "board-psram", "--memory", "279Ki", "--pods", "20", *options
-        )
+        own_cluster.start("control", "--profile", "board-psram", "--pods", "20", *options)
     house, pins = House(own_cluster), (4, 5, 6, 7, 10, 11, 12, 13, 14, 15, 16, 17)
     devices = {f"s{pin}": switch(pin) for pin in pins}
     rules = {

@@ -226,3 +226,52 @@ def test_the_heap_returns_to_its_level_after_work_at_the_limits(blank):
         pods = soak.ask("GET", f"{CORE}/pods")["items"]
         assert not any(pod["status"]["containerStatuses"][0]["restartCount"] for pod in pods)
     assert board.stop() == 0, board.log
+
+
+class PeriodicSoak(Soak):
+    """Three pods of the last app have periodic checkpoints, which fill the snapshot pool."""
+
+    def ask(self, method, path, *arguments, **options):
+        answer = super().ask(method, path, *arguments, **options)
+        if (method, path) == ("GET", CHECKPOINTS):  # a migration waits until its own has gone
+            answer["items"] = [item for item in answer["items"] if item["spec"].get("action") == "Move"]
+        return answer
+
+    def protect(self):
+        pods = self.ask("GET", f"{CORE}/pods?labelSelector=app={APPS[-1]}")["items"][:3]
+        interval = {"metadata": {"annotations": {"kube32.io/checkpoint-interval": "10s"}}}
+        for pod in pods:
+            self.ask(
+                "PATCH", f"{CORE}/pods/{pod['metadata']['name']}", interval, "application/merge-patch+json"
+            )
+            for _ in range(2):  # for a Checkpoint and its successor
+                self.ask("DELETE", f"{CONFIG_MAPS}/{self.values.popitem()[0]}")
+
+    def await_checkpoints(self, besides=frozenset()):
+        """The names of three saved Checkpoints that are not among `besides`."""
+
+        def saved():
+            items = Soak.ask(self, "GET", CHECKPOINTS)["items"]
+            names = {
+                item["metadata"]["name"] for item in items if item.get("status", {}).get("phase") == "Saved"
+            }
+            time.sleep(0.3)
+            return len(names - besides) >= 3 and names
+
+        return self.devkit.until("three periodic checkpoints", saved)
+
+
+def test_periodic_checkpoints_continue_at_the_limits(blank, monkeypatch):
+    board = blank.boot(program=devkit_program())
+    for name in WORKERS:
+        blank.board(name)
+    with closing(PeriodicSoak(blank)) as soak:
+        soak.fill()
+        soak.protect()
+        monkeypatch.setitem(globals(), "APPS", APPS[:-1])  # the work deletes pods of these
+        first = soak.await_checkpoints()
+        for _ in range(2):
+            soak.round()
+        soak.await_checkpoints(besides=first)
+        print(f"\n{dict(soak.statuses)} {soak.heap()} {blank.facts('POOL')['capacityBytes']}")
+    assert board.stop() == 0, board.log

@@ -235,3 +235,22 @@ def test_preferred_company_is_a_wish() -> None:
     assert choose(labelled("b", app="x", podAffinity=wish), nodes, [there]).node == "two"
     assert choose(labelled("b", app="x", podAntiAffinity=wish), nodes, [there]).node == "one"
     assert choose(labelled("b", app="x", podAntiAffinity=wish), nodes[1:], [there]).node == "two"
+
+
+def lending_node() -> Obj:
+    """A control plane whose budget of 1 MiB shrinks to four pods of 64 KiB."""
+    offered = {"memory": "1024Ki", "pods": "20"}
+    return node("control", offered=offered, annotations={NAMES.ann_memory_floor: "285696"})
+
+
+def test_a_budget_that_shrinks_is_scored_by_its_floor() -> None:
+    worker = node("worker", offered={"memory": "512Ki", "pods": "20"})
+    assert choose(pod(asks={"memory": "64Ki"}), [lending_node(), worker], ()).node == "worker"
+
+
+@pytest.mark.parametrize(("running", "wanted"), [(3, "control"), (4, "worker")])
+def test_memory_above_the_floor_is_used_only_if_no_other_node_fits(running: int, wanted: str) -> None:
+    pods = [pod(f"p{number}", "control") for number in range(running)]
+    avoided = node("worker", taints=[{"key": "busy", "effect": "PreferNoSchedule"}])
+    assert choose(pod(), [lending_node(), avoided], pods).node == wanted
+    assert choose(pod(), [lending_node(), node("worker", unschedulable=True)], pods).node == "control"

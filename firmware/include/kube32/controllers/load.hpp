@@ -10,6 +10,7 @@ struct Load {
     Load(const api::Cluster &cluster, const Value &pod, const Value &bookings);
 
     Value used;     // amounts by node
+    Value charges;  // by node, what its pods take of a pod budget
     Value siblings; // by node, the number of pods with the same owners
     Value tenants;  // {node, ns, labels, repels} of the pods that matter to pod affinity
 

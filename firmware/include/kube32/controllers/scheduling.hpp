@@ -40,6 +40,7 @@ class Choice {
     void check_rules(const Value &candidate, Refusals &found) const;
     void check_resources(const Value &candidate, Refusals &found) const;
     Value refusals(const Value &candidate, bool all) const;
+    bool stays_within_floor(const Value &candidate) const;
     double free_share(const Value &candidate) const;
     void choose_among(const Value &fitting);
 

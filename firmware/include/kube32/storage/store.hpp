@@ -72,6 +72,8 @@ class Store final : private Rescue {
     // the subscriber waits.
     void unsubscribe(Subscriber &subscriber);
     Replay replay(std::string_view resource, uint64_t after) const;
+    // Releases the old states from which watches resume; false if there are none.
+    bool forget_history();
 
   private:
     struct Subscription {
@@ -87,7 +89,6 @@ class Store final : private Rescue {
     };
 
     Error admit(memory::Work work, size_t bytes);
-    bool forget_history();
     Error draft(std::string_view key, std::string_view json, Draft &into) const;
     Error check_version(std::string_view key, std::optional<uint64_t> expected, const Entry *current) const;
     Result<EntryPtr> replace(Draft &draft, const EntryPtr &current, bool agent);

@@ -265,6 +265,7 @@ Error read_command_line(int count, char **words, CommandLine &into) {
             return wrong("--memory", "expected a size, such as 320Ki");
         }
         into.options.memory_bytes = *bytes;
+        into.options.memory_floor_bytes = 0;
     }
     if (into.is_control_plane) {
         return {};

@@ -2,7 +2,13 @@
 
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/api/formats/policies.hpp"
+#include "kube32/base/memory.hpp"
+#include "kube32/base/shrinking_pool.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_capacity.hpp"
+#include "kube32/platform/files.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -41,7 +47,8 @@ SnapshotPool::Snapshot::~Snapshot() {
 
 SnapshotPool::SnapshotPool(Cluster &cluster)
     : limit(cluster.capacity.snapshot_pool_bytes), cluster_(cluster),
-      reserved_(std::min(limit, most_reserved_bytes) / segment_bytes) {
+      reserved_(memory::pod_pool_floor_bytes() != 0 ? 0
+                                                    : std::min(limit, most_reserved_bytes) / segment_bytes) {
     for (; allocated_ < reserved_; allocated_++) {
         auto *segment = static_cast<Segment *>(std::malloc(sizeof(Segment)));
         if (segment == nullptr) {
@@ -55,6 +62,42 @@ SnapshotPool::SnapshotPool(Cluster &cluster)
         }
     }
     cluster.subscribe(Kind::Checkpoint, *this);
+    if (memory::pod_pool_floor_bytes() != 0) {
+        for (const Value &pod : cluster.list(Kind::Pod)) {
+            periodic_pods_ += int(checkpoint_interval_ms(pod) != 0);
+        }
+        cluster.subscribe(Kind::Pod, *this);
+        cluster.tasks.spawn(keep_heap_free());
+    }
+}
+
+size_t SnapshotPool::unused_bytes() const {
+    return limit - std::min(limit, allocated_ * segment_bytes);
+}
+
+bool SnapshotPool::is_expected() const {
+    return periodic_pods_ > 0 || cluster_.count(Kind::Node) > 1;
+}
+
+// Shrinks the pod pool as the cluster grows. If pods need that memory, finished migrations give up theirs.
+async::Task<void> SnapshotPool::keep_heap_free() {
+    constexpr uint32_t poll_ms = 500;
+    while (true) {
+        co_await cluster_.loop.sleep(poll_ms);
+        memory::keep_heap_free(size_t(limits::cluster_free_heap_bytes) +
+                               (is_expected() ? unused_bytes() : 0));
+        if (!memory::pods_borrow_from_heap() ||
+            platform::heap_free_bytes() >= limits::cluster_free_heap_bytes) {
+            continue;
+        }
+        co_await cluster_.ready();
+        const auto obsolete = std::ranges::find_if(stored_, [this](const Handle &snapshot) {
+            return is_over(cluster_.get(Kind::Checkpoint, snapshot->key_)) && !is_in_use(snapshot->key_);
+        });
+        if (obsolete != stored_.end()) {
+            displace(std::string((*obsolete)->key_));
+        }
+    }
 }
 
 SnapshotPool::~SnapshotPool() {
@@ -75,8 +118,10 @@ void SnapshotPool::release(Segment *chain) {
     }
 }
 
-void SnapshotPool::changed(Kind, const Value &old, const Value &now) {
-    if (old && uid_of(old) != uid_of(now)) {
+void SnapshotPool::changed(Kind kind, const Value &old, const Value &now) {
+    if (kind == Kind::Pod) {
+        periodic_pods_ += int(checkpoint_interval_ms(now) != 0) - int(checkpoint_interval_ms(old) != 0);
+    } else if (old && uid_of(old) != uid_of(now)) {
         forget(key_of(old));
     }
 }
@@ -148,6 +193,19 @@ Failure SnapshotPool::no_space(size_t size, int64_t free, bool may_pass) const {
     return may_pass ? std::move(failure).with_header("Retry-After", "1") : std::move(failure);
 }
 
+// Waiting would not help while pods hold the memory, and a migration streams its snapshot instead.
+Failure SnapshotPool::check_heap(std::string_view key, size_t size) const {
+    if (!memory::pods_borrow_from_heap()) {
+        return {};
+    }
+    const Value checkpoint = cluster_.get(Kind::Checkpoint, key);
+    // A migration's snapshot is soon dropped, and so is the one that a periodic checkpoint replaces.
+    const bool replaces = is_periodic(checkpoint) && get(key_of(latest_periodic_like(cluster_, checkpoint)));
+    const size_t margin = replaces || is_move(checkpoint) ? 0 : size_t(limits::cluster_client_heap_bytes);
+    const bool fits = memory::has_free(replaces ? memory::Work::queues : memory::Work::grows, size + margin);
+    return fits ? Failure() : Failure(413, say(text::capacity::snapshot_memory, size));
+}
+
 Failure SnapshotPool::begin(std::string_view key, uint64_t size, Handle &into) {
     if (size > limit) {
         return Failure(413, say(text::answers::snapshot_too_large, size, limit));
@@ -171,6 +229,7 @@ Failure SnapshotPool::begin(std::string_view key, uint64_t size, Handle &into) {
     if (int64_t(size) > free) {
         return no_space(size_t(size), free, int64_t(size) <= int64_t(limit) - lasting);
     }
+    K32_TRY(check_heap(key, size_t(size)));
     into = std::make_shared<Snapshot>(*this, key, size_t(size));
     return {};
 }
@@ -217,7 +276,7 @@ Failure SnapshotPool::write(Snapshot &incoming, Bytes piece) {
     while (!piece.empty()) {
         const size_t used = incoming.size % segment_bytes;
         if (used == 0) {
-            if (spare_ == nullptr) { // partly filled segments, or snapshots that are replaced or still read
+            if (spare_ == nullptr) {
                 K32_TRY(check_memory(sizeof(Segment)));
                 spare_ = static_cast<Segment *>(std::calloc(1, sizeof(Segment)));
                 if (spare_ == nullptr) {

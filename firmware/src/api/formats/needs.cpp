@@ -1,6 +1,7 @@
 #include "kube32/api/formats/needs.hpp"
 
 #include "kube32/formats/quantity.hpp"
+#include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <algorithm>
@@ -66,6 +67,17 @@ Value pod_requests(const Value &pod) {
     add_amounts(total, amounts(pod.at("spec.overhead")));
     total.set("pods", 1);
     return total;
+}
+
+int64_t pod_charge(const Value &pod) {
+    constexpr int64_t page_bytes = 65536;
+    int64_t sum = 0;
+    for (const Value &container : pod.at("spec.containers")) {
+        const int64_t limit = memory_limit(container);
+        sum +=
+            (limit < 0 ? page_bytes : std::min<int64_t>(limit, UINT32_MAX)) + limits::pod_pool_overhead_bytes;
+    }
+    return sum;
 }
 
 Value allocatable(const Value &node) {

@@ -2,6 +2,7 @@
 #include "kube32/api/verbs/writes.hpp"
 
 #include "../capacity.hpp"
+#include "../heap_margin.hpp"
 
 #include "kube32/api/admission/metadata.hpp"
 #include "kube32/api/kinds/strategy.hpp"
@@ -66,6 +67,7 @@ Failure put(Call &call, const Value &current, Value &object) {
         bytes + (current ? 0 : cat(",\"resourceVersion\":\"\"", cluster.store.revision() + 1).size());
     K32_TRY(check_size(call, name, stored_bytes));
     K32_TRY(check_capacity(call, object, current, stored_bytes));
+    K32_TRY(check_heap_margin(call, object, current, stored_bytes));
     K32_TRY(check_memory(bytes));
     std::string json;
     json.reserve(bytes);

@@ -42,7 +42,8 @@ class SnapshotPool final : public Component {
     };
     using Handle = std::shared_ptr<Snapshot>;
 
-    // Reserves the memory, and notes in the stored Checkpoints that a restart has lost their data.
+    // Notes in the stored Checkpoints that a restart has lost their data. It reserves its memory, unless the
+    // pod pool shrinks: then it takes memory on demand, and has that pool keep enough of the heap free.
     explicit SnapshotPool(Cluster &cluster);
     ~SnapshotPool() override;
 
@@ -55,11 +56,18 @@ class SnapshotPool final : public Component {
     // Until now, an older snapshot of the same Checkpoint was available.
     void commit(const Handle &incoming);
 
+    // The part of the limit that is not allocated.
+    size_t unused_bytes() const;
+    // Whether snapshots may come without a user's request: the cluster has a worker or periodic checkpoints.
+    bool is_expected() const;
+
     void changed(Kind kind, const Value &old, const Value &now) override;
 
     size_t limit; // of all snapshots together
 
   private:
+    async::Task<void> keep_heap_free();
+    Failure check_heap(std::string_view key, size_t size) const;
     Failure evict_for(const Snapshot &incoming, size_t more);
     Failure no_space(size_t size, int64_t free, bool may_pass) const;
     std::string slot_of(std::string_view key) const;
@@ -75,6 +83,7 @@ class SnapshotPool final : public Component {
     Cluster &cluster_;
     size_t reserved_; // segments that are never returned to the heap
     size_t allocated_ = 0;
+    int periodic_pods_ = 0; // counted only while the pod pool shrinks
     Segment *spare_ = nullptr;
     Snapshot *incoming_ = nullptr;
     std::vector<Handle> stored_; // the oldest first

@@ -11,6 +11,8 @@ void add_amount(Value &total, std::string_view name, int64_t amount);
 void add_amounts(Value &total, const Value &more);
 // What the pod takes: the sum of its containers, or more if an init container needs more.
 Value pod_requests(const Value &pod);
+// What the pod takes of a pod budget at its start. A container without a memory limit counts as one page.
+int64_t pod_charge(const Value &pod);
 Value allocatable(const Value &node);
 // The container's limits.memory, or its esp32.io/psram if that is larger; negative without a limit.
 int64_t memory_limit(const Value &container);
