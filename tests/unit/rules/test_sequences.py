@@ -4,11 +4,13 @@ import base64
 
 import pytest
 import wasmtime
+from click.testing import CliRunner
 from tests.unit.rules import rig as rigs
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 from tests.unit.rules.site import Site
 from tests.unit.rules.test_releases import RELEASES
 
+from kube32.cli.command import app
 from kube32.contract import ABI, NAMES
 from kube32.formats import yaml_io
 from kube32.rules import RulesError
@@ -279,3 +281,11 @@ def test_the_count_of_firings_does_not_wrap():
     rig.memory[places[0] : places[0] + 2] = b"\xff\xff"
     rig.run(2)
     assert rig.request("GET /")["rules"][0]["fired"] == 65537
+
+
+def test_that_report_does_not_fail_a_strict_check(tmp_path):
+    devices = "valve: {driver: flag}, fan: {driver: flag}, button: {driver: button, pins: {pin: 4}}"
+    (tmp_path / "devices.yaml").write_text(f"devices: {{{devices}}}")
+    (tmp_path / "rules.yaml").write_text(rules(CYCLE, "when: not button.pressed, then: fan off"))
+    done = CliRunner().invoke(app, ["check", "--strict", str(tmp_path)])
+    assert done.exit_code == 0 and "rules.yaml:3: note: 'off' does not end" in done.output, done.output
