@@ -1,11 +1,11 @@
 // Dates of HTTP.
 #include "clock.hpp"
 
+#include "kube32/formats/times.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <charconv>
-#include <chrono>
 
 namespace kube32::node {
 
@@ -28,17 +28,17 @@ uint64_t read_date(std::string_view text) {
         return 0;
     }
     const size_t month = months.find(text.substr(8, 3));
-    const std::chrono::year_month_day date{std::chrono::year(number(text, 12, 4)),
-                                           std::chrono::month(unsigned(month / 3 + 1)),
-                                           std::chrono::day(unsigned(number(text, 5, 2)))};
+    if (month == months.npos || month % 3 != 0) {
+        return 0;
+    }
+    const auto days = unix_days(number(text, 12, 4), int(month / 3 + 1), number(text, 5, 2));
     const int hour = number(text, 17, 2);
     const int minute = number(text, 20, 2);
     const int second = number(text, 23, 2);
-    if (month == months.npos || month % 3 != 0 || !date.ok() || hour < 0 || minute < 0 || second < 0) {
+    if (!days || hour < 0 || minute < 0 || second < 0) {
         return 0;
     }
-    const int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
-    const int64_t seconds = ((days * 24 + hour) * 60 + minute) * 60 + second;
+    const int64_t seconds = ((int64_t(*days) * 24 + hour) * 60 + minute) * 60 + second;
     return seconds < int64_t(limits::wall_clock_min_s) ? 0 : uint64_t(seconds);
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <numeric>
 
 namespace kube32 {
 namespace {
@@ -61,19 +62,37 @@ int64_t duration_unit_ns(std::string_view &text) {
 
 } // namespace
 
+// This avoids std::chrono::year, whose ok() compares an int16_t with -32768. Espressif's GCC 14.2 can compile
+// such a comparison to a 16-bit load from the instruction bus, which crashes.
+std::optional<int32_t> unix_days(int year, int month, int day) {
+    if (year < 1 || year > 9999 || month < 1 || month > 12 || day < 1) {
+        return std::nullopt;
+    }
+    const bool is_leap_year = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+    const int february = is_leap_year ? 29 : 28;
+    const int month_days[] = {31, february, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+    if (day > month_days[month - 1]) {
+        return std::nullopt;
+    }
+    constexpr int days_before_1970 = 719'162;
+    const int past_years = year - 1;
+    const int leap_days = past_years / 4 - past_years / 100 + past_years / 400;
+    const int days_in_year = std::accumulate(month_days, month_days + month - 1, day - 1);
+    return past_years * 365 + leap_days + days_in_year - days_before_1970;
+}
+
 std::optional<int64_t> unix_micros(std::string_view text) {
     const int year = timestamp_field(text, 4, "-"), month = timestamp_field(text, 2, "-"),
               day = timestamp_field(text, 2, "T"), hour = timestamp_field(text, 2, ":"),
               minute = timestamp_field(text, 2, ":"), second = timestamp_field(text, 2, "");
     const std::string_view fraction = consume(text, ".") ? consume_digits(text) : "0";
     const auto offset_s = zone_offset_s(text);
-    const auto date = std::chrono::year(year) / month / day;
-    if (year < 1 || !date.ok() || unsigned(hour) > 23 || unsigned(minute) > 59 || unsigned(second) > 59 ||
-        fraction.empty() || fraction.size() > 9 || !offset_s) {
+    const auto days = unix_days(year, month, day);
+    if (!days || unsigned(hour) > 23 || unsigned(minute) > 59 || unsigned(second) > 59 || fraction.empty() ||
+        fraction.size() > 9 || !offset_s) {
         return std::nullopt;
     }
-    const int64_t days = std::chrono::sys_days(date).time_since_epoch().count();
-    const int64_t seconds = days * 86400 + (hour * 3600 + minute * 60 + second - *offset_s);
+    const int64_t seconds = int64_t(*days) * 86400 + (hour * 3600 + minute * 60 + second - *offset_s);
     if (!fits_rfc3339(seconds)) {
         return std::nullopt;
     }

@@ -5,10 +5,13 @@
 #include "node/safe_boot.hpp"
 #include "node/settings.hpp"
 
+#include "kube32/formats/times.hpp"
 #include "kube32/generated/limits.hpp"
 
 #include "../testing.hpp"
 #include "desk.hpp"
+
+#include <chrono>
 
 using namespace kube32;
 using namespace kube32::tests;
@@ -160,5 +163,20 @@ TEST_CASE("a board without a clock reads the time from an answer's head") {
                               "Sun, 20 ecJ 2026 09:10:13 GMT", "Sun, 20 Dec 2026 09:1x:13 GMT",
                               "Thu, 01 Jan 1970 00:00:00 GMT"}) {
         CHECK_MESSAGE(node::read_date(wrong) == 0, wrong);
+    }
+}
+
+TEST_CASE("days since 1970 agree with the standard library's calendar") {
+    for (const int year : {-1, 0, 1, 4, 100, 400, 1900, 1969, 1970, 2000, 2027, 2028, 2100, 9999, 10000}) {
+        for (int month = -1; month <= 13; month++) {
+            for (int day = -1; day <= 32; day++) {
+                const auto date = std::chrono::year(year) / month / day;
+                std::optional<int32_t> expected;
+                if (date.ok() && year >= 1 && year <= 9999) {
+                    expected = int32_t(std::chrono::sys_days(date).time_since_epoch().count());
+                }
+                REQUIRE(unix_days(year, month, day) == expected);
+            }
+        }
     }
 }

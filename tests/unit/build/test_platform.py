@@ -81,6 +81,13 @@ def test_no_call_through_a_member_pointer_is_inside_co_await() -> None:
     assert [path.name for path in FIRMWARE.rglob("*.[ch]pp") if pattern.search(path.read_text())] == []
 
 
+def test_no_date_is_validated_by_chrono():
+    """Espressif's GCC 14.2 can miscompile the comparison in `std::chrono::year::ok`; use `unix_days`."""
+    sources = [path for folder in project.FOLDERS for path in (FIRMWARE / folder).rglob("*.[ch]pp")]
+    with_chrono = [path for path in sources if "<chrono>" in path.read_text()]
+    assert [path.name for path in with_chrono if ".ok()" in path.read_text()] == []
+
+
 def compile_with(folders, *arguments):
     if shutil.which("g++") is None:
         pytest.skip("there is no g++")

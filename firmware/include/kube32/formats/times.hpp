@@ -8,6 +8,8 @@
 
 namespace kube32 {
 
+// Days since 1970-01-01; nothing if there is no such date in the years 1 to 9999.
+std::optional<int32_t> unix_days(int year, int month, int day);
 // Unix time, rounded down; nothing if the text is not a timestamp of the years 1 to 9999.
 std::optional<int64_t> unix_micros(std::string_view timestamp);
 std::optional<int64_t> unix_seconds(std::string_view timestamp);
