@@ -28,6 +28,8 @@ PLATFORM = ("espressif32", "6.13.0")
 REGISTRY = "https://api.registry.platformio.org/"
 _MIRROR = "https://api.registry.nm1.platformio.org/"
 ANSWER_S = 3.0
+# An estimate for PlatformIO's downloads of about 1 GB, their unpacked files and one build.
+_FIRST_BUILD_BYTES = 5 * 10**9
 
 
 def build(
@@ -69,6 +71,8 @@ def _compile(board: Board, folder: Path) -> None:
     uses_platformio = not idf_command(environment)
     if uses_platformio:
         environment["PLATFORMIO_CORE_DIR"] = str(_core_dir(environment))
+        if not _has_platform(environment):
+            _warn_of_low_space(_core_dir(environment))
     print(f"Building {folder} with {' '.join(command[:-1])}", file=sys.stderr, flush=True)
     done = subprocess.run(command, cwd=folder, env=environment, stdout=sys.stderr, check=False)
     if done.returncode == 0:
@@ -80,6 +84,21 @@ def _compile(board: Board, folder: Path) -> None:
     elif not str(folder).isascii() and not _folders.is_safe(folder):
         problem += f". ESP-IDF may need an ASCII path; set {paths.BUILD_VARIABLE} to one"
     raise BuildError(problem)
+
+
+def _warn_of_low_space(core: Path) -> None:
+    try:
+        existing = next((path for path in (core, *core.parents) if path.is_dir()), core)
+        free = shutil.disk_usage(existing).free
+    except OSError:
+        return
+    if free < _FIRST_BUILD_BYTES:
+        print(
+            f"kube32-build: warning: the first build downloads about 1 GB and may need "
+            f"{_FIRST_BUILD_BYTES // 10**9} GB in {core}, but only {free / 10**9:.1f} GB is free. "
+            "Free some space, or set PLATFORMIO_CORE_DIR to a folder on another disk",
+            file=sys.stderr,
+        )
 
 
 def _command(environment: Mapping[str, str], folder: Path) -> list[str]:

@@ -168,7 +168,7 @@ class BoardSetup(ABC):
 
     def _build(self, board: Board) -> Path:
         self._screen.say(
-            "Preparing the firmware. A first build downloads its tools and takes several minutes..."
+            "Preparing the firmware. A first build downloads about 1 GB of tools and takes several minutes..."
         )
         return esp.build(board, if_needed=True, key=self._options.signing_key)
 

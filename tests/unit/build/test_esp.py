@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+import sys
 
 import pytest
 from kube32_build import boards, esp, project
@@ -50,6 +51,17 @@ def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, mon
     monkeypatch.setenv(variable, str(tmp_path / "my files"))
     with pytest.raises(BuildError, match=f"my files.*Set {variable} to a folder without spaces"):
         esp.build(boards.board("devkit"))
+
+
+@pytest.mark.parametrize(("free", "warns"), [(1_500_000_000, True), (5_000_000_000, False)])
+def test_a_first_build_warns_of_a_small_disk(tmp_path, monkeypatch, capfd, free, warns):
+    monkeypatch.delenv("IDF_PATH", raising=False)
+    monkeypatch.setenv("PLATFORMIO_CORE_DIR", str(tmp_path / "new/tools"))
+    monkeypatch.setattr(esp, "_command", lambda environment, folder: [sys.executable, "-c", ""])
+    usage = shutil.disk_usage
+    monkeypatch.setattr(shutil, "disk_usage", lambda path: usage(path)._replace(free=free))
+    esp._compile(boards.board("devkit"), tmp_path)
+    assert ("tools, but only 1.5 GB is free" in capfd.readouterr().err) == warns
 
 
 def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
