@@ -64,36 +64,52 @@ jobs:
       - run: .venv/bin/python -c 'import sys; assert sys.version_info[:2] == (3, 14), sys.version'
       - run: .venv/bin/kube32-build build cardputer
 
-  # This job has never passed, so it must not block CI or a release. Remove continue-on-error once it has.
+  # This job has never run, so it must not block CI or a release. Remove continue-on-error once it has passed.
   conformance-chip:
+    needs: build
     continue-on-error: true
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
       - run: make venv
+      - uses: actions/download-artifact@v5
+        with:
+          name: kube32-devkit
       # A step that times out fails, which the job tolerates. A job that times out is cancelled, and would block a release.
-      - name: Install ESP-IDF with Espressif's compiler and QEMU
-        timeout-minutes: 25
+      - name: Install Espressif's emulator
+        timeout-minutes: 10
         run: |
-          sudo apt-get update
-          sudo apt-get install -y ninja-build libgcrypt20 libglib2.0-0 libpixman-1-0 libsdl2-2.0-0 libslirp0
-          version=$(.venv/bin/python -c 'from kube32_build.esp import IDF_VERSION; print(IDF_VERSION)')
-          git clone --depth 1 --recursive --shallow-submodules --branch "v$version" \
-            https://github.com/espressif/esp-idf.git "$RUNNER_TEMP/esp-idf"
-          "$RUNNER_TEMP/esp-idf/install.sh" esp32s3
-          python "$RUNNER_TEMP/esp-idf/tools/idf_tools.py" install qemu-xtensa
-      - name: Compare the devkit's image with the simulator
-        timeout-minutes: 80
+          curl -fsSL -o "$RUNNER_TEMP/install.sh" https://raw.githubusercontent.com/espressif/esp-emulator/main/install.sh
+          sh "$RUNNER_TEMP/install.sh" --bin-dir "$RUNNER_TEMP/bin"
+      # The emulator's user-mode network cannot route to the board's address, which the kubeconfig has.
+      - name: Boot the devkit's image
+        timeout-minutes: 5
         run: |
-          # shellcheck source=/dev/null
-          . "$RUNNER_TEMP/esp-idf/export.sh"
-          make conformance-chip
+          unzip kube32-devkit.zip
+          .venv/bin/kube32-build image devkit --from kube32-devkit --whole-flash -o flash
+          sudo ip tuntap add dev tap0 mode tap user "$USER"
+          sudo ip address add 192.168.4.1/24 dev tap0
+          sudo ip link set tap0 up
+          "$RUNNER_TEMP/bin/esp-emu" --chip esp32s3 --firmware flash/kube32-devkit.bin --psram-size 2M \
+            --wifi-ssid home --wifi-password password1 --wifi-auth wpa3-sae \
+            --uart-tcp 127.0.0.1:5555 --net tap,ifname=tap0,net=192.168.4.0/24 >esp-emu.log 2>&1 &
+          until ss -Hltn 'sport = :5555' | grep -q .; do sleep 1; done
+      - name: Compare it with the simulator
+        timeout-minutes: 50
+        env:
+          KUBE32_WIFI_PASSWORD: password1
+        run: |
+          export PATH="$PWD/.venv/bin:$PATH"
+          kube32-build provision --control-plane --wifi home --name devkit --port socket://127.0.0.1:5555
+          kube32-cli conformance --quick --timeout 300 --junit conformance-chip.xml
       - if: always()
         uses: actions/upload-artifact@v4
         with:
           name: conformance-chip
-          path: build/conformance-chip.xml
+          path: |
+            conformance-chip.xml
+            esp-emu.log
