@@ -115,6 +115,8 @@ def show_sizes(board: Board, source: Path | None, against: Path | None, as_json:
         print(json.dumps(now, indent=2))
     else:
         print(esp_sizes.report(found, None if before is None else esp_sizes.differences(now, before)), end="")
+    for warning in found.warnings():
+        print(f"kube32-build: warning: {warning}", file=sys.stderr)
     if faults := found.faults():
         raise failing.failed("\n".join(faults))
 

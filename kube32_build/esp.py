@@ -12,7 +12,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from kube32.contract import paths
-from kube32_build import _folders, images, pio, project, signing
+from kube32.formats.disk import write_atomic
+from kube32_build import _folders, _padding, images, partitions, pio, project, signing
 from kube32_build._probes import within
 from kube32_build.boards import Board
 from kube32_build.build import BuildError, alone
@@ -55,9 +56,18 @@ def build(
         built = images.build_folder(board, folder)
         for program in images.built_programs(board, folder):
             if key is not None and program.parent == built:  # in place, so that flashing needs no key
+                _make_room_for_signature(board, program)
                 signing.sign_file(program, program, key)
         images.make(board, built, folder / "image")
     return folder / "image"
+
+
+def _make_room_for_signature(board: Board, program: Path) -> None:
+    slot = next(one for one in partitions.of_board(board) if one.kind == "app, ota_0")
+    content = program.read_bytes()
+    fitted = _padding.fitted(content, slot.size)
+    if fitted != content:
+        write_atomic(program, fitted, mode=0o644)
 
 
 def _is_up_to_date(board: Board, folder: Path) -> bool:

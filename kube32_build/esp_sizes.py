@@ -17,14 +17,14 @@ from elftools.common.exceptions import ELFError
 from elftools.elf.elffile import ELFFile
 from elftools.elf.sections import SymbolTableSection
 
-from kube32_build import firmware, images, partitions, stacks
+from kube32_build import _padding, firmware, images, partitions, stacks
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 
 LARGEST = 25
 # Of a task's stack, what its worst path may take: interrupts and calls by pointer come on top.
 STACK_SHARE = 0.75
-# The part of an OTA slot that must stay free for later versions, since an update cannot enlarge the slot.
+# The part of an OTA slot that should stay free for later versions, since an update cannot enlarge the slot.
 FREE_SHARE = 0.05
 _TOLD = 40  # of the functions on a path, those that take this part of it or more
 _NOT_LOADED = ".flash.rodata_noload"  # has addresses, but is left out of the image
@@ -95,17 +95,29 @@ class Sizes:
     libraries: dict[str, int]
     stacks: dict[str, Stack]
     largest: tuple[Symbol, ...]
+    padding: int = 0
+    """The zeros in a signed image, which growth replaces."""
+
+    @property
+    def free(self) -> int:
+        """By how much the program can grow in its slot."""
+        return self.slot - self.image + self.padding
+
+    def warnings(self) -> list[str]:
+        """What is within its limit, but leaves too little for later versions."""
+        least = math.ceil(FREE_SHARE * self.slot)
+        if self.image > self.slot or self.free >= least:
+            return []
+        return [
+            f"the image leaves {self.free} bytes of its partition free, less than the {FREE_SHARE:.0%} "
+            f"({least} bytes) that later versions may need: remove a component or enlarge the OTA slots"
+        ]
 
     def faults(self) -> list[str]:
         """What is beyond its budget."""
         found = []
         if self.image > self.slot:
             found.append(f"the image exceeds its partition by {self.image - self.slot} bytes")
-        elif (free := self.slot - self.image) < (least := math.ceil(FREE_SHARE * self.slot)):
-            found.append(
-                f"the image leaves {free} bytes of its partition free, less than the {FREE_SHARE:.0%} "
-                f"({least} bytes) that later versions need: remove a component or enlarge the OTA slots"
-            )
         for task, stack in self.stacks.items():
             if stack.is_over:
                 most = int(STACK_SHARE * stack.stack_bytes)
@@ -137,6 +149,7 @@ def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
         libraries=_libraries(_map_file(program), _REGIONS[board.chip]),
         stacks=_stacks(board, built, tasks),
         largest=tuple(_with_names(sorted(symbols, key=lambda one: (-one.bytes, one.name))[:LARGEST])),
+        padding=_padding.padding_bytes(image.read_bytes()),
     )
 
 
@@ -239,6 +252,8 @@ def report(found: Sizes, changes: dict[str, int] | None) -> str:
     """A program's sizes, each group with its largest first; then what has changed since another build."""
     share = found.image / found.slot
     lines = [f"{found.image:9}  image, {share:.0%} of its partition's {found.slot} bytes"]
+    if found.padding:
+        lines += [f"{found.padding:9}  padding in the image"]
     lines += [f"{found.static_ram:9}  static internal SRAM"]
     lines += [f"{size:9}  {name}" for name, size in found.regions.items()]
     for task, stack in found.stacks.items():

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from kube32 import __version__
 from kube32.formats import firmware_image
-from kube32_build import _symbols, partitions, project, signing
+from kube32_build import _padding, _symbols, partitions, project, signing
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 from kube32_build.firmware_signature import missing_signature
@@ -133,7 +133,9 @@ def with_signature(contents: dict[Part, bytes], key: SigningKey) -> dict[Part, b
     """The parts with their program signed. Raises BuildError, OSError."""
     slots, result = _app_slots(contents), {}
     for part, content in contents.items():
-        data = signing.signed(content, key, part.path) if part.offset in slots else content
+        data = content
+        if slot := slots.get(part.offset):
+            data = signing.signed(_padding.fitted(content, slot.size), key, part.path)
         result[replace(part, sha256=hashlib.sha256(data).hexdigest())] = data
     return result
 

@@ -24,7 +24,7 @@ jobs:
   build:
     needs: boards
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -48,6 +48,12 @@ jobs:
           name: kube32-${{ matrix.board }}
           path: kube32-${{ matrix.board }}.zip
           if-no-files-found: error
+      # Releases are unsigned, but users sign their own builds, and a signed image is larger.
+      - name: Check that a signed image fits
+        if: matrix.board != 'esp32-ethernet'
+        run: |
+          .venv/bin/kube32-build keygen "$RUNNER_TEMP/key.pem"
+          .venv/bin/kube32-build build "$BOARD" --signing-key "$RUNNER_TEMP/key.pem"
 
   # Kube32 runs on 3.14, and gives PlatformIO the older Python that its ESP-IDF platform needs.
   newest-python:

@@ -16,6 +16,8 @@ from kube32_build.parts import parts
 from tests.signing import key_file
 from tests.unit.device import images
 
+from kube32.formats import firmware_image
+
 pytestmark = pytest.mark.long
 pytest.importorskip("espsecure", reason="esptool is not installed")
 
@@ -149,3 +151,49 @@ def test_k32node_is_signed_beside_the_unsigned_program(tmp_path, monkeypatch):
     assert (tmp_path / "k32node").read_bytes() == program
     assert signed.read_bytes().startswith(program) and firmware_signature.key_digest(signed.read_bytes())
     assert stat.S_IMODE(signed.stat().st_mode) == 0o755
+
+
+SLOT_BYTES = 0x240000
+
+
+def write_padded(folder, program_bytes):
+    """A build for signed updates, whose program is padded as ESP-IDF pads it. Returns that program."""
+    file = images.write(folder, components="signed-updates") / "kube32.bin"
+    program = images.padded(images.program(file.read_bytes()[32:1000].ljust(program_bytes, b"\x01")))
+    file.write_bytes(program)
+    return program
+
+
+@pytest.mark.parametrize("program_bytes", [SLOT_BYTES - 65_000, SLOT_BYTES - 4096 - 88])
+@pytest.mark.parametrize("command", ["build", "image"])
+def test_a_signed_program_can_use_the_last_page_of_its_slot(
+    build_dir, tmp_path, monkeypatch, command, program_bytes
+):
+    monkeypatch.setattr(esp, "_compile", lambda board, folder: write_padded(folder / "build", program_bytes))
+    if command == "image":
+        write_padded(build_dir / "build", program_bytes)
+    key = key_file(tmp_path)
+    run(command, "devkit", "--signing-key", key)
+    signed = build_dir / "image/kube32.bin"
+    assert signed.stat().st_size == SLOT_BYTES
+    assert firmware_image.damage(signed.read_bytes()) == ""
+    assert signed.read_bytes()[1000 : 32 + program_bytes] == b"\x01" * (program_bytes - 968)
+    espsecure("verify-signature", "--version", "2", "--keyfile", key, signed)
+
+
+def test_padding_stays_whole_where_it_fits(build_dir, tmp_path):
+    program = write_padded(build_dir / "build", SLOT_BYTES - 70_000)
+    run("image", "devkit", "--signing-key", key_file(tmp_path))
+    assert (build_dir / "image/kube32.bin").read_bytes()[:-4096] == program
+
+
+def test_a_program_that_leaves_no_sector_for_its_signature_is_refused(build_dir, tmp_path):
+    write_padded(build_dir / "build", SLOT_BYTES - 4096 - 84)
+    refusal = run("image", "devkit", "--signing-key", key_file(tmp_path), code=2)
+    assert "exceeds its partition" in refusal and "by 4096 bytes" in refusal
+
+
+def test_shortening_the_padding_does_not_hide_damage(build_dir, tmp_path):
+    program = write_padded(build_dir / "build", SLOT_BYTES - 65_000)
+    (build_dir / "build/kube32.bin").write_bytes(program[:5000] + b"\x02" + program[5001:])
+    assert "is damaged" in run("image", "devkit", "--signing-key", key_file(tmp_path), code=2)

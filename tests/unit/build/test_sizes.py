@@ -9,6 +9,7 @@ import pytest
 from click.testing import CliRunner, Result
 from kube32_build.main import app
 from tests.unit.build.sized_program import built as built
+from tests.unit.device import images
 
 pytestmark = pytest.mark.long
 
@@ -87,15 +88,21 @@ def test_an_image_beyond_its_partition_is_a_fault(built: Path, tmp_path: Path) -
     assert done.exit_code == 2 and "the image exceeds its partition by 5 bytes" in done.output
 
 
-def test_an_image_must_leave_five_percent_of_its_partition_free(built: Path, tmp_path: Path) -> None:
+def test_less_than_five_percent_of_free_space_is_a_warning(built: Path, tmp_path: Path) -> None:
     folder = shutil.copytree(built, tmp_path / "large")
     (folder / "kube32.bin").write_bytes(bytes(0x240000 - 117_965))
-    assert size("--from", folder).exit_code == 0
+    assert "warning" not in size("--from", folder).output
     (folder / "kube32.bin").write_bytes(bytes(0x240000 - 117_964))
     done = size("--from", folder)
-    assert (
-        done.exit_code == 2 and "leaves 117964 bytes of its partition free, less than the 5%" in done.output
-    )
+    assert done.exit_code == 0
+    assert "warning: the image leaves 117964 bytes of its partition free, less than the 5%" in done.stderr
+
+
+def test_padding_counts_as_free_space(built: Path, tmp_path: Path) -> None:
+    folder = shutil.copytree(built, tmp_path / "padded")
+    (folder / "kube32.bin").write_bytes(images.padded(images.program(bytes(2_230_000))) + bytes(4096))
+    done = size("--from", folder)
+    assert "63672  padding in the image" in done.output and "warning" not in done.output
 
 
 def test_what_is_no_program_is_named(tmp_path: Path) -> None:

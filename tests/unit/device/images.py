@@ -18,6 +18,14 @@ def program(data: bytes, chip_id: int = 9) -> bytes:
     return image + hashlib.sha256(image).digest()
 
 
+def padded(image: bytes) -> bytes:
+    """The result of `program` with the segment of zeros that esptool adds for signed updates."""
+    end = 32 + int.from_bytes(image[28:32], "little")
+    zeros = -(end + 8 + 16 + 32) % 0x10000
+    body = b"\xe9\x02" + image[2:end] + struct.pack("<II", 0, zeros) + bytes(zeros + 16)
+    return body + hashlib.sha256(body).digest()
+
+
 def write(
     folder: Path,
     seed: int = 1,
