@@ -13,7 +13,7 @@ from pathlib import Path
 
 from kube32.contract import paths
 from kube32.formats.disk import write_atomic
-from kube32_build import _folders, _padding, images, partitions, pio, project, signing
+from kube32_build import _folders, _narrow_loads, _padding, images, partitions, pio, project, signing
 from kube32_build._probes import within
 from kube32_build.boards import Board
 from kube32_build.build import BuildError, alone
@@ -54,6 +54,9 @@ def build(
         if not (if_needed and _is_up_to_date(board, folder)):
             _compile(board, folder)
         built = images.build_folder(board, folder)
+        if elf := images.elf_file(built):
+            for warning in _narrow_loads.warnings(elf):
+                print(f"kube32-build: warning: {warning}", file=sys.stderr)
         for program in images.built_programs(board, folder):
             if key is not None and program.parent == built:  # in place, so that flashing needs no key
                 _make_room_for_signature(board, program)
