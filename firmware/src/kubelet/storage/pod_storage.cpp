@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint32_t changing_flags = K32_FS_O_WRONLY | K32_FS_O_RDWR | K32_FS_O_CREAT;
 
-// Asking a microSD card for its free space takes a job, so a write does that once in so many bytes.
+// Asking a microSD card for its free space takes a job, so it is done at a file's start and at this interval.
 constexpr uint32_t card_check_bytes = 32768;
 
 } // namespace
@@ -151,7 +151,7 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::PodServices &services, was
                                       buffer);
         if (result > 0) {
             file.position = uint32_t(std::exchange(result, int32_t(buffer.size())));
-            const bool is_due = card_.is_flash() || file.position % card_check_bytes < buffer.size();
+            const bool is_due = card_.is_flash() || file.position % card_check_bytes <= buffer.size();
             wasm::VolumeSpace space;
             if (is_due && !file.mount->is_reported_full) {
                 const int32_t error = co_await card_.space(space);
