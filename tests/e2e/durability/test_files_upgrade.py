@@ -1,0 +1,53 @@
+"""The files that a program stored with 0.6.0 keep their names through an update, a new runtime and a rollback."""
+
+import json
+from contextlib import closing
+
+import pytest
+
+from tests.conftest import SimCluster, own_port
+from tests.python import file_operations
+from tests.python.cluster import write
+from tests.support.releases import release
+
+pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
+PROXY = "/api/v1/namespaces/default/services/files/proxy/"
+
+
+def test_files_survive_an_update_and_a_rollback(tmp_path, control_plane_kind):
+    is_board = control_plane_kind == "firmware"
+    old = release("1ae0a7d3", with_firmware=is_board)
+    folder = write(tmp_path / "files", {"main.py": file_operations.SERVER, "devices.yaml": "storage: true"})
+    options = ["--hardware", "devkit", "--listen", f"127.0.0.1:{own_port()}", "--no-ingress"]
+    options += ["--enable-flash"] * is_board
+    with closing(SimCluster(tmp_path, control_plane_kind=control_plane_kind)) as cluster:
+
+        def start_release():
+            program = old.k32node if is_board else old.sim
+            cluster.start("control", *options, *["--control-plane"] * is_board, keeps=True, program=program)
+
+        def run(*batch):
+            def attempt():
+                status, _, body = cluster.http("POST", PROXY, json.dumps(batch).encode())
+                return status == 200 and json.loads(body)
+
+            return cluster.until("the program responds", attempt)
+
+        start_release()
+        cluster.run(str(old.cli), "deploy", folder)
+        saves = [("save", name, "w", 1, 900) for name in ("logs/a", "logs/old/b", "top")]
+        *results, stored = run(*saves, ("mkdir", "empty"), ("tree",))
+        assert results == [None] * 4 and set(stored) == {"logs", "top", "empty"}
+
+        assert cluster.processes["control"].stop() == 0
+        cluster.start("control", *options, keeps=True)
+        assert run(("rename", "top", "logs/c"), ("rename", "logs/c", "top"), ("tree",)) == [None, None, stored]
+        cluster.cli("deploy", folder)
+        assert run(("tree",)) == [stored]
+        *results, changed = run(("rename", "logs/a", "new/a"), ("rename", "new", "newer"), ("tree",))
+        assert results == [None, None] and changed["newer"] == {"a": stored["top"]}
+
+        assert cluster.processes["control"].stop() == 0
+        start_release()
+        assert run(("tree",)) == [changed]
+        assert run(("rename", "newer/a", "logs/a"), ("rmdir", "newer"), ("tree",)) == [None, None, stored]
