@@ -158,6 +158,8 @@ def _completed(plan: Plan, wanted: Wanted, site: Site) -> Site:
     kept = [obj for obj in plan.inventory.others if obj not in plan.deleted_others]
     final = {_objects.short_title(obj): obj for obj in (*kept, *(change.after for change in plan.changes))}
     others = [(title, [*needs.of_object(obj, pods)]) for title, obj in final.items()]
+    for title, count in wanted.closed_ports.items():
+        others.append((title, [resources.Need(resources.NODE_PORTS, count)]))
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 

@@ -52,6 +52,8 @@ class Wanted:
     page: PageSettings | None = None
     home: str = ""
     """The `node` of a devices.yaml without Devices, where everything runs that names no other."""
+    closed_ports: dict[str, int] = field(default_factory=dict)
+    """The NodePorts that a test has removed from each Service, as of "service/NAME". A board still needs them."""
     layout: Layout = field(default_factory=Layout)
     rules_text: str = field(init=False)
 

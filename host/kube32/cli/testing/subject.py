@@ -5,10 +5,12 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
 from pathlib import Path
 
+from kube32._page.objects import name_for as page_name_for
 from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _board_fit, _deploy, _folder, planning
+from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
@@ -17,6 +19,7 @@ from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.cluster import WORKER
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
+from kube32.formats._capacity.needs import node_ports_of
 from kube32.formats.objects import Obj, name_of, namespace_of, spec_of
 
 
@@ -135,8 +138,10 @@ def subject_of(
 def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
     wanted = _folder.read(folder, "", manifests.PodFlags(node=node), secrets=secrets)
     if wanted.program:
+        wanted.closed_ports = {short_title(obj): node_ports_of(obj) for obj in wanted.program.objects}
         _isolate(wanted.program, node)
     if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
+        wanted.closed_ports[f"service/{page_name_for(wanted.project)}"] = int(wanted.page.port is not None)
         wanted.page.port, wanted.page.is_public = None, True
     return wanted
 

@@ -20,7 +20,7 @@ from kube32.formats.wasm_module import ModuleInfo
 PYTHON_RUNTIME = "the Python runtime"
 _BUILT_IN_IMAGE = f"{NAMES.image_prefix}embedded/driver-"
 _METADATA_BYTES = 300  # of a stored Secret, so that its size is the same with and without a cluster
-_FLASH_PER_MODULE_BYTE = 2.8  # the module and its translated code
+_FLASH_PER_MODULE_BYTE = 2.3  # the module and its translated code, as measured for the Python runtime
 
 
 def needs(pod: Obj, overhead: int, *, memory: int = 0, held: int | None = None) -> Iterator[Need]:
@@ -131,5 +131,10 @@ def of_object(obj: Obj, pods: Collection[Obj]) -> Iterator[Need]:
     kind = obj["kind"]
     if kind in ("Secret", "ConfigMap") and any(name_of(obj) in config_names(pod, kind) for pod in pods):
         yield Need(resources.CONFIG_BYTES, size)
-    if kind == "Service" and spec_of(obj).get("type") in ("NodePort", "LoadBalancer"):
-        yield Need(resources.NODE_PORTS, len(spec_of(obj).get("ports") or ()))
+    yield Need(resources.NODE_PORTS, node_ports_of(obj))
+
+
+def node_ports_of(obj: Obj) -> int:
+    """0 unless it is a Service."""
+    has_node_ports = obj["kind"] == "Service" and spec_of(obj).get("type") in ("NodePort", "LoadBalancer")
+    return len(spec_of(obj).get("ports") or ()) if has_node_ports else 0
