@@ -13,6 +13,8 @@ from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _deploy, _folder, removal
 from kube32.cli.projects.plan import Options
 from kube32.client.api import ApiError
+from kube32.contract.devices import NO_READING
+from kube32.formats import _board_limits
 from tests.python.cluster import write
 
 # These only aim the generator. The firmware decides what fits.
@@ -30,8 +32,8 @@ AIMS = {
     },
     "devkit": {
         "pods": 20,
-        "memory": 279,
-        "drivers": 6,
+        "memory": _board_limits.named("devkit", is_worker=False).memory_bytes >> 10,
+        "drivers": 20,
         "message": 4096,
         "burst": 40,
         "secret": 10000,
@@ -39,10 +41,38 @@ AIMS = {
         "files": 64,
         "topics": 16,
         "stored": 184 << 10,
+        "dimmers": 8,
+        "frequencies": 4,
+        "meters": 4,
+        "senders": 3,
+        "ports": 4,
     },
 }
 _OVERHEAD_KIB = 5.75
 _SENSOR = "from kube32 import driver\ndriver.readings(level='m')(lambda: {'level': 1.5})\n"
+_DRIVERS = {
+    "sensor.py": _SENSOR,
+    "relays.py": """
+        from kube32 import driver
+        NAMES, levels = ("pump", "fan", "lamp"), [False] * 3
+        @driver.outputs(*NAMES)
+        def switch(index, on):
+            levels[index] = on
+    """,
+    "dimmer.py": f"""
+        from machine import PWM, Pin
+        from kube32 import driver
+        output = PWM(Pin(driver.pin()), freq=1000)
+        {_SENSOR.splitlines()[1]}
+    """,
+}
+_PINS = {"cardputer": (1, 2), "devkit": (*range(1, 8), *range(10, 17), 21, 35, 36, 37, 39, 40, 41, 42)}
+_WITH_PIN = ("light", "pulse-meter", "button", "ds18b20", "dimmer.py")
+_ROUTES = {
+    "/list": "import os\nopen('/tmp/log', 'a').close()\nkube32.route('/list')(lambda request: os.listdir('/tmp'))",
+    "/time": "import time\nkube32.route('/time')(lambda request: time.strftime('%Y-%m-%d %H:%M'))",
+    "/rows": "kube32.route('/rows')(lambda request: [{'n': n, 'text': str(n) * 8} for n in range(12)])",
+}
 _FILL = "with open({path!r}, 'wb') as file: return all(file.write(bytes(256)) for _ in range({{0}} // 256))"
 _PROBES = {
     "message": "return kube32.publish('news', bytes({0}))",
@@ -63,18 +93,31 @@ class Case:
     amount: int
     seed: int
 
+    @property
+    def routes(self):
+        """Those beside the probe. Only a program with the default memory has any."""
+        if self.limit not in ("drivers", "dimmers", "frequencies", "meters") or self._pods(self._rng())[1]:
+            return []
+        return self._rng().sample(sorted(_ROUTES), self._rng().randint(1, len(_ROUTES)))
+
+    def _rng(self):
+        return random.Random(self.seed)
+
     def files(self):
-        rng = random.Random(self.seed)
+        rng = self._rng()
         devices, kib = self._pods(rng)
+        pins = iter(_PINS[self.board])
+        devices = [_wired(device, pins) for device in devices]
         probe = _PROBES.get(self.limit, "return True").format(self.amount)
         main = f"import kube32\ndef probe():\n    {probe}\nkube32.route('/')(lambda request: [probe()])\n"
         if self.limit == "topics":
             main += "".join(f"kube32.on('topic{n}')(print)\n" for n in range(self.amount))
-        files = {"main.py": main}
+        files = {"main.py": main + "\n".join(_ROUTES[path] for path in self.routes)}
+        if self.limit == "ports":
+            files["pod.yaml"] = _with_node_ports(self.amount)
         if devices:
             files["devices.yaml"] = json.dumps({"devices": {f"d{n}": one for n, one in enumerate(devices)}})
-        if {"driver": "sensor.py"} in devices:
-            files["sensor.py"] = _SENSOR
+        files |= {name: code for name, code in _DRIVERS.items() if any(d["driver"] == name for d in devices)}
         if self.limit == "secret":
             keys = rng.randint(1, 8)
             files["secrets.yaml"] = "".join(f"KEY{n}: {'x' * (self.amount // keys)}\n" for n in range(keys))
@@ -86,12 +129,49 @@ class Case:
         if self.limit == "pods":
             return [small] * (self.amount - 1), 40
         if self.limit == "drivers":
-            return [{"driver": "sensor.py"}] * (self.amount - 1), rng.choice([38, None])
+            names = rng.choices(["sensor.py", "relays.py"], k=self.amount - 1)
+            return [{"driver": name} for name in names], rng.choice([38, None])
+        if self.limit == "dimmers":
+            return [
+                {"driver": name} for name in rng.choices(["light", "dimmer.py"], [3, 1], k=self.amount)
+            ], None
+        if self.limit == "frequencies":
+            return [
+                {"driver": "light", "config": {"frequency-hz": 500 * (n + 1)}} for n in range(self.amount)
+            ], None
+        if self.limit in ("meters", "buttons"):
+            return [{"driver": "pulse-meter" if self.limit == "meters" else "button"}] * self.amount, None
+        if self.limit == "senders":
+            return [{"driver": "sensor.py", "hardware": {}}] * (self.amount - 1) + [
+                {"driver": "ds18b20"}
+            ], None
         if self.limit == "memory":
-            count, kib = rng.randint(3, 5) + 3 * (self.board == "devkit"), rng.randint(38, 52)
+            count, kib = rng.randint(3, 5) + 13 * (self.board == "devkit"), rng.randint(38, 52)
             each = (self.amount - kib - _OVERHEAD_KIB) / count - _OVERHEAD_KIB
             return [small | {"memory": f"{max(4, round(each))}Ki"}] * count, kib
-        return [small] * rng.randint(0, 5), None
+        others = [{"driver": name} for name in rng.sample(["light", "pulse-meter"], rng.randint(0, 2))]
+        return [small] * rng.randint(0, 3) + others, None
+
+
+def _wired(device, pins):
+    if "hardware" in device:
+        return device | {"hardware": {"rmt-tx": f"pin={next(pins)}"}}
+    return device | {"pins": {"pin": next(pins)}} if device["driver"] in _WITH_PIN else device
+
+
+def _with_node_ports(count):
+    labels = {"app": "probe"}
+    container = {"name": "probe", "ports": [{"name": "http", "containerPort": 7000}]}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
+    ports = [{"name": f"p{n}", "port": 80 + n, "targetPort": "http"} for n in range(count)]
+    specs = {
+        ("apps/v1", "Deployment"): {"selector": {"matchLabels": labels}, "template": template},
+        ("v1", "Service"): {"type": "NodePort", "selector": labels, "ports": ports},
+    }
+    return "\n---\n".join(
+        json.dumps({"apiVersion": version, "kind": kind, "metadata": {"name": "probe"}, "spec": spec})
+        for (version, kind), spec in specs.items()
+    )
 
 
 def generate(board, count, seed):
@@ -131,7 +211,7 @@ class Site:
         with redirect_stderr(printed):
             try:
                 self.run(lambda cluster: _deploy.run(cluster, wanted, Options(), quiet=True))
-                failure, log = self._probe(wanted.project)
+                failure, log = self._probe(case)
             except (CliError, ApiError) as error:
                 failure = f"{error} {printed.getvalue()}"
         self.remove(wanted.project)
@@ -144,12 +224,26 @@ class Site:
     def listed(self, plural):
         return json.loads(self.cluster.http("GET", f"/api/v1/namespaces/default/{plural}")[2])["items"]
 
-    def _probe(self, project):
-        (pod,) = self.listed(f"pods?labelSelector=app%3D{project}")
+    def _probe(self, case):
+        (pod,) = self.listed("pods?labelSelector=app")
         path = f"/api/v1/namespaces/default/pods/{pod['metadata']['name']}"
         body = self.cluster.http("GET", f"{path}/proxy/")[2]
+        failures = [] if body.strip() == b"[true]" else [body.decode()]
+        for route in case.routes * 3:  # the later requests find garbage in the heap
+            if (status := self.cluster.http("GET", f"{path}/proxy{route}")[0]) != 200:
+                failures.append(f"{route}: {status}")
+        failures += filter(None, map(self._error_of, self.listed("pods?labelSelector=kube32.io%2Fdevice")))
         log = self.cluster.http("GET", f"{path}/log")[2].decode()
-        return "" if body.strip() == b"[true]" else f"{body.decode()} {log}", log
+        return f"{' '.join(failures)} {log}" if failures else "", log
+
+    def _error_of(self, driver):
+        def report():
+            path = f"/api/v1/namespaces/default/pods/{driver['metadata']['name']}/proxy/"
+            body = self.cluster.http("GET", path)[2].decode()
+            return NO_READING not in body and body
+
+        body = self.cluster.until("the driver has a reading or an error", report)
+        return "" if '"ok":true' in body.replace(" ", "") else body
 
     def remove(self, project):
         async def remove(cluster):

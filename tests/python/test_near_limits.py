@@ -5,26 +5,44 @@ import os
 import re
 from contextlib import closing
 from dataclasses import replace
+from pathlib import Path
 from unittest import mock
 
 import pytest
+import wasmtime
 
 from kube32.cli import rollout
-from kube32.cli.projects import _board_fit
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _board_fit, _deploy, _folder
+from kube32.cli.projects.plan import Options
+from kube32.formats import _board_limits
+from kube32.formats._capacity import resources
+from kube32.formats._capacity.needs import in_flash
+from kube32.formats._capacity.offers import offers
+from kube32.python import runtime
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer
 from tests.e2e.support.devkit import Devkit, devkit_program
-from tests.python.near_limits import AIMS, Site, generate
+from tests.python.cluster import write
+from tests.python.near_limits import AIMS, Case, Outcome, Site, generate
 
 CASES = int(os.environ.get("KUBE32_LIMIT_CASES", "0"))
 SEED = int(os.environ.get("KUBE32_LIMIT_SEED", "1"))
 # These have no fixed limit: the same project fits or fails depending on the heap's fragmentation. The warning
 # starts at what a full board holds, and a new, empty one holds less than these multiples of that.
 FRAGMENTED = {("cardputer", "secret"): 2.5, ("cardputer", "scratch"): 2.5, ("cardputer", "variable"): 3.5}
+# A simulated board has no more of these than a real one.
+PERIPHERALS = ("dimmers", "frequencies", "meters", "senders")
+TICKS = '(memory 1) (func (export "k32_tick") (param i32) (result i32) (i32.const 0))'
 REFUSALS = {
     "pods": r"at most \d+ pods",
     "memory": r"lacks \d+ bytes",
-    "drivers": r"lacks \d+ bytes",
+    "drivers": r"lacks \d+ bytes|at most \d+ pods",
+    "dimmers": "PWM outputs are in use|EBUSY",
+    "frequencies": '"ok": ?false',
+    "meters": '"ok": ?false',
+    "senders": '"ok": ?false|RMT channels, and would need',
+    "ports": "NodePort",
     "message": "was not published",
     "burst": r"^\[false\]",
     "secret": 'secret ".*": ',
@@ -53,7 +71,9 @@ def sites(request, tmp_path_factory):
 
 def disagreement(case, simulated, firmware):
     outcome = simulated.trial(case)
-    if outcome.failure:
+    if outcome.failure and case.limit in PERIPHERALS:
+        outcome = replace(outcome, warnings=[*outcome.warnings, f"warning: {outcome.failure}"])
+    elif outcome.failure:
         return f"the simulated board must accept it: {outcome.failure}"
     planned = [line for line in outcome.warnings if "warning:" in line and "add --strict" not in line]
     if bool(found := _board_fit.check(simulated.read(case), case.board).problems) != bool(planned):
@@ -79,6 +99,80 @@ def test_memory_and_messages(sites):
     board, *both = sites
     cases = [case for case in generate(board, 8, SEED) if case.limit in ("memory", "message")]
     assert len(cases) == 4 and disagreements(cases, *both) == []
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("sites", ["devkit"], indirect=True)
+@pytest.mark.parametrize(
+    ("limit", "resource"),
+    [
+        ("pods", resources.PODS),
+        ("dimmers", resources.PWM_OUTPUTS),
+        ("frequencies", resources.PWM_TIMERS),
+        ("meters", resources.PULSE_COUNTERS),
+        ("senders", resources.RMT_CHANNELS),
+        ("ports", resources.NODE_PORTS),
+        ("topics", resources.TOPICS),
+    ],
+)
+def test_the_firmware_has_the_amount_of_the_model(sites, tmp_path, limit, resource):
+    board, simulated, firmware = sites
+    amount = offers(_board_limits.named(board, is_worker=False))[resource]
+    full, excess = Case(board, limit, amount, SEED), Case(board, limit, amount + 1, SEED)
+    assert _board_fit.check(simulated.read(full), board).problems == []
+    assert firmware.trial(full) == Outcome("", [])
+    assert re.search(REFUSALS[limit], firmware.trial(excess).failure)
+
+    folder = write(
+        tmp_path / "excess",
+        excess.files()[0] | {"test.yaml": "hardware: devkit\nstrict: true\nsteps: [sleep: 1ms]"},
+    )
+    of_model = rf"\b{amount}\b.* would need {amount + 1}|{amount + 1} topics"
+    of_deploy = REFUSALS[limit] if limit in ("ports", "topics") else of_model  # the API server refuses these
+    assert re.search(of_model, simulated.cluster.cli("check", folder, code=1))
+    assert re.search(of_model, simulated.cluster.cli("test", folder, code=1))
+    assert re.search(of_deploy, firmware.cluster.cli("deploy", folder, "--strict", code=1))
+    assert not firmware.listed("pods")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("sites", ["devkit"], indirect=True)
+def test_buttons_work_beyond_the_debounced_inputs(sites):
+    board, simulated, firmware = sites
+    amount = offers(_board_limits.named(board, is_worker=False))[resources.DEBOUNCED_INPUTS]
+    excess = Case(board, "buttons", amount + 1, SEED)
+    assert _board_fit.check(simulated.read(excess), board).problems == []
+    assert firmware.trial(excess) == Outcome("", [])
+
+
+@pytest.mark.nightly
+def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
+    folder = Path(write(tmp_path / "app", {"main.py": "import kube32\nkube32.route('/')(lambda request: 1)"}))
+    node = "/api/v1/nodes/control/proxy"
+    with closing(Devkit(tmp_path)) as devkit:
+        devkit.boot("--hardware", "devkit", "--psram", str(2 << 20), program=devkit_program())
+
+        def outcome(kib):
+            """The warnings, and the status of an update. The node checks its flash before the image."""
+            wanted, warnings = _folder.read(folder, "", PodFlags(memory=f"{kib}Ki")), []
+            options = Options(warn_of_limit=warnings.append)
+            Site(devkit, "control").run(lambda cluster: _deploy.run(cluster, wanted, options, quiet=True))
+            return warnings, devkit.http("PUT", f"{node}/firmware?sha256={'0' * 64}", b"no image")[0]
+
+        assert outcome(640) == ([], 400)
+        free = devkit.world.json("GET", f"{node}/capacity")["flashFreeBytes"]
+        offered = offers(_board_limits.named("devkit", is_worker=False))[resources.FLASH]
+        expected = offered - in_flash(len(runtime.runtime().data), "runtime").amount
+        assert free == pytest.approx(expected, rel=0.02)
+
+        padding = "x" * ((free - (700 << 10)) // 2)
+        for name in ("first", "second"):
+            devkit.world.push(
+                name, bytes(wasmtime.wat2wasm(f'(module (@custom "{name}" "{padding}") {TICKS})'))
+            )
+        assert outcome(640) == ([], 400)
+        (warning,), status = outcome(704)
+        assert status == 507 and "deployment/app (720Ki)" in warning
 
 
 @pytest.mark.nightly
