@@ -78,12 +78,7 @@ def test_a_template_passes_on_a_cardputer(tmp_path, template):
 def test_an_example_passes_on_a_devkit(tmp_path, name):
     devkit_program()
     assert all(len(file.read_text().splitlines()) < 60 for file in (EXAMPLES / name).glob("*.py"))
-    # A board's control plane has no mocks.
-    passes(
-        shutil.copytree(EXAMPLES / name, tmp_path / name),
-        "--board" if name == "notifier" else "--control-plane",
-        "devkit",
-    )
+    passes(shutil.copytree(EXAMPLES / name, tmp_path / name), "--control-plane", "devkit")
 
 
 def test_a_driver_with_scripted_parts_and_a_rule(tmp_path):

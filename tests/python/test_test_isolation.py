@@ -1,6 +1,7 @@
 """A project's test has its own secrets, calls real hosts only knowingly, and can run other projects beside it."""
 
 import os
+import shutil
 import subprocess
 
 import pytest
@@ -9,7 +10,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import _outside, plan
 from kube32.cli.testing.subject import subject_of
-from tests.conftest import BIN, node_program
+from tests.conftest import BIN, ROOT, node_program
 from tests.e2e.support.egress_mock import GUARDED, OPEN, serving
 from tests.patience import PATIENCE_S
 from tests.support.checking import findings, write
@@ -132,11 +133,21 @@ def test_a_boards_control_plane_calls_no_unmocked_host(tmp_path):
 {apiVersion: v1, kind: ConfigMap, metadata: {name: kube32-egress, namespace: kube-system}, data: {allow: %s/32}}
 """
     with serving(OPEN) as server:
-        for choice, seen in (("fail", []), ("call", ["/a"])):
-            test = f"secrets: {{URL: '{server.url}/a'}}\nunmocked: {choice}\nsteps: [request: /]"
+        for choice, verdict, seen in (("fail", "FAILED", []), ("call", "ok    ", ["/a"])):
+            test = f"secrets: {{URL: '{server.url}/a', TOKEN: t}}\nunmocked: {choice}\nsteps: [request: /]"
             files = {"main.py": CALLER, "pod.yaml": manifest % OPEN, "test.yaml": test}
             done = run(write(tmp_path / choice, files), "--control-plane=devkit")
-            assert "firmware   ok     test.yaml:3" in done.stdout and server.seen == seen
+            assert f"firmware   {verdict} test.yaml:3" in done.stdout and server.seen == seen
+
+
+@pytest.mark.nightly
+def test_mocks_work_on_a_boards_control_plane(tmp_path):
+    """The example's test changes a mock, and checks the headers and the body that it has received."""
+    shutil.copytree(ROOT / "examples/python/notifier", folder := tmp_path / "notifier")
+    with (folder / "test.yaml").open("a") as test:
+        test.write("  - power-cut\n  - pin: {4: low}\n  - wait: {log: 'sent: Water'}\n")
+    done = run(folder, "--control-plane=devkit")
+    assert done.returncode == 0 and "firmware   ok     test.yaml:12 wait mock" in done.stdout
 
 
 @pytest.mark.parametrize(

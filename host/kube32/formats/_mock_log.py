@@ -1,12 +1,16 @@
-"""The requests that mocks have received: nodes append them to a file beside the mocks, and the test reads it."""
+"""A test's mocks and the requests that they have received, in files that the test shares with its nodes."""
 
+import base64
 from dataclasses import dataclass
+from http import HTTPStatus
 from pathlib import Path
+from typing import Any
 from urllib.parse import urlsplit
 
 import orjson
 
 from kube32.formats.service_call import ServiceCall
+from kube32.system.files import read_shared
 
 _SUFFIX = ".calls"
 _UNMOCKED_SUFFIX = ".unmocked"
@@ -30,6 +34,32 @@ def url_matches(pattern: str, url: str) -> bool:
     return has_origin and (wanted.path or "/") == (given.path or "/") and wanted.query in ("", given.query)
 
 
+def _mocks_in(mocks_file: Path) -> list[dict[str, Any]]:
+    try:
+        return list(orjson.loads(read_shared(mocks_file)))
+    except FileNotFoundError:
+        return []
+
+
+def admit(mocks_file: Path, host: str) -> HTTPStatus:
+    """OK if a host has a mock. Otherwise it records the host, and is FORBIDDEN, or NOT_FOUND for a real call."""
+    if any(urlsplit(mock["url"]).hostname == host for mock in _mocks_in(mocks_file)):
+        return HTTPStatus.OK
+    with mocks_file.with_suffix(_UNMOCKED_SUFFIX).open("ab", buffering=0) as file:
+        file.write(host.encode() + b"\n")  # the rest of a real call may hold credentials
+    is_forbidden = mocks_file.with_suffix(_FORBIDDEN_SUFFIX).exists()
+    return HTTPStatus.FORBIDDEN if is_forbidden else HTTPStatus.NOT_FOUND
+
+
+def respond(mocks_file: Path, call: ServiceCall) -> tuple[int, bytes]:
+    """Records a call of a mocked host. Returns the status and the body of the newest mock that matches, or 404."""
+    append(mocks_file, call)
+    for mock in reversed(_mocks_in(mocks_file)):
+        if url_matches(mock["url"], call.url) and mock["method"] in ("", call.method):
+            return mock["status"], base64.b64decode(mock["body"])
+    return int(HTTPStatus.NOT_FOUND), b""
+
+
 def append(mocks_file: Path, call: ServiceCall) -> None:
     """Uses a single write, because several nodes share the file."""
     headers = {name.lower(): value for name, value in call.headers}
@@ -51,12 +81,6 @@ def _rows(file: Path) -> list[bytes]:
         return []
 
 
-def append_unmocked(mocks_file: Path, host: str) -> None:
-    """Records only the host, because the rest of a real call may hold credentials."""
-    with mocks_file.with_suffix(_UNMOCKED_SUFFIX).open("ab", buffering=0) as file:
-        file.write(host.encode() + b"\n")
-
-
 def unmocked_hosts(mocks_file: Path) -> list[str]:
     """The hosts without a mock that pods have called or tried to call, each once."""
     return list(dict.fromkeys(row.decode() for row in _rows(mocks_file.with_suffix(_UNMOCKED_SUFFIX))))
@@ -65,8 +89,3 @@ def unmocked_hosts(mocks_file: Path) -> list[str]:
 def forbid_unmocked(mocks_file: Path) -> None:
     """Makes the nodes refuse every call of a host without a mock."""
     mocks_file.with_suffix(_FORBIDDEN_SUFFIX).touch()
-
-
-def is_unmocked_forbidden(mocks_file: Path) -> bool:
-    """Whether `forbid_unmocked` has been called."""
-    return mocks_file.with_suffix(_FORBIDDEN_SUFFIX).exists()

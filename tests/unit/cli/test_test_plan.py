@@ -142,7 +142,6 @@ def test_the_clock_is_set_in_the_zone_of_the_rules(tmp_path, written, utc):
         ("click: lwan", "unknown Device; the project has lawn, "),
         ("click: lawn", "click needs a GPIO number, or a Device with the driver button"),
         ("migrate", "this step needs a project with source code"),
-        ("mock: {url: http://a.example}", "a board's control plane has no mocks"),
     ],
 )
 def test_a_step_that_cannot_apply_is_refused_before_a_cluster_starts(tmp_path, step, cause):

@@ -15,6 +15,7 @@
 #include "kube32/wasm/grants.hpp"
 
 #include <arpa/inet.h>
+#include <cstdlib>
 #include <sys/socket.h>
 
 namespace kube32::api::egress {
@@ -130,8 +131,14 @@ class Outbound {
         if (call_.cluster.gateway->calls > most_calls) {
             co_return abi::K32_ERR_BUSY;
         }
-        const auto address = co_await net::resolve(call_.cluster.loop, url_.host);
-        const int32_t refusal = address ? prepare(*address) : abi::K32_ERR_NOENT;
+        int32_t refusal = 0;
+#ifdef __linux__
+        refusal = co_await ask_for_mock();
+#endif
+        if (refusal == 0 && !is_mocked_) {
+            const auto address = co_await net::resolve(call_.cluster.loop, url_.host);
+            refusal = address ? prepare(*address) : abi::K32_ERR_NOENT;
+        }
         if (refusal != 0) {
             co_return refusal;
         }
@@ -162,6 +169,39 @@ class Outbound {
     }
 
   private:
+#ifdef __linux__
+    // Under `kube32-cli test`, its server takes the place of the mocked hosts: see
+    // cli/testing/_mock_server.py.
+    async::Task<int32_t> ask_for_mock() {
+        const char *port = std::getenv("KUBE32_MOCKS_PORT");
+        if (port == nullptr) {
+            co_return 0;
+        }
+        net::Place mocks;
+        mocks.host = "127.0.0.1";
+        mocks.port = uint16_t(parse_integer(port).value_or(0));
+        mocks.is_outside = true;
+        net::Client client(call_.cluster.loop, mocks);
+        const std::string path = "/" + url_.host;
+        net::Client::Request question;
+        question.target = path;
+        const auto verdict = co_await client.ask(question);
+        if (!verdict) {
+            co_return abi::K32_ERR_HOSTUNREACH;
+        }
+        if (verdict->head.status == 404) {
+            co_return 0;
+        }
+        if (verdict->head.status != 200) {
+            cause_ = "the test has no mock for this host";
+            co_return abi::K32_ERR_PERM;
+        }
+        is_mocked_ = true;
+        place_ = mocks;
+        co_return 0;
+    }
+#endif
+
     // The address that is checked is the one that is connected to.
     int32_t prepare(uint32_t address) {
         char dotted[16] = "";
@@ -209,7 +249,7 @@ class Outbound {
             headers_.push_back({"Content-Length", "0"});
         }
         return {.method = head_.method,
-                .target = url_.target,
+                .target = is_mocked_ ? std::string_view(head_.target) : std::string_view(url_.target),
                 .headers = headers_,
                 .body = body,
                 .host = url_.authority};
@@ -236,6 +276,7 @@ class Outbound {
     net::Place place_;
     std::vector<net::Header> headers_;
     std::string cause_;
+    bool is_mocked_ = false;
 };
 
 async::Task<Answer> handle(Call &call) {

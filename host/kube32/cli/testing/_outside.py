@@ -4,12 +4,10 @@ from collections.abc import Iterator, Sequence
 from urllib.parse import urlsplit
 
 from kube32.cli import _destinations
-from kube32.cli.errors import CliError
 from kube32.cli.projects import _secrets
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.testing import world
 from kube32.cli.testing.plan import FAIL, FILE, Plan
-from kube32.formats.objects import Obj
 
 _REMEDY = f'mock it in setup, or add "unmocked: fail" or "unmocked: call" to {FILE}'
 
@@ -38,15 +36,7 @@ def verdict(plan: Plan, host: str) -> tuple[list[str], list[str]]:
     return [], [] if plan.unmocked else [f"a pod called the real host {host}: {_REMEDY}"]
 
 
-def policies(projects: Sequence[Wanted]) -> list[Obj]:
-    """NetworkPolicies that deny calls to outside hosts, for a control plane that has no mocks. Raises CliError."""
-    if not any(map(_destinations.may_call, projects)):
-        return []
-    if any(obj["kind"] == "NetworkPolicy" for wanted in projects for obj in wanted.objects):
-        raise CliError(
-            "a board's control plane cannot enforce \"unmocked: fail\" beside the project's own NetworkPolicy; "
-            "use --board instead"
-        )
-    spec = {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{"to": [{"namespaceSelector": {}}]}]}
-    namespaces = sorted({wanted.namespace or "default" for wanted in projects})
-    return [{"metadata": {"name": "kube32-test", "namespace": each}, "spec": spec} for each in namespaces]
+def needs_mocks(plan: Plan, projects: Sequence[Wanted]) -> bool:
+    """Whether the test would call a real host against its own words, on a node that knows nothing of mocks."""
+    has_mock = plan.first(lambda action: isinstance(action, world.Mock)) is not None
+    return has_mock or (plan.unmocked == FAIL and any(map(_destinations.may_call, projects)))

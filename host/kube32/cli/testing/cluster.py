@@ -20,6 +20,7 @@ import orjson
 
 from kube32.cli.cluster import Target
 from kube32.cli.errors import CliError
+from kube32.cli.testing import _mock_server
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.http import HttpTransport
 from kube32.conformance.runner import uninterrupted
@@ -54,6 +55,7 @@ class TemporaryCluster:
         self._names = [NAME]
         self._offset_s = 0.0
         self._mocks: list[Mock] = []
+        self._mock_server: asyncio.Server | None = None
 
     async def __aenter__(self) -> Self:
         self._folder = Path(tempfile.mkdtemp(prefix="kube32-test-"))
@@ -79,6 +81,8 @@ class TemporaryCluster:
     async def __aexit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
+        if self._mock_server:
+            self._mock_server.close()
         await uninterrupted(self._janitor.communicate(b"\n"))
 
     async def start(self) -> None:
@@ -118,6 +122,17 @@ class TemporaryCluster:
     def mock_calls(self) -> list[_mock_log.Call]:
         """The requests that mocked hosts have received, in order."""
         return _mock_log.read(self._mocks_file)
+
+    async def serve_mocks(self) -> None:
+        """For a control plane that is a board's firmware. Call it before `start`."""
+        self._mock_server = await _mock_server.start(self._mocks_file)
+        self._environment[_mock_server.VARIABLE] = str(self._mock_server.sockets[0].getsockname()[1])
+
+    def uses_mock_server(self) -> bool:
+        """Whether the running control plane is a firmware that asks the server of `serve_mocks`."""
+        return _mock_server.is_supported_by(
+            orjson.loads((self._folder / NAME / "ready.json").read_bytes())["pid"]
+        )
 
     def forbid_unmocked(self) -> None:
         """Has the nodes refuse calls of outside hosts that have no mock."""

@@ -18,14 +18,13 @@ from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.cli.testing.plan import FAIL, FILE, START, STOP, Disruption, Input, Plan, Wait, read
 from kube32.cli.testing.steps import Observation, Steps
 from kube32.cli.testing.subject import Subject, _neighbor_nodes, subject_of
-from kube32.cli.testing.world import Mock
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
 from kube32.contract.hardware import PARTS
 from kube32.formats import _board_limits
 from kube32.formats.boards import BoardError
-from kube32.formats.objects import Obj, name_of
+from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")
 _FAILURES = (CliError, ApiError, TransportError, TimeoutError)
@@ -40,7 +39,7 @@ class _Side:
     options: list[str]
     node: str
     worker_options: list[str] = field(default_factory=list)
-    policies: list[Obj] = field(default_factory=list)
+    needs_mock_server: bool = False
 
 
 @dataclass(slots=True)
@@ -71,12 +70,15 @@ class Run:
             _Side("simulator", [], WORKER, pins) if is_worker else _Side("simulator", [*second, *pins], NAME)
         ]
         if is_alone:
-            if mock := self.plan.first(lambda action: isinstance(action, Mock)):
-                raise CliError(f"{mock.title}: a board's control plane has no mocks; use --board instead")
-            policies = _outside.policies(subject._projects) if self.plan.unmocked == FAIL else []
+            needs_mocks = _outside.needs_mocks(self.plan, subject._projects)
             second *= self.plan.first(lambda action: action == Disruption("migrate")) is not None
             sides.append(
-                _Side("firmware", ["--control-plane", board, "--chip-heap", *second], NAME, policies=policies)
+                _Side(
+                    "firmware",
+                    ["--control-plane", board, "--chip-heap", *second],
+                    NAME,
+                    needs_mock_server=needs_mocks,
+                )
             )
         elif board:
             sides.append(_Side("firmware", ["--board", board], ""))
@@ -95,7 +97,13 @@ class Run:
         async with TemporaryCluster(*side.options) as nodes:
             if self.plan.unmocked == FAIL:
                 nodes.forbid_unmocked()
+            if side.needs_mock_server:
+                await nodes.serve_mocks()
             await nodes.start()
+            if side.needs_mock_server and not nodes.uses_mock_server():
+                raise CliError(
+                    "this k32node is too old for mocks on a control plane; update it, or use --board"
+                )
             await connected(nodes.target, lambda cluster: self._in(cluster, nodes, side))
 
     async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
@@ -109,8 +117,6 @@ class Run:
         for name, neighbor in zip(boards, self.plan.neighbors, strict=True):
             pins = ["--hardware", neighbor.hardware] if neighbor.hardware else []
             await nodes.add_worker(cluster.server, (await invite(cluster, name))["token"], *pins, name=name)
-        for policy in side.policies:
-            await _create_with_namespace(cluster, policy)
         subject = subject_of(self.folder, node, self.lines, strict=self.plan.strict, plan=self.plan)
         steps = Steps(
             replace(cluster, namespace=subject.namespace),
@@ -271,13 +277,6 @@ def _check_python_memory(subject: Subject, hardware: str, folder: Path) -> None:
             f"for pods; lower the limits, or name a larger board as hardware in {FILE}",
             1,
         )
-
-
-async def _create_with_namespace(cluster: Cluster, policy: Obj) -> None:
-    namespace = policy["metadata"]["namespace"]
-    if await cluster.client.find("Namespace", namespace) is None:
-        await cluster.client.create("Namespace", {"metadata": {"name": namespace}})
-    await cluster.client.create("NetworkPolicy", policy, namespace)
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:
