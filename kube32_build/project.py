@@ -40,6 +40,7 @@ PLATFORMIO_BOARDS = {"esp32s3": "esp32-s3-devkitc-1", "esp32": "esp32dev"}
 # Components of ESP-IDF that the sources include headers of.
 COMPONENTS = (
     "app_update",
+    "bootloader_support",
     "esp_app_format",
     "esp_event",
     "esp_hw_support",

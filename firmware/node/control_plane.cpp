@@ -182,7 +182,7 @@ struct ControlPlane::Serving {
 };
 
 // What the own node needs from its start. The API server follows when there is an address, because the
-// certificates name it, and a chip's random numbers need its radio.
+// certificates name it.
 struct ControlPlane::Life {
     async::Task<Error> open(Options &options) {
         serving.reset();

@@ -12,6 +12,7 @@
 #include "hardware.hpp"
 #include "heap.hpp"
 #include "network.hpp"
+#include "random.hpp"
 #include "reset.hpp"
 #include "settings.hpp"
 #include "storage.hpp"
@@ -247,6 +248,7 @@ void run() {
     add_unused_cache_to_heap();
     release_pins();
     open_console();
+    seed_random();
     tell_heap("start");
     open_settings();
     static Chip chip;

@@ -1,10 +1,9 @@
-// Clocks and random numbers of the chip.
+// Clocks of the chip.
 #include "kube32/generated/limits.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/pod_clock.hpp"
 #include "kube32/platform/system.hpp"
 
-#include <esp_random.h>
 #include <esp_timer.h>
 #include <freertos/FreeRTOS.h>
 #include <freertos/task.h>
@@ -31,10 +30,6 @@ uint64_t unix_us() {
 
 uint64_t pod_unix_ms() {
     return unix_us() / 1000;
-}
-
-void random(MutableBytes into) {
-    esp_fill_random(into.data(), into.size());
 }
 
 uint64_t processor_ns() {

@@ -95,10 +95,10 @@ def compile_with(folders, *arguments):
     return subprocess.run(command, capture_output=True, text=True, check=False)
 
 
-def model(name, tested, folders, tmp_path):
+def model(name, tested, folders, tmp_path, libraries=()):
     """Builds a program of the folder `platform`, which defines only those functions of ESP-IDF that it calls."""
     source, program = Path(__file__).parent / "platform" / f"{name}.cpp", tmp_path / name
-    sources = [source, *(LAYER / one for one in tested)]
+    sources = [source, *(LAYER / one for one in tested), *libraries]
     done = compile_with(folders, *sources, "-static", "-Wl,--unresolved-symbols=ignore-all", "-o", program)
     assert done.returncode == 0, done.stderr
     return lambda *arguments: subprocess.check_output([program, *map(str, arguments)], text=True).splitlines()
@@ -157,6 +157,15 @@ def test_the_psram_probe_is_safe_and_its_techniques_can_be_disabled(folders, tmp
         usual,
     ]
     assert boots("watchdog psram safe") == ["80 MHz, disabled=rtc-buffers"]
+
+
+def test_keys_depend_on_true_entropy_while_the_radio_is_off(folders, tmp_path):
+    boot = model("random", ["random.cpp"], folders, tmp_path, ["-lmbedcrypto"])
+    adc, *keys = boot("a")
+    assert adc == "the ADC is free"
+    assert len({*keys, *boot("b")[1:]}) == 4
+    with pytest.raises(subprocess.CalledProcessError, match="SIGABRT"):
+        boot()
 
 
 def test_the_first_panic_of_a_boot_is_kept_for_the_next(folders, tmp_path):

@@ -101,6 +101,10 @@ bool esp_ptr_external_ram(const void *pointer);
 // --- esp_random.h
 void esp_fill_random(void *into, size_t size);
 
+// --- bootloader_random.h
+void bootloader_random_enable();
+void bootloader_random_disable();
+
 // --- esp_timer.h
 int64_t esp_timer_get_time();
 using esp_timer_handle_t = struct esp_timer *;
