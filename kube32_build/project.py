@@ -15,7 +15,7 @@ from kube32 import __version__, caches
 from kube32.contract import paths
 from kube32.formats.components import all_components, is_selected
 from kube32.formats.disk import write_atomic
-from kube32_build import _folders, firmware, partitions, tcp
+from kube32_build import _folders, _link_order, firmware, partitions, tcp
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 from kube32_build.templating import environment
@@ -33,6 +33,7 @@ TEMPLATES = (
     "main/CMakeLists.txt",
     "main/main.cpp",
     "components/kube32/CMakeLists.txt",
+    "components/kube32/order.lf",
 )
 # What the firmware's sources are in: compiled, or only included.
 FOLDERS = ("include", "src", "node", "platform/common", "platform/mbedtls", "platform/esp32s3")
@@ -155,11 +156,14 @@ def _facts(board: Board) -> dict[str, object]:
     selected = {name: all_components()[name] for name in board.components}
     components = {*COMPONENTS, *COMPONENTS_OF_NETWORK[board.network], *COMPONENTS_OF_CHIP[board.chip]}
     components.update(*(component.esp_idf for component in selected.values()))
+    platform_sources = [source for source in _compiled(board) if source.startswith("platform/")]
     return {
         "board": board,
         "version": __version__,
         "sources": [source for source in _compiled(board) if source.startswith(COMPILED_ALONE)],
         "unity_files": _unity_files(board),
+        "wasm_unity_file": _link_order.unity_file("src/wasm/interpreter.cpp"),
+        "ordered_objects": _link_order.objects([*_unity_files(board), *platform_sources]),
         "components": sorted(components),
         "wrapped": _wrapped(board),
         "is_emulated_s3": _is_emulated_s3(board),
@@ -257,7 +261,7 @@ def _unity_files(board: Board) -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
     for source in _compiled(board):
         if not source.startswith(COMPILED_ALONE):
-            found.setdefault(f"unity/{'-'.join(source.split('/')[:-1])}.cpp", []).append(source)
+            found.setdefault(_link_order.unity_file(source), []).append(source)
     return found
 
 

@@ -383,3 +383,22 @@ def test_only_emulated_s3_images_have_the_workarounds_for_qemu(name):
         assert (text in component) == is_needed
     for unit in ("SHA", "AES"):
         assert _options(name).get(f"CONFIG_MBEDTLS_HARDWARE_{unit}") == ("n" if is_needed else None)
+
+
+def test_shared_code_is_linked_between_the_control_plane_and_the_node(monkeypatch):
+    monkeypatch.setattr(project.firmware, "render", lambda board: {})
+    files = project.files(boards.board("devkit"), with_sources=False)
+    ordered = re.findall(r"(\S+) \(default\)", files["components/kube32/order.lf"].decode())
+    units = {Path(name).stem for name in files if "/unity/" in name}
+    assert units <= set(ordered) and ordered == sorted(set(ordered))
+    folders = [re.sub(r"^\w-", "", name) for name in ordered]
+    expected = ["src-controllers", "src-api", "src-base", "tasks", "src-net", "src-kubelet", "src-wasm"]
+    assert [name for name in folders if name in expected] == expected
+
+
+def test_the_translator_is_compiled_for_the_same_cache_as_the_interpreter(monkeypatch):
+    monkeypatch.setattr(project.firmware, "render", lambda board: {})
+    files = project.files(boards.board("cardputer"), with_sources=False)
+    cmake = files["components/kube32/CMakeLists.txt"].decode()
+    unit = re.search(r"SOURCE (\S+) src/wasm/interpreter.cpp .* KUBE32_SMALL_CACHE", cmake)[1]
+    assert b"src/wasm/translat" in files[f"components/kube32/{unit}"]
