@@ -91,11 +91,13 @@ function questionFor({ asksFirst, control, label, unit, isOutputOn }, wanted) {
 }
 
 // Cancel has the focus, and the second half of a double tap cannot confirm.
+// The dialog has no form, because WebKit would refuse to submit it under the page's Content-Security-Policy.
 function isConfirmed(question) {
-  const confirm = el("button", { value: "yes", class: "main", disabled: true }, "Confirm");
+  const onclick = ({ target }) => dialog.close(target.value);
+  const confirm = el("button", { value: "yes", class: "main", disabled: true, onclick }, "Confirm");
   setTimeout(() => (confirm.disabled = false), DOUBLE_TAP_MS);
-  const dialog = el("dialog", { "aria-label": question }, el("form", { method: "dialog" }, el("h2", {}, question),
-    el("footer", {}, el("button", { value: "" }, "Cancel"), confirm)));
+  const dialog = el("dialog", { "aria-label": question }, el("h2", {}, question),
+    el("footer", {}, el("button", { value: "", onclick }, "Cancel"), confirm));
   document.body.append(dialog);
   dialog.showModal();
   return new Promise((resolve) => dialog.addEventListener("close", () => {
