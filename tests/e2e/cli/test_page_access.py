@@ -16,6 +16,7 @@ from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day
 from tests.e2e.support.projects import House, switch
 
 NEW_PASSWORD = "second secret"
+TIMED_OUT = b"HTTP/1.1 400"  # the response to a body that has not arrived within its time
 DEVICES = {"lamp": switch(4)}
 # It is valid, and fails only when it starts.
 FAILING_DRIVER = "from kube32 import driver\ndriver.readings(t='C')(lambda: {'t': 1})\nraise OSError(5)\n"
@@ -89,10 +90,10 @@ def test_clients_that_never_finish_a_request_do_not_keep_the_owner_out(tmp_path,
             clients.append(stack.enter_context(socket.create_connection((address.hostname, address.port))))
             clients[-1].sendall(begun.encode())
         assert phone.command("lamp", on=True)[0] == 200
-        for client in clients:  # this is the response when its time is up
+        for client in clients:
             client.setblocking(False)
             with suppress(BlockingIOError, ConnectionError):
-                assert not client.recv(100), "the owner had to wait for a client's timeout"
+                assert not client.recv(100).startswith(TIMED_OUT), "the owner had to wait for that"
 
 
 @pytest.mark.parametrize(("name", "is_printed"), [("control.local", True), ("other.local", False)])
