@@ -4,7 +4,8 @@ import json
 from pathlib import Path
 
 from kube32.formats import disk
-from kube32.sdk import _imports, _schemas, python_stubs
+from kube32.formats._user_files import file_at
+from kube32.sdk import _schemas, python_stubs
 from kube32.sdk.errors import SdkError
 
 _SETTINGS, _PYRIGHT = ".vscode/settings.json", "pyrightconfig.json"
@@ -37,12 +38,12 @@ def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
     The user's settings are never replaced, and stubs from elsewhere only with `force`.
     """
     wanted, warnings, foreign = files(has_python=has_python), [], []
-    if "pyright]" in _imports.text_of(folder / "pyproject.toml"):  # the other file would hide these options
+    if "pyright]" in file_at(folder / "pyproject.toml").text:  # the other file would hide these options
         wanted.pop(_PYRIGHT, None)
     try:
         for path, text in wanted.items():
             file = folder / path
-            is_setting, present = path in (_SETTINGS, _PYRIGHT), _imports.text_of(file)
+            is_setting, present = path in (_SETTINGS, _PYRIGHT), file_at(file).text
             is_replaceable = not is_setting and (force or python_stubs._MARK in present)
             if is_replaceable or not file.exists():
                 file.parent.mkdir(parents=True, exist_ok=True)

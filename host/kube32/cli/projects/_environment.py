@@ -18,8 +18,8 @@ def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
     objects = {(obj["kind"], name_of(obj)): obj for obj in stored}
     read = {each.name for _, program in wanted.python_programs for each in program.variable_reads}
     unread = sorted((wanted.secrets or {}).keys() - read)
-    has_file = wanted.secrets or wanted.has_unusable_secrets
-    remedy = f"add it to {_secrets.FILE}" if has_file else f"create {_secrets.FILE} with it"
+    has_file = wanted.secrets or wanted.has_unusable_secrets or wanted.secrets_file != _secrets.FILE
+    remedy = f"add it to {wanted.secrets_file}" if has_file else f"create {_secrets.FILE} with it"
     for manifest, program in wanted.python_programs:
         obj = objects.get((manifest["kind"], name_of(manifest)))
         if not (obj and program.variable_reads) or (given := _variables_of(obj, objects)) is None:
@@ -30,7 +30,7 @@ def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
                 continue
             problem = f"{each.place}: nothing sets the variable {each.name!r}"
             if close := difflib.get_close_matches(each.name.upper(), unread, 1, 0.8):
-                yield f"{problem}; did you mean {close[0]!r} of {_secrets.FILE}?"
+                yield f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?"
             elif not each.is_optional:
                 yield f"{problem}, so its value is None; {remedy}, or give the call a default"
 

@@ -85,7 +85,7 @@ def read(
     if secrets is None:
         _add_secrets(wanted, source / _secrets.FILE)
     else:
-        wanted.secrets = secrets or None
+        wanted.secrets, wanted.secrets_file = secrets or None, "the secrets of test.yaml"
     with _findings.tolerated():
         if wanted.has_private_page and secrets is None:
             _page_settings.check_password(wanted.secrets or {}, source / _secrets.FILE)

@@ -13,9 +13,9 @@ from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract.data import load
 from kube32.formats import yaml_io
+from kube32.formats._user_files import file_at
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
-from kube32.sdk import _imports
 
 _FIELD = "page"
 _SERIES = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
@@ -47,7 +47,7 @@ class PageSettings:
 
 def read(file: Path) -> PageSettings | None:
     """None if the project has no page. Raises CliError."""
-    given = _imports.top_level(file) if _FIELD in _imports.text_of(file) else {}
+    given = file_at(file).fields
     if _FIELD not in given:
         return None
     try:

@@ -17,10 +17,10 @@ from kube32.cli.projects.plan import Plan
 from kube32.contract import NAMES
 from kube32.formats import _findings
 from kube32.formats._projects import owners_of
+from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj, controller_of, name_of, spec_of
 from kube32.formats.text_files import TextError
 from kube32.rules import reader
-from kube32.sdk import _imports
 
 _COMMENT_OR_NAME = re.compile(r"(?<!\S)#.*|\bname:[^,\n]*")
 
@@ -166,7 +166,7 @@ def _device_names(wanted: Wanted) -> set[str]:
     names = {name_of(entry.device) for entry in wanted.entries}
     with suppress(TextError), _findings.on_trial():  # the compiler of the rules reports it
         if wanted.rules:
-            names.update(reader._own_devices(_imports.top_level(wanted.rules)))
+            names.update(reader._own_devices(file_at(wanted.rules).fields))
     return names
 
 

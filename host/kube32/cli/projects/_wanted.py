@@ -55,6 +55,8 @@ class Wanted:
     closed_ports: dict[str, int] = field(default_factory=dict)
     """The NodePorts that a test has removed from each Service, as of "service/NAME". A board still needs them."""
     layout: Layout = field(default_factory=Layout)
+    secrets_file: str = "secrets.yaml"
+    """The file that gives the `secrets`."""
     rules_text: str = field(init=False)
 
     def __post_init__(self) -> None:
