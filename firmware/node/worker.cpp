@@ -1,6 +1,7 @@
 // From the join to the last pod.
 #include "worker.hpp"
 
+#include "heap_recovery.hpp"
 #include "join.hpp"
 #include "last_crash.hpp"
 #include "role.hpp"
@@ -337,6 +338,8 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
 }
 
 async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &machine, Commands &commands) {
+    async::Tasks recovery(loop);
+    recovery.spawn(recover_from_heap_shortage(loop, machine, commands));
     uint32_t retry_s = first_retry_s;
     std::string told;
     while (!is_over(machine, commands)) {

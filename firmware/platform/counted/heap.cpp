@@ -8,6 +8,8 @@
 #include "region.hpp"
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -226,6 +228,42 @@ void *reallocate(void *memory, size_t bytes) {
     return moved;
 }
 
+// A chip without PSRAM lets mbedTLS take its large blocks from the pod pool (net/tls_buffers.hpp). This
+// machine's mbedTLS accepts no allocator, and nothing else in a node asks `calloc` for such blocks.
+constinit std::array<std::atomic<void *>, 8> tls_blocks{};
+
+bool is_tls_block([[maybe_unused]] size_t bytes) {
+#ifdef KUBE32_WIFI_MODEL
+    return board::external_heap_bytes == 0 && begun && off_board == 0 && bytes >= 1024 &&
+           bytes < off_board_from;
+#else
+    return false;
+#endif
+}
+
+void *take_tls_block(size_t bytes) {
+    void *block = memory::take_briefly(bytes);
+    for (std::atomic<void *> &slot : tls_blocks) {
+        if (void *unused = nullptr; slot.compare_exchange_strong(unused, block)) {
+            return block;
+        }
+    }
+    memory::give_back(block);
+    return allocate(bytes, 1);
+}
+
+// False if it is no such block.
+bool give_back_tls_block(void *block) {
+    for (std::atomic<void *> &slot : tls_blocks) {
+        if (slot == block) {
+            slot = nullptr;
+            memory::give_back(block);
+            return true;
+        }
+    }
+    return false;
+}
+
 } // namespace
 
 Use use() {
@@ -327,7 +365,7 @@ void *malloc(size_t bytes) {
 }
 
 void free(void *memory) {
-    if (memory != nullptr) {
+    if (memory != nullptr && !give_back_tls_block(memory)) {
         release(memory);
     }
 }
@@ -337,7 +375,7 @@ void *calloc(size_t count, size_t bytes) {
         errno = ENOMEM;
         return nullptr;
     }
-    void *memory = allocate(count * bytes, 1);
+    void *memory = is_tls_block(count * bytes) ? take_tls_block(count * bytes) : allocate(count * bytes, 1);
     return memory == nullptr ? nullptr : std::memset(memory, 0, count * bytes);
 }
 

@@ -448,6 +448,30 @@ void *ScratchAllocator::resize(void *block, size_t old_bytes, size_t bytes) {
     return moved;
 }
 
+void *TableAllocator::resize(void *block, size_t old_bytes, size_t bytes) {
+    using memory::pool;
+    constexpr size_t small_bytes = 1024;
+    const bool is_in_pool = pool.contains(block);
+    void *moved = std::realloc(is_in_pool ? nullptr : block, bytes);
+    if (moved != nullptr && !is_in_pool) {
+        return moved;
+    }
+    // A heap that is short, and not only fragmented, must not be relieved at the cost of the pods.
+    const bool may_use_pool = pool.begin != nullptr && bytes > small_bytes &&
+                              bytes <= limits::pod_pool_slack_bytes &&
+                              memory::has_free(memory::Work::queues, bytes);
+    const bool is_pool_fixed = memory::pod_pool_floor_bytes() == 0; // a table would keep it from shrinking
+    if (moved == nullptr && may_use_pool && is_pool_fixed) {
+        const Guard guard(*pool.mutex);
+        moved = pool.take_high(bytes, true);
+    }
+    if (moved != nullptr && block != nullptr) {
+        std::memcpy(moved, block, std::min(old_bytes, bytes));
+        release(block);
+    }
+    return moved;
+}
+
 void ScratchAllocator::release(void *block) {
     memory::give_back(block);
 }

@@ -50,6 +50,11 @@ uint64_t Container::promised_bytes() const {
     return memory::admits_pod(bytes, memory::pod_pool_bytes(), 0) ? memory::charge_of(bytes) : 0;
 }
 
+bool Container::is_owed_memory() const {
+    const uint64_t bytes = promised_bytes();
+    return precedence() >= Precedence::has_run && bytes != 0 && bytes <= memory::pod_pool_free_bytes();
+}
+
 Obstacle Container::memory_obstacle(const wasm::Module &module, std::optional<uint64_t> limit) {
     const auto lacks = [](uint64_t free, uint64_t needed) {
         return Obstacle{Obstacle::Kind::memory, words(text::statuses::no_memory, free, needed), false, {}};

@@ -11,6 +11,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/shortage.hpp"
 #include "kube32/formats/k32s_reader.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/board.hpp"
@@ -103,6 +104,7 @@ async::Task<std::optional<Exit>> Container::start_until_running() {
             co_return exit;
         }
         if (run_) {
+            memory::note_success(memory::Need::pod);
             if (pod_.is_stopping()) { // since the start began
                 run_->stop();
             }
@@ -117,6 +119,9 @@ async::Task<std::optional<Exit>> Container::start_until_running() {
             pause_ms = retry_first_ms;
         } else if (record_.waiting == text::reasons::no_memory.text) {
             pause_ms = std::exchange(memory_retry_ms, std::min(2 * memory_retry_ms, pause_ms));
+            if (is_owed_memory()) {
+                memory::note_shortage(memory::Need::pod, node_.loop.now_ms());
+            }
         }
         co_await async::within(node_.loop, pause_ms, until(nudged_));
     }

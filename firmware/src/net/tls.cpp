@@ -8,6 +8,7 @@
 
 #include "kube32/async/signal.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/shortage.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -15,6 +16,8 @@
 #include "kube32/net/tls_support.hpp"
 #include "kube32/platform/heap.hpp"
 
+#include <mbedtls/asn1.h>
+#include <mbedtls/ecp.h>
 #include <mbedtls/error.h>
 #include <mbedtls/oid.h>
 #include <mbedtls/pk.h>
@@ -43,6 +46,15 @@ constexpr uint64_t greeting_late_ms = 2000;
 constexpr uint32_t heap_wait_ms = 1000;
 constexpr uint32_t heap_poll_ms = 20;
 constexpr size_t gcm_expansion_bytes = 24; // of a record: nonce and tag
+
+// An error of mbedTLS is the sum of a high-level and a low-level code.
+bool is_out_of_memory(int code) {
+    const int low = -(-code & 0x7F);
+    const int high = code - low;
+    return low == MBEDTLS_ERR_MPI_ALLOC_FAILED || low == MBEDTLS_ERR_ASN1_ALLOC_FAILED ||
+           high == MBEDTLS_ERR_SSL_ALLOC_FAILED || high == MBEDTLS_ERR_X509_ALLOC_FAILED ||
+           high == MBEDTLS_ERR_ECP_ALLOC_FAILED || high == MBEDTLS_ERR_PK_ALLOC_FAILED;
+}
 
 static_assert(RecordReader::oversized == MBEDTLS_ERR_SSL_INVALID_RECORD);
 static_assert(limits::tls_record_bytes == 2048, "see MBEDTLS_SSL_MAX_FRAG_LEN_2048");
@@ -295,6 +307,9 @@ class Tls::Session final : public Stream {
             code = context_->step_result;
             if (code == 0) {
                 remember_peer();
+                if (!state.is_server) {
+                    memory::note_success(memory::Need::connection);
+                }
                 if (pass && (state.is_server ? peer_name() == names::user_apiserver : state.verifies_peer)) {
                     state.gate->trust(socket_, state.is_server);
                 }
@@ -313,6 +328,9 @@ class Tls::Session final : public Stream {
                     }
                 }
             }
+        }
+        if (!state.is_server && is_out_of_memory(code)) {
+            memory::note_shortage(memory::Need::connection, loop_.now_ms());
         }
         co_return tls_error("handshake", code);
     }

@@ -229,7 +229,7 @@ std::vector<Frame> Instance::frames(Trap trap, size_t most) const {
     if (execution_ == nullptr || !holds_stack()) {
         return found;
     }
-    const Array<const Unit *> &starts = module_->functions;
+    const auto &starts = module_->functions;
     const CallRecord *record = execution_->records;
     // An instruction that called somebody has passed by; a loop that ran too long is at its beginning.
     const bool is_there = trap == Trap::deadline || (execution_->is_at_fault && trap != Trap::stack);

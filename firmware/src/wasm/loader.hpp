@@ -37,7 +37,7 @@ class Loader {
     bool fail(std::string_view what);
     bool refuse(Error error);
     bool out_of_memory();
-    template <class T> bool keep(Array<T> &array, const T &value) {
+    template <class T, class Allocator> bool keep(Array<T, Allocator> &array, const T &value) {
         return array.push(value) || out_of_memory();
     }
 

@@ -11,7 +11,7 @@ namespace kube32::wasm {
 // The slots from the stack's start to the end of the innermost frame.
 size_t Instance::used_slots() const {
     const Execution &x = *execution_;
-    const Array<const Unit *> &starts = module_->functions;
+    const auto &starts = module_->functions;
     const Unit *pc = x.pc - 1;
     const bool is_in_code = !starts.empty() && !std::less<>()(pc, starts[0]) &&
                             std::less<>()(pc, starts[0] + module_->code_units);

@@ -65,6 +65,46 @@ TEST_CASE("a node that starts again listens before the control plane has sent a 
     world.loop.run(test());
 }
 
+TEST_CASE("a request for a pod of a node that starts waits there, and asks the API server only if the pod "
+          "has left") {
+    World world;
+    size_t forwarded = 0;
+    world.server.says = [&forwarded](std::string_view, std::string_view target) {
+        forwarded += target.find("/proxy") != std::string_view::npos;
+        return kubelet::testing::ApiServer::Answer();
+    };
+    const uint16_t port = free_port(world.loop);
+    LoneNode here(world);
+    REQUIRE(!here.services.take_routes(
+        R"({"ingresses":[],"services":[{"namespace":"b","name":"s","ports":[{"port":80,"nodePort":)" +
+        std::to_string(port) + R"(,"endpoints":[{"pod":"a","node":"node"}]}]}]})"));
+    PodPtr pod;
+    const auto start_later = [&]() -> async::Task<void> {
+        while (here.services.forwarder().waiting() == 0 && forwarded == 0) {
+            co_await world.loop.sleep(1);
+        }
+        pod = here.start(world.pod("counter"));
+    };
+    const auto test = [&]() -> async::Task<void> {
+        async::Tasks tasks(world.loop);
+        tasks.spawn(start_later());
+        Answer answer = co_await ask(world.loop, port, "/", "Accept", "*/*");
+        CHECK(answer.status == 200);
+        CHECK(forwarded == 0);
+
+        here.registry.drop(pod);
+        here.registry.has_resumed = true;
+        answer = co_await ask(world.loop, port, "/", "Accept", "*/*");
+        CHECK(answer.status == 503);
+        CHECK(forwarded == 0);
+
+        here.registry.is_listed = true;
+        answer = co_await ask(world.loop, port, "/", "Accept", "*/*");
+        CHECK(forwarded == 1);
+    };
+    world.loop.run(test());
+}
+
 TEST_CASE("the pod port is for pods by name, and not for web pages from elsewhere") {
     World world;
     LoneNode here(world);

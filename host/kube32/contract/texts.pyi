@@ -599,6 +599,10 @@ class Links:
         """there is no link at the reduced transmit power: saving the pods and restarting with full power"""
     def object_too_large(self, *, kib: object) -> str:
         """the Pod object ({kib} KiB) does not fit in the node's free memory; shorten its annotations or its environment"""
+    def heap_restart(self) -> str:
+        """the heap is too fragmented to finish starting: saving the pods and restarting"""
+    def heap_too_small(self) -> str:
+        """the heap is still too short after restarting: remove a pod or a Device from this node"""
 
 class Migration:
     def bind_deleting(self, *, pod: object) -> str:

@@ -4,50 +4,23 @@ The cluster runs in a network namespace, whose loopback device has the board's M
 """
 
 import os
-import random
 import signal
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
 
 import pytest
-from kube32_build.tcp import SMALL_MTU
 
 from kube32.contract import text
-from tests import warm
-from tests.conftest import SimCluster
-from tests.e2e.support.cardputer import cardputer, provision
+from tests.e2e.support.bad_link import cluster_on_a_small_link, losing
+from tests.e2e.support.cardputer import provision
 from tests.e2e.support.full_board import WIRING, FullBoard, has_never_been_short
 from tests.e2e.support.large_modules import large
-from tests.kairon.network.namespaces import ip, namespace
 
 CUTS = int(os.environ.get("KUBE32_FULL_DEPLOYS", "8")) // 8
-CARD_BYTES = 8192
-
-
-@contextmanager
-def losing(percent):
-    """Drops an irregular but fixed set of each hundred segments."""
-    lost = ", ".join(str(number) for number in random.Random(1).sample(range(100), percent))
-    rule = f"meta l4proto tcp numgen inc mod 100 {{ {lost} }} drop"
-    subprocess.run(
-        ["nft", f"table ip loss {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}"],
-        check=True,
-    )
-    try:
-        yield
-    finally:
-        subprocess.run(["nft", "delete table ip loss"], check=True)
 
 
 @pytest.fixture
 def board(tmp_path, monkeypatch, control_plane_kind):
-    cardputer()
-    monkeypatch.setattr(warm, "MAINS", {})  # its server is outside the namespace
-    monkeypatch.setenv("KUBE32_CARD_HEAP_BYTES", str(CARD_BYTES))
-    with namespace(), closing(SimCluster(tmp_path, control_plane_kind=control_plane_kind)) as cluster:
-        ip(f"link set lo mtu {SMALL_MTU} gso_max_segs 1")
-        ip("route change local 127.0.0.1 dev lo table local proto kernel scope host rto_min 600ms")  # as lwIP
+    with cluster_on_a_small_link(tmp_path, monkeypatch, control_plane_kind) as cluster:
         cluster.control_plane()
         found = FullBoard(cluster)
         provision(cluster, found.name)

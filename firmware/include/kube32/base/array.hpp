@@ -23,6 +23,12 @@ struct ScratchAllocator {
     static void release(void *block);
 };
 
+// For a module's tables. A large block that finds no gap in a fragmented heap takes one in the pod pool.
+struct TableAllocator {
+    static void *resize(void *block, size_t old_bytes, size_t bytes);
+    static void release(void *block) { ScratchAllocator::release(block); }
+};
+
 template <class T, class Allocator = HeapAllocator> class Array {
     static_assert(std::is_trivially_copyable_v<T>);
 
@@ -87,10 +93,10 @@ template <class T, class Allocator = HeapAllocator> class Array {
 
     // Gives back what is not used; keeps more when the heap does not help.
     void shrink()
-        requires std::is_same_v<Allocator, HeapAllocator>
+        requires(!std::is_same_v<Allocator, ScratchAllocator>)
     {
         if (size_ < capacity_ && size_ > 0) {
-            void *shrunk = std::realloc(static_cast<void *>(data_), size_ * sizeof(T));
+            void *shrunk = Allocator::resize(data_, capacity_ * sizeof(T), size_ * sizeof(T));
             if (shrunk != nullptr) {
                 data_ = static_cast<T *>(shrunk);
                 capacity_ = size_;

@@ -162,11 +162,11 @@ class Module {
     uint64_t code_bytes = 0; // of the code section, as WebAssembly
     Array<FuncType> types;
     Array<uint8_t> type_codes;
-    Array<uint16_t> imports;        // the numbers that Imports gave
-    Array<Missing> missing;         // those that it has no function for
-    Array<uint32_t> function_types; // imports first; each the same_as of its type
+    Array<uint16_t> imports;                        // the numbers that Imports gave
+    Array<Missing> missing;                         // those that it has no function for
+    Array<uint32_t, TableAllocator> function_types; // imports first; each the same_as of its type
     // Where each function that the module defines begins. Before place_code they are byte offsets.
-    Array<const Unit *> functions;
+    Array<const Unit *, TableAllocator> functions;
     size_t code_units = 0;
     Array<Unit> own_code; // unless a CodeSink took it
     Array<Global> globals;
@@ -176,7 +176,7 @@ class Module {
     Array<char> names;
     Array<Export> exports;
     Array<Segment> element_segments;
-    Array<uint32_t> elements;
+    Array<uint32_t, TableAllocator> elements;
     Array<Segment> data_segments;
     Array<uint8_t> data; // of the data segments, unless they lie in `mapped`
     Bytes mapped;        // the module as it came, if it stays there

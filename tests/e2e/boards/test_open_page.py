@@ -1,0 +1,135 @@
+"""Power cuts of a full Cardputer that runs a Python program and a page.
+
+KUBE32_POWER_CUTS=200 runs that many cuts with the page open.
+"""
+
+import json
+import os
+import random
+import signal
+import string
+import threading
+import time
+from contextlib import contextmanager, nullcontext, suppress
+
+import pytest
+
+from kube32.contract import text
+from kube32.formats.objects import is_true
+from tests.e2e.support.bad_link import cluster_on_a_small_link, losing
+from tests.e2e.support.cardputer import provision
+from tests.e2e.support.desk import CORE
+from tests.e2e.support.full_board import FullBoard, has_never_been_short
+from tests.e2e.support.page import Phone
+from tests.e2e.support.projects import House
+
+CUTS = int(os.environ.get("KUBE32_POWER_CUTS", "2"))
+REFRESH_S = 2
+FLAGS = 14
+OVERSIZED_CARD_BYTES = 30_000  # leaves no heap for the tables of the Python runtime
+DEVICES = {
+    "button": {"driver": "button", "pins": {"pin": 0}},
+    "chip": {"driver": "chip-temp"},
+    "air": {"driver": "bme688"},
+    "damp": {"driver": "sht4x"},
+    "lux": {"driver": "bh1750"},
+    "away": {"driver": "flag"},
+}
+PROGRAM = """
+from kube32 import keyboard, route, screen
+
+@keyboard.on_key
+def show(key):
+    screen.text(4, 4, key)
+
+route("/")(lambda request: [len(HELP)])
+HELP = %r
+"""
+
+
+def deploy_full_project(house):
+    """Six Devices, a Python program and a page. Returns what deploy prints."""
+    folder = house.write("full", json.dumps({"node": "card", "page": "public", "devices": DEVICES}))
+    rng = random.Random(1)
+    lines = tuple("".join(rng.choices(string.ascii_letters, k=60)) for _ in range(50))
+    (house.cluster.folder / "projects/full/main.py").write_text(PROGRAM % (lines,))
+    return house.cluster.cli("deploy", folder, "--memory", "50Ki")
+
+
+@contextmanager
+def left_open(phone):
+    is_closed = threading.Event()
+
+    def refresh():
+        while not is_closed.wait(REFRESH_S):
+            with suppress(OSError):
+                phone.ask("state")
+
+    thread = threading.Thread(target=refresh, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_closed.set()
+        thread.join()
+
+
+def has_returned(house, phone):
+    """The pods respond themselves, because their statuses may still be those from before the cut."""
+    house.wait("/api/v1/nodes/card", lambda node: is_true(node, "Ready"))
+    house.cluster.until(
+        "the page has all reports", lambda: phone.ask("state")[1].count(b'"ok":true') == len(DEVICES)
+    )
+    house.cluster.until(
+        "the program responds", lambda: house.cluster.http("GET", f"{CORE}/services/full/proxy/")[0] == 200
+    )
+    house.wait(f"{CORE}/pods", lambda pods: all(is_true(pod, "Ready") for pod in pods["items"]))
+    for name in DEVICES:
+        house.has_health(name, "Healthy")
+
+
+@pytest.mark.nightly
+@pytest.mark.xfail(
+    "KUBE32_POWER_CUTS" not in os.environ,
+    reason="this board does not yet keep 8 KiB of heap during a boot",
+    run=False,
+)
+def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
+    with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
+        cluster.control_plane("control", "--hardware", "devkit")
+        house, board = House(cluster), FullBoard(cluster)
+        provision(cluster, board.name)
+        board.boot()
+        flags = {f"flag-{number}": {"driver": "flag"} for number in range(FLAGS)}
+        cluster.cli("deploy", house.write("other", json.dumps({"node": "control", "devices": flags})))
+        phone = Phone(deploy_full_project(house)).wait(cluster)
+        assert not board.fits(8)
+        monkeypatch.setenv("KUBE32_CPU_SLOWDOWN", "20")
+        with left_open(phone):
+            for cut in range(CUTS):
+                board.process.stop(signal.SIGKILL)
+                began = time.monotonic()
+                with losing(10) if cut % 2 else nullcontext():
+                    board.boot()
+                    has_returned(house, phone)
+                print(f"cut {cut}: {time.monotonic() - began:.0f} s", board.heap(), flush=True)
+                has_never_been_short(board)
+
+
+@pytest.mark.nightly
+def test_a_board_whose_boot_lacks_heap_restarts_itself(tmp_path, monkeypatch):
+    with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
+        cluster.control_plane()
+        house, board = House(cluster), FullBoard(cluster)
+        provision(cluster, board.name)
+        board.boot()
+        phone = Phone(deploy_full_project(house)).wait(cluster)
+        board.process.stop(signal.SIGKILL)
+        with monkeypatch.context() as patch:
+            patch.setenv("KUBE32_CARD_HEAP_BYTES", str(OVERSIZED_CARD_BYTES))
+            board.boot()
+            cluster.until("it restarts", lambda: text.links.heap_restart() in board.process.log)
+        board.process.stop(signal.SIGKILL)
+        board.boot()
+        has_returned(house, phone)
+        assert not (board.process.folder / "settings/heap-restarts").exists()
