@@ -62,13 +62,13 @@ def test_a_driver_serves_all_its_readings(tmp_path, source, fields, most_kib):
 
 
 def test_check_reports_a_lowered_limit_that_cannot_hold_the_readings(tmp_path):
-    problems = _board_fit.check(project(tmp_path, APPLIANCE, 3), "devkit").problems
-    assert len(problems) == 3
+    problems = _board_fit.check(project(tmp_path, APPLIANCE, 9), "devkit").problems
+    assert len(problems) == 9
     assert problems[0].startswith("device/part0 gets 64Ki of memory, but its readings need about 128Ki")
 
 
 @pytest.mark.parametrize(
-    ("registers", "count", "fields"), [(45, 1, {}), (1, 3, {}), (45, 3, {"memory": "64Ki"})]
+    ("registers", "count", "fields"), [(45, 1, {}), (1, 9, {}), (45, 9, {"memory": "64Ki"})]
 )
 def test_check_accepts_a_sufficient_limit_and_one_that_the_user_chose(tmp_path, registers, count, fields):
     assert _board_fit.check(project(tmp_path, appliance(registers), count, **fields), "devkit").problems == []
