@@ -7,6 +7,7 @@ import re
 import secrets
 from collections.abc import Collection, Iterator
 from pathlib import Path
+from typing import Any
 
 import yaml
 
@@ -57,7 +58,7 @@ def read(file: Path) -> dict[str, str] | None:
     return values_of(pairs, text, file)
 
 
-def values_of(pairs: list[tuple[yaml.Node, yaml.Node]], text: str, file: Path) -> dict[str, str]:
+def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, str]:
     """The entries of a mapping in the `text` of a file. Raises CliError."""
     values: dict[str, str] = {}
     for key, value in pairs:
