@@ -100,6 +100,14 @@ Failure check_memory(size_t bytes) {
     return memory::has_room(memory::Work::keeps, bytes) ? Failure() : out_of_memory();
 }
 
+bool has_memory_for_clients() {
+    constexpr size_t record_bytes = 17 * 1024; // the largest TLS record
+    constexpr size_t connection_bytes = 8192;
+    TrialAllocation trial;
+    return trial.take(1, record_bytes) &&
+           trial.take(size_t(limits::cluster_client_heap_bytes) / connection_bytes, connection_bytes);
+}
+
 Failure check_working_memory(std::string_view body, const Value &stored, size_t trees) {
     constexpr size_t member_bytes = sizeof(Member) + 12; // with the allocator's header and a short key
     constexpr size_t defaults_per_container = 8;

@@ -14,4 +14,8 @@ Failure check_capacity(Call &call, const Value &object, const Value &current, si
 // Drops the oldest Events until they are within their limits.
 void trim_events(Cluster &cluster);
 
+// Whether the heap has the blocks for all watches and for a TLS record. The gaps that old objects leave
+// count as free memory, but many are too small for these.
+bool has_memory_for_clients();
+
 } // namespace kube32::api

@@ -80,7 +80,14 @@ Failure check_heap_margin(const Call &call, const Value &object, const Value &cu
     if (platform::heap_free_bytes() < with_reserve) {
         cluster.store.forget_history();
     }
-    if (!may_be_refused || memory::has_free(memory::Work::grows, wanted)) {
+    if (!may_be_refused) {
+        return {};
+    }
+    if (is_borrowed && !has_memory_for_clients()) {
+        cluster.store.forget_history();
+        memory::yield_to_heap(size_t(limits::cluster_client_heap_bytes));
+    }
+    if (memory::has_free(memory::Work::grows, wanted) && (!is_borrowed || has_memory_for_clients())) {
         return {};
     }
     const size_t held_bytes = memory::pod_pool_bytes() - memory::pod_pool_free_bytes();

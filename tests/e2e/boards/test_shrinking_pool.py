@@ -114,7 +114,7 @@ def test_full_pods_and_a_full_store_leave_the_control_plane_working(board):
         assert board.world.checkpoint(name)["status"]["phase"] == "Saved"
     stored, refusal = board.fill_store(2000)
     assert "pods of its own node hold 1000 KiB" in refusal and "default/pod" in refusal
-    assert len(stored) > 50
+    assert len(stored) > 20
 
     with ExitStack() as stack:
         watches = [
