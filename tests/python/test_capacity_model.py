@@ -169,3 +169,9 @@ def test_the_pod_of_a_daemon_set_is_counted(tmp_path):
 def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
     done = run("check", write(tmp_path / "app", listed(*[{"driver": "flag"}] * 65, page="public")))
     assert done.exit_code == 1 and "a page shows at most 64 Devices" in done.stdout
+
+
+@pytest.mark.parametrize(("board", "is_noted"), [("devkit", True), ("cardputer", False)])
+def test_https_calls_from_a_control_plane_board_get_a_note_about_its_certificate(tmp_path, board, is_noted):
+    found = verdict(tmp_path, {"main.py": "import requests\nrequests.get('https://example.com/')"}, board)
+    assert (found.problems, any("root certificate" in line for line in found.table)) == ([], is_noted)

@@ -21,6 +21,7 @@ from kube32.controllers.load import Load
 from kube32.controllers.scheduling import choose
 from kube32.formats import _board_limits
 from kube32.formats._capacity import fit, needs, resources
+from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
 from kube32.formats.footprint import reserved_bytes
 from kube32.formats.legacy import runs_legacy_abi
@@ -59,6 +60,7 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
 
         _python_memory.lower_for_board(plan, wanted, site())
     lowered = site()
+    plan.warnings += certificate_notes(wanted, [lowered])
     verdict = judge(plan, wanted, [lowered])
     return Verdict([*_missing_hardware(lowered), *verdict.problems], verdict.table + plan.warnings)
 
@@ -96,6 +98,17 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
         on_old_nodes = {start.title for site in sites if site.is_old for start in site.pods}
         problems += _sizing.problems(_sizing.pods_of(wanted), on_old_nodes)
     return Verdict(list(dict.fromkeys(filter(None, problems))), table)
+
+
+def certificate_notes(wanted: Wanted, sites: list[Site]) -> list[str]:
+    """For a board that is simulated or only checked. A real control plane is asked for its certificates."""
+    boards = [site.board for site in sites if site.board and site.board.is_control_plane]
+    if not (wanted.uses_https and boards):
+        return []
+    command = "kubectl -n kube-system create configmap kube32-egress --from-file=ca.crt=root.pem"
+    return [
+        Note(f"HTTPS calls fail on {boards[0].title} until it has the server's root certificate: {command}")
+    ]
 
 
 def _settled(site: Site, *, has_lower_limits: bool) -> set[resources.Resource]:

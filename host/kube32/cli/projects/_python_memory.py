@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Iterator
 from kube32.cli import _delivery
 from kube32.cli.cluster import Cluster
 from kube32.cli.memory import quantity
-from kube32.cli.projects import _board_fit, _objects, _output_settings, _sites, capacity
+from kube32.cli.projects import _objects, _output_settings, _sites, capacity
 from kube32.cli.projects._sites import Site
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Plan
@@ -59,11 +59,8 @@ def output_warnings(pod: PythonPod) -> Iterator[str]:
         yield from _output_settings.start_notes(pod.obj, pod.program.declared_outputs)
 
 
-async def fit(cluster: Cluster, plan: Plan, wanted: Wanted, *, is_strict: bool) -> AsyncIterator[list[Obj]]:
-    """Lowers default limits where that makes a node's pods fit. The caller previews the yielded manifests again.
-
-    With `is_strict`, a simulated board also gets the limits of the real one.
-    """
+async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[list[Obj]]:
+    """Lowers default limits where that makes a node's pods fit. The caller previews the yielded manifests again."""
     by_node: dict[str, list[PythonPod]] = {}
     for pod in _sizing.pods_of(wanted):
         if pod.lowest < pod.limit:
@@ -76,9 +73,6 @@ async def fit(cluster: Cluster, plan: Plan, wanted: Wanted, *, is_strict: bool) 
             lacking, title = await _missing_memory(cluster, plan, node)
             sizes = _sizing.lowered(pods, lacking)
         yield _resize(plan, wanted, sizes, f", so that it fits {title}")
-    for site in await _board_fit.sites_of(cluster, plan, wanted) if is_strict else ():
-        if site.board:
-            yield lower_for_board(plan, wanted, site)
 
 
 def lower_for_board(plan: Plan, wanted: Wanted, site: Site) -> list[Obj]:

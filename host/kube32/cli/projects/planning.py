@@ -92,8 +92,11 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
     await _preview_again(cluster, plan, _default_pins.grant(plan, wanted))
     if wanted.python_programs:
-        async for resized in _python_memory.fit(cluster, plan, wanted, is_strict=options.strict):
+        async for resized in _python_memory.fit(cluster, plan, wanted):
             await _preview_again(cluster, plan, resized)
+        for site in await _board_fit.sites_of(cluster, plan, wanted) if options.strict else ():
+            if site.board:  # a simulated board gets the limits of the real one
+                await _preview_again(cluster, plan, _python_memory.lower_for_board(plan, wanted, site))
     try:
         await capacity.check(cluster, plan)
     except CliError as error:
@@ -110,7 +113,9 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
 
 
 async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
-    verdict = _board_fit.judge(plan, wanted, await _board_fit.sites_of(cluster, plan, wanted))
+    sites = await _board_fit.sites_of(cluster, plan, wanted)
+    plan.warnings += _board_fit.certificate_notes(wanted, sites)
+    verdict = _board_fit.judge(plan, wanted, sites)
     problems, plan.capacity = verdict.problems, verdict.table
     if problems and options.strict:
         raise CliError("\n".join(problems), 1)
