@@ -41,7 +41,8 @@ def test_files_survive_an_update_and_a_rollback(tmp_path, control_plane_kind):
 
         assert cluster.processes["control"].stop() == 0
         cluster.start("control", *options, keeps=True)
-        assert run(("rename", "top", "logs/c"), ("rename", "logs/c", "top"), ("tree",)) == [None, None, stored]
+        *results, found = run(("rename", "top", "logs/c"), ("rename", "logs/c", "top"), ("tree",))
+        assert (results, found) == ([None, None], stored)
         cluster.cli("deploy", folder)
         assert run(("tree",)) == [stored]
         *results, changed = run(("rename", "logs/a", "new/a"), ("rename", "new", "newer"), ("tree",))

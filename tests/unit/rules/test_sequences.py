@@ -8,10 +8,9 @@ from click.testing import CliRunner
 from tests.unit.rules import rig as rigs
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 from tests.unit.rules.site import Site
-from tests.unit.rules.test_releases import RELEASES
 
 from kube32.cli.command import app
-from kube32.contract import ABI, NAMES
+from kube32.contract import ABI, NAMES, paths
 from kube32.formats import yaml_io
 from kube32.rules import RulesError
 
@@ -248,7 +247,7 @@ def test_an_off_that_a_sequence_undoes_is_reported(sequence, actions, advice):
     "rule", ["when: door.open, then: stop cycle", "while: cycle.running, then: relay on"]
 )
 def test_a_released_module_refuses_the_new_words(monkeypatch, rule):
-    pod = yaml_io.load_all((RELEASES / "cc1eeec1-rules.yaml").read_text())[-1]
+    pod = yaml_io.load_all((paths.ROOT / "tests/e2e/durability/releases/cc1eeec1-rules.yaml").read_text())[-1]
     released = base64.b64decode(pod["metadata"]["annotations"][NAMES.ann_wasm_base64])
     monkeypatch.setattr(rigs, "_module", lambda: wasmtime.Module(rigs.ENGINE, released))
     rig = Rig(rules(CYCLE, FOLLOWER))

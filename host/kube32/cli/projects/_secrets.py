@@ -69,7 +69,12 @@ def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, 
             raise CliError(f"{place}: this name is already defined")
         is_text = isinstance(value, yaml.ScalarNode) and value.tag.startswith(PREFIX)
         has_mark = text.startswith(("&", "!"), value.start_mark.index)  # YAML would drop the first word
-        if has_mark or not is_text or not (value.value or value.style) or "\0" in value.value:
+        if (
+            has_mark
+            or not is_text
+            or not (value.value or getattr(value, "style", None))
+            or "\0" in value.value
+        ):
             raise CliError(f"{place}: the value must be text; put it in single quotes")
         values[key.value] = value.value
     return values
