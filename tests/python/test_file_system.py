@@ -97,6 +97,16 @@ def test_a_listing_is_complete_and_takes_constant_memory(start, tmp_path, settin
     assert start(main, settings).run(60000).log == ["2500"]
 
 
+def test_a_year_of_daily_files_can_be_listed_again_and_again_in_the_default_memory(start, tmp_path):
+    store(tmp_path, {f"reading-{day:05}.csv": "" for day in range(366)})
+    main = """
+        import kube32
+        kube32.route("/")(lambda request: [len(os.listdir()), os.listdir()[-1]])
+    """
+    app = start(main)
+    assert [app.json("GET /") for _ in range(20)] == [[366, "reading-00365.csv"]] * 20
+
+
 def test_a_file_that_was_read_and_never_closed_blocks_nothing(start):
     main = """
         for name in "abcd":

@@ -56,7 +56,7 @@ def _entries(path: str) -> object:
 
 
 def listdir(path: str = "") -> list[str]:
-    return sorted([name.rstrip("/") for name in _entries(path)])
+    return _volume.listed(_entries, path)
 
 
 def ilistdir(path: str = "") -> object:

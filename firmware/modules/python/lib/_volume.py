@@ -9,8 +9,23 @@ def names(place: str, after: str = "") -> object:
     """Yields those in a folder, in order. The name of a folder ends with a slash."""
     piece = bytearray(320)
     while count := _k32.fs_list_after(place, after, piece):
-        for after in str(piece[: count - 1], "utf-8").split("\0"):
+        for after in str(memoryview(piece)[: count - 1], "utf-8").split("\0"):
             yield after
+
+
+def listed(entries: object, path: str) -> list[str]:
+    """The sorted names that `entries(path)` yields."""
+    try:
+        found = [name.rstrip("/") for name in entries(path)]
+    except MemoryError:  # a growing list finds no gap between its own names, so it is allocated first
+        found = [""] * sum(1 for _ in entries(path))
+        count = 0
+        for name in entries(path):
+            found[count : count + 1] = [name.rstrip("/")]
+            count += 1
+        del found[count:]
+    found.sort()
+    return found
 
 
 def stat(place: str) -> tuple[int, ...]:

@@ -12,7 +12,7 @@ sep = "/"
 def listdir(path: str = "") -> list[str]:
     import _volume
 
-    return sorted([name.rstrip("/") for name in _volume.names(path)])
+    return _volume.listed(_volume.names, path)
 
 
 def remove(path: str) -> None:
