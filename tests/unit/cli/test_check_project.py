@@ -85,6 +85,12 @@ def test_deploy_lists_the_same_errors(tmp_path):
     ]
 
 
+def test_a_mistake_in_the_rules_is_listed_once_beside_a_layout(tmp_path):
+    devices = "devices: {fan: {driver: switch, pins: {pin: 4}}}\nlayout: {fan: {label: Fan}}"
+    rules = "rules:\n- {while: fan.speed > 3, then: fan on}  # error: no reading"
+    assert_marked(tmp_path, {"devices.yaml": devices, "rules.yaml": rules})
+
+
 def test_a_syntax_error_does_not_hide_the_other_files(tmp_path):
     devices = "devices:\n  fan: {driver: switch}\n\tair: {driver: aht20}  # error: found a tab"
     rules = "rules:\n- while: air.temperature_c > 3\n  for: x  # error: not a duration\n  then: fan on"

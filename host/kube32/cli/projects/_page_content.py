@@ -222,7 +222,8 @@ def check_names(wanted: Wanted) -> None:
     if not (has_history or wanted.layout.settings):
         return
     try:
-        rule_objects = wanted.rule_objects()
+        with _findings.on_trial():
+            rule_objects = wanted.rule_objects()
     except CliError:
         return
     wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects))
