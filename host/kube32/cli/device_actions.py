@@ -69,6 +69,8 @@ def hold_warning(name: str, report: Obj) -> str:
     """What the response to a manual command says about a hold, or ""."""
     if (rule := report.get("held_by")) is None:
         return ""
+    if name.endswith(".all"):  # the report is that of one output
+        return f"{_rule(rule)} holds an output of {name.removesuffix('.all')}, and takes it back if it stays active"
     return (
         f"{_rule(rule)} holds {name}, and takes it back in a moment; give that rule an 'override', such as 1h"
     )
