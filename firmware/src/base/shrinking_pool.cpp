@@ -100,7 +100,11 @@ bool yield_to_heap(size_t bytes) {
     if (thread == nullptr || thread != current_thread()) {
         return false;
     }
-    const size_t most = cuttable_bytes(false);
+    size_t most = cuttable_bytes(false);
+    if (demand.recent_bytes !=
+        SIZE_MAX) { // the work would also have failed beside the pod that has just left
+        most = std::min(most, spare_beside(demand.recent_bytes));
+    }
     if (bytes > most) {
         return false;
     }
