@@ -2,17 +2,17 @@
 
 import random
 from datetime import datetime
-from zoneinfo import ZoneInfo
 
 import pytest
 
 from kube32.cli.errors import CliError
 from kube32.cli.projects._program import use_default_objects
 from kube32.cli.rules_log import _zone
+from kube32.rules._zone_database import newest_zone
 from kube32.rules.zones import _hex_table_of
 from tests.python.project_rig import App, project
 
-DENVER = ZoneInfo("America/Denver")
+DENVER = newest_zone("America/Denver")
 MAIN = "import kube32, time\nprint(time.strftime('%H:%M'), time.localtime()[3], time.gmtime()[3])"
 RULES = {"rules.yaml": f"timezone: {DENVER}\nflags: [away]"}
 DISPLAY = "devices: {oled: {driver: ssd1306, config: {line1: '{time}'}}}"
@@ -20,7 +20,7 @@ DISPLAY = "devices: {oled: {driver: ssd1306, config: {line1: '{time}'}}}"
 
 @pytest.mark.parametrize("name", ["America/Denver", "Africa/Casablanca", "Australia/Lord_Howe", "Asia/Tokyo"])
 def test_python_agrees_with_zoneinfo(tmp_path, name):
-    zone = ZoneInfo(name)
+    zone = newest_zone(name)
     seconds = [1805014799, 1805014800, *random.Random(1).sample(range(1704067200, 2840000000), 60)]
     moments = [datetime.fromtimestamp(each, zone).timetuple()[:8] for each in seconds]
     edges = [(2027, *day, hour, 30, 0) for day in ((3, 14), (11, 7), (4, 4), (10, 3)) for hour in range(4)]

@@ -42,6 +42,10 @@ PROGRAM = """
     def fail(request):
         raise ValueError("at night")
 """
+CALL = """
+    import requests
+    kube32.route("/call")(lambda request: requests.get(kube32.env("TOKEN")).text)
+"""
 DRIVER = "from kube32 import driver, env\ndriver.readings(n='')(lambda: {'n': len(env('TOKEN', ''))})"
 RULES = "numbers: {level: {max: 9}}\nrules: [{while: level > 5, then: fan on}]"
 
@@ -211,7 +215,11 @@ def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
         said = cli("deploy", folder, "-o", "json", code=None)
         assert "hunter2" not in said + json.dumps([house.items(DEVICES), house.items(f"{CORE}/pods")])
         assert ask(house.cluster, "vault")[1] == token and house.readings("part") == {"n": len(token)}
-    assert ("create configmap kube32-egress" in said) == (house.cluster.control_plane_kind == "firmware")
+    assert "kube32-egress" not in said  # its code makes no calls
+    write(tmp_path / "vault", {"main.py": PROGRAM % 1 + CALL})
+    said = cli("deploy", folder, code=None)
+    assert "create configmap kube32-egress" in said
+    assert ("HTTPS calls will fail" in said) == (house.cluster.control_plane_kind == "firmware")
     assert "would" not in cli("deploy", folder, "--plan")
     (tmp_path / "vault/secrets.yaml").unlink()
     said = cli("deploy", folder, code=None)
@@ -315,7 +323,7 @@ def test_files_that_cannot_move_are_named_and_recoverable(own_cluster, tmp_path)
     move("control")
     assert ask(own_cluster, "notes") == ["x"]
     said = move("bare")
-    assert "log.txt) stay on node control, because node bare has no microSD card" in said
+    assert "(log.txt, my notes) stay on node control, because node bare has no microSD card" in said
     old = re.search(r"kubectl get --raw (\S+)", said)[1]
     new = old.replace("/control/", "/card/")
     assert own_cluster.kubectl("get", "--raw", f"{old}/log.txt") == "x"

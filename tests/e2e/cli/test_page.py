@@ -311,8 +311,8 @@ def test_a_full_cardputer_serves_four_pages_also_without_its_control_plane(house
 
 
 def test_the_page_is_unchanged_although_a_driver_gets_less_memory(house, tmp_path):
-    house.cluster.control_plane("control", "--hardware", "devkit")
-    devices = {name: {"driver": "dryer.py"} for name in ("one", "two", "three")}
+    house.cluster.control_plane("control", "--hardware", "cardputer")
+    devices = {"one": {"driver": "dryer.py"}}
     files = {"devices.yaml": json.dumps({"page": "public", "devices": devices}), "dryer.py": APPLIANCE}
     folder = write(tmp_path / "laundry", files)
     assert "its readings need about 128Ki" in house.cluster.cli("deploy", folder, "--strict", code=1)
