@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -95,7 +95,7 @@ stacks:
     - kube32::wasm::{anonymous}::out_of_memory_trap 96
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -114,12 +114,12 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_channels 144
+    - kube32::SnapshotReader::read_events 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::push_back 32
+    - std::__cxx11::basic_string::append 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -139,13 +139,13 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 6207
-  formats: 39566
+  base: 7338
+  formats: 39536
   json: 13056
-  storage: 88053
-  wasm: 138507
+  storage: 88337
+  wasm: 142654
 static_ram:
-  base: 2112
+  base: 2188
 functions:
   base/delta kube32::apply_delta: 740
   base/memory kube32::memory::has_room_for: 504
@@ -192,10 +192,10 @@ functions:
   formats/strings kube32::escape_controls[abi:cxx11]: 297
   formats/strings kube32::parse_integer: 532
   formats/times kube32::Timestamp::Timestamp: 698
-  formats/times kube32::Timestamp::append: 297
+  formats/times kube32::Timestamp::append: 295
   formats/times kube32::human_duration[abi:cxx11]: 352
-  formats/times kube32::parse_duration_ms: 480
-  formats/times kube32::unix_micros: 773
+  formats/times kube32::parse_duration_ms: 484
+  formats/times kube32::unix_micros: 657
   json/edits _ZN6kube3212_GLOBAL__N_14Copy3runEm$constprop$0: 378
   json/edits kube32::copy_edited: 280
   json/json kube32::Json::members_by_name: 281
@@ -221,8 +221,8 @@ functions:
   storage/flash_files kube32::FlashFiles::FlashFiles: 676
   storage/flash_files kube32::FlashFiles::below: 389
   storage/flash_files kube32::FlashFiles::entries: 479
-  storage/flash_files kube32::FlashFiles::flush: 375
-  storage/flash_files kube32::FlashFiles::hold: 379
+  storage/flash_files kube32::FlashFiles::flush: 378
+  storage/flash_files kube32::FlashFiles::hold: 383
   storage/flash_files kube32::FlashFiles::is_named: 286
   storage/flash_files kube32::FlashFiles::keep: 422
   storage/flash_files kube32::FlashFiles::largest_gap: 298
@@ -230,7 +230,7 @@ functions:
   storage/flash_files kube32::FlashFiles::note: 293
   storage/flash_files kube32::FlashFiles::read: 287
   storage/flash_files kube32::FlashFiles::release: 296
-  storage/flash_files std::vector::_M_realloc_insert: 672
+  storage/flash_files std::vector::_M_realloc_insert: 827
   storage/flash_log kube32::FlashLog::Batch::~Batch: 260
   storage/flash_log kube32::FlashLog::FlashLog: 1346
   storage/flash_log kube32::FlashLog::append: 275
@@ -307,8 +307,11 @@ functions:
   storage/store_readers std::vector::_M_realloc_insert: 478
   storage/watch_hub kube32::WatchStream::feed: 351
   wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
-  wasm/abi/files kube32::wasm::HostCall::k32_fs_list: 256
-  wasm/abi/files kube32::wasm::HostCall::path: 771
+  wasm/abi/devices kube32::wasm::HostCall::k32_need: 268
+  wasm/abi/files kube32::wasm::HostCall::any_path: 495
+  wasm/abi/files kube32::wasm::HostCall::k32_fs_list_after: 281
+  wasm/abi/files kube32::wasm::HostCall::k32_fs_write: 276
+  wasm/abi/files kube32::wasm::HostCall::path: 332
   wasm/abi/grants kube32::abi::grant_keys: 636
   wasm/abi/grants kube32::abi::grants: 352
   wasm/abi/host kube32::abi::grants: 352
@@ -324,7 +327,9 @@ functions:
   wasm/channels _ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE10_M_replaceEjjPKcj$isra$0: 321
   wasm/channels std::vector::_M_realloc_insert: 512
   wasm/far kube32::wasm::far: 2349
-  wasm/files kube32::wasm::FileTable::open: 371
+  wasm/file_tree kube32::wasm::FileTable::rename: 317
+  wasm/file_tree kube32::wasm::follow_rename: 283
+  wasm/files kube32::wasm::FileTable::open: 375
   wasm/files kube32::wasm::FileTable::resolve: 604
   wasm/instance kube32::wasm::Instance::call: 303
   wasm/instance kube32::wasm::Instance::ended: 356
@@ -332,7 +337,7 @@ functions:
   wasm/instance kube32::wasm::Instance::make: 796
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
-  wasm/interpreter kube32::wasm::interpret: 57533
+  wasm/interpreter kube32::wasm::interpret: 57609
   wasm/loader kube32::wasm::Loader::Loader: 328
   wasm/loader kube32::wasm::Loader::finish: 588
   wasm/loader kube32::wasm::Loader::next_section: 496
@@ -341,17 +346,18 @@ functions:
   wasm/loader kube32::wasm::Module::~Module: 294
   wasm/loader_code kube32::wasm::Loader::body: 659
   wasm/loader_code kube32::wasm::Loader::data: 583
-  wasm/loader_code kube32::wasm::Loader::elements: 615
+  wasm/loader_code kube32::wasm::Loader::elements: 619
   wasm/loader_code kube32::wasm::Loader::pass_on_code: 288
   wasm/loader_types kube32::wasm::Loader::constant: 552
-  wasm/loader_types kube32::wasm::Loader::exports: 724
+  wasm/loader_types kube32::wasm::Loader::exports: 728
   wasm/loader_types kube32::wasm::Loader::globals: 290
   wasm/loader_types kube32::wasm::Loader::imports: 928
   wasm/loader_types kube32::wasm::Loader::tables: 514
-  wasm/loader_types kube32::wasm::Loader::types: 407
-  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 342
+  wasm/loader_types kube32::wasm::Loader::types: 403
+  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 352
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
+  wasm/memory_volume kube32::wasm::MemoryVolume::rename: 292
   wasm/memory_volume std::vector::_M_realloc_insert: 531
   wasm/places kube32::wasm::places_of: 1347
   wasm/sequences kube32::wasm::Emitter::assign_handlers: 354
