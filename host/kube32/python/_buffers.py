@@ -63,6 +63,8 @@ def _functions_in(path: str) -> list[_Function]:
     for function in (node for node in tree.body if isinstance(node, ast.FunctionDef)):
         calls = [node for node in ast.walk(function) if isinstance(node, ast.Call)]
         words = {str(getattr(call.func, "id", None) or getattr(call.func, "attr", "")) for call in calls}
+        # An argument such as `_volume.names` is a function that the callee calls.
+        words |= {given.attr for call in calls for given in call.args if isinstance(given, ast.Attribute)}
         variables = constants | _numbers_assigned(ast.walk(function), constants)
         sizes = [_buffer_bytes(call, variables) for call in calls]
         found.append(_Function(function.name, max(sizes, default=0), frozenset(words)))
