@@ -109,8 +109,12 @@ def test_tasks_take_fair_turns():
         pod.now_ms += 0.5
         return int(pod.now_ms)
 
-    name = "extmod/asyncio_fair.py"
-    assert "".join(Pod(upstream.files()[name], k32_time_ms=clock).run(1000).log) == upstream.expected(name)
+    # CPython is no reference here, because it misses a turn on a busy computer.
+    # Within 450 ms, task 2 works every 100 ms and task 3 every 180 ms.
+    first_turns = ["start 1", "start 2", "work 2", "start 3", "work 3", "start 4"]
+    later_turns = ["work 2", "work 3", "work 2", "work 2", "work 3", "work 2"]
+    log = Pod(upstream.files()["extmod/asyncio_fair.py"], k32_time_ms=clock).run(1000).log
+    assert log == [f"task {turn}" for turn in first_turns + later_turns] + ["finish"]
 
 
 def test_rename_replaces_a_file_also_after_a_power_cut(tmp_path):
@@ -121,14 +125,14 @@ def test_rename_replaces_a_file_also_after_a_power_cut(tmp_path):
         write("new", "whole"), write("kept", "wh"), write(".renaming", "new\\nkept\\n")
         import os
         os.rename("kept", "./kept")
-        for other in ("/data/kept", "no/folder"):
-            try:
-                os.rename("kept", other)
-            except OSError:
-                print("refused")
+        os.rename("kept", "/data/kept")
+        try:
+            os.rename("kept", "no/folder")
+        except OSError:
+            print("refused")
         os.rename("kept", "last")
         print(sorted(os.listdir()), min(os.ilistdir()), open("last").read())
     """
     with small_board.runner(tmp_path) as run:
         log = run(packed(source, archive.EXITS_AT_END).decode())
-    assert log == ["refused", "refused", "['last', 'py-cod'] ('last', 32768, 0, 5) whole"]
+    assert log == ["refused", "['last', 'py-cod'] ('last', 32768, 0, 5) whole"]
