@@ -189,9 +189,9 @@ void fill_for_renames(Disk &disk) {
 TEST_CASE("flash volume: a power cut in any operation of a rename leaves the old state or the new one") {
     Disk disk;
     fill_for_renames(disk);
-    for (const auto &[from, to] :
-         {std::pair("days", "weeks"), {"log", "weeks/log"}, {"weeks/log", "log.old"}}) {
-        CAPTURE(from);
+    for (const auto &paths : {std::pair("days", "weeks"), {"log", "weeks/log"}, {"weeks/log", "log.old"}}) {
+        CAPTURE(paths.first);
+        const auto [from, to] = paths;
         const Contents before = disk.contents();
         Contents after;
         for (auto [path, content] : before) {
