@@ -68,14 +68,28 @@ async def _add_claim(
     holder = holder_of(claim)
     latest = source if source and _has_storage(found, source) else holder
     used = change.node if change.before and not source else latest
-    if holder == change.node != used and not (await _inspect(found, folder(used)))[0]:
-        used = holder  # the program returns to its files, and brings none
+    if holder == change.node != used and await _adds_nothing(found, folder(used), folder(holder)):
+        used = holder  # the program returns to its files
     for node in sorted({holder, latest}.intersection(found.nodes or ()) - {used, change.node}):
         await _name_staying(actions, found, claim, folder(node), used)
     if used not in ("", change.node):
         await _add_copy(actions, found, change, claim, folder(used), folder(change.node))
     elif holder != change.node and holder == destination_of(change.before):  # a move there is abandoned
         actions.add(partial(_bind, cluster, claim, change.node))
+
+
+async def _adds_nothing(found: Inventory, away: NodeFolder, home: NodeFolder) -> bool:
+    """Whether `away` has no files, or only an earlier copy: each file in `home` starts with its content."""
+    sizes, _ = await _inspect(found, away)
+    try:
+        for name in files_of(sizes):
+            earlier = await away.request("GET", name)
+            current = await home.request("GET", name)
+            if not current.startswith(earlier):
+                return False
+    except (ApiError, OSError):
+        return False
+    return True
 
 
 async def _name_staying(
