@@ -405,7 +405,9 @@ class Steps:
     def _device(self, name: str) -> RemoteDevice:
         name, _, output = name.partition(".")
         self._board_of(name)  # raises if it is out of reach
-        device = {"metadata": {"namespace": self.cluster.namespace, "name": name}}
+        device: Obj = {"metadata": {"namespace": self.cluster.namespace, "name": name}}
+        if self._bypass.kubelet:  # the driver cannot be looked up without the control plane
+            device["status"] = {"podName": f"{name}-driver"}
         return RemoteDevice(self.cluster.client, device, output)
 
     async def _report(self, name: str) -> Obj:
