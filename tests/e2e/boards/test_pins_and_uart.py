@@ -124,6 +124,7 @@ def test_eight_pwm_outputs_share_four_timers(bench):
     pins, ninth = (1, 2, 4, 5, 6, 7, 15, 16), 17
     bench.start([f"gpio-{pin}" for pin in (*pins, ninth)])
     wanted = {}
+    earlier_warnings = bench.world.json("GET", bench.hardware)["warnings"]  # other tests share the board
 
     def set_pwm(pin, hz, result=0):
         assert bench.call("k32_pwm_set", pin, hz, 1000 + pin) == result
@@ -131,7 +132,8 @@ def test_eight_pwm_outputs_share_four_timers(bench):
             wanted[pin] = (hz, 1000 + pin)
         state = bench.world.json("GET", bench.hardware)
         assert {row["pin"]: (row["hz"], row["duty"]) for row in state["pins"] if "hz" in row} == wanted
-        assert not state["warnings"]  # the firmware's model warns if a timer changes under another output
+        # The firmware's model warns if a timer changes under another output.
+        assert state["warnings"] == earlier_warnings
 
     for pin in pins:
         set_pwm(pin, 1000)
