@@ -100,3 +100,34 @@ motor(4)
     assert_marked(tmp_path / "app", {"main.py": code}, "--board", "devkit")
     printed = run("deploy", tmp_path / "app", "--dry-run").stdout
     assert "esp32.io/gpio-4" in printed and "gpio-255" not in printed
+
+
+def test_code_that_always_fails_gets_a_note_that_passes_a_strict_check(tmp_path):
+    code = """\
+import asyncio, machine, sensor
+from machine import Timer, WDT
+try:
+    import usocket as socket
+except ImportError:
+    import socket  # note: there is no module socket; a pod has no sockets
+try:
+    import ulab
+except ImportError:
+    import sensor
+try:
+    import ujson as json
+except ImportError:
+    import simplejson as json
+def unused():
+    machine.lightsleep(1)
+Timer(0).init(period=5, callback=print)  # note: a periodic Timer needs a period of at least 10 ms
+Timer(1, mode=Timer.PERIODIC, period=9, callback=print)  # note: always fails
+Timer(2, mode=Timer.ONE_SHOT, period=5, callback=print)
+Timer(3, period=10, callback=print)
+Timer(4, period=5, tick_hz=1, callback=print)
+asyncio.run(asyncio.start_server(print, "0.0.0.0", 80))  # note: use kube32.route
+WDT(timeout=5000)  # note: a pod has no machine.WDT: use a liveness probe
+machine.deepsleep(1000)  # note: a pod has no machine.deepsleep: use time.sleep
+"""
+    files = {"main.py": code, "lib/sensor.py": "import machine\nif input(): machine.deepsleep()"}
+    assert_marked(tmp_path / "app", files, "--strict")

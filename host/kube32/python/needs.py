@@ -11,7 +11,7 @@ from pathlib import Path
 
 from kube32.contract import NAMES
 from kube32.formats import _findings
-from kube32.python import _hardware, _opens, _pwm, _silence, _urls
+from kube32.python import _failing, _hardware, _opens, _pwm, _silence, _urls
 from kube32.python._flow import Flow
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
@@ -79,6 +79,8 @@ class Needs:
     """The place and the number of each pin that no chip has, in the order of the calls."""
     pwm: tuple[int, frozenset[int]] = (0, frozenset())
     """The number of PWM outputs that it certainly uses, and their known frequencies."""
+    failing_calls: dict[str, None] = field(default_factory=dict)
+    """A note for each call that always fails, except in the installed packages."""
 
 
 def needs_of(
@@ -116,6 +118,8 @@ def needs_of(
             needs.local_time = needs.local_time or call.place
         if _urls.is_request(name) and call.is_live:
             needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
+        if (note := _failing.call_note(name, call)) and not call.file.is_relative_to(main.parent / "lib"):
+            needs.failing_calls[note] = None
     hardware.finish()
     if not all(request.url for request in needs.requests):
         needs.url_literals = _urls.literals_in(trees.values())

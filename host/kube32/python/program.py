@@ -15,6 +15,7 @@ from kube32.python import (
     _compaction,
     _declared,
     _description,
+    _failing,
     _library,
     _memory,
     _mistakes,
@@ -151,6 +152,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     sources = _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED)
     warnings = _adapting.adapt(sources)
     always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
+    importable = {*available(), *(_library.module_name(path).partition(".")[0] for path in sources)}
     for path, source in sources.items():
         is_first = source.file in (file, boot)
         with _findings.tolerated():
@@ -158,6 +160,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         references[path] = references_of(source.tree, path)
         if source.file:
             trees[source.file] = source.tree
+        if source.file and path in always_run:
+            warnings += _failing.import_notes(source.file, source.tree, importable)
         for problem in _missing_modules(source):
             if path in always_run:
                 _findings.report(SdkError(problem, 1))
@@ -177,6 +181,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails"
         for place, pin in needs.dropped_pins
     ]
+    warnings += needs.failing_calls
     whole = Program(
         file,
         dict(sorted(modules.items())),

@@ -1,0 +1,69 @@
+"""Finds calls and imports that fail whenever they run in a pod.
+
+They get notes, not warnings, because the program may never reach them, or may catch the exception.
+"""
+
+import ast
+from collections.abc import Collection, Iterator
+from functools import cache
+from pathlib import Path
+
+from kube32.formats._findings import Note
+from kube32.python import _library
+from kube32.python._advice import advice_for
+from kube32.python._values import Call, Named, one
+
+_WITH_SOCKETS = ("asyncio.start_server", "asyncio.open_connection")
+_LEAST_PERIOD_MS = 10  # as in machine/_timer.py
+_PERIODIC = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
+
+
+def call_note(name: str, call: Call) -> Note | None:
+    """`name` is that of the function, as `Flow.calls` has it."""
+    if not call.is_live:
+        return None
+    if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
+        cause = f"a pod has no {name}: {advice}"
+    elif name.removeprefix("u") in _WITH_SOCKETS:
+        cause = advice_for("socket")
+    elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
+        cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
+    else:
+        return None
+    return Note(f"{call.place}: this call always fails, because {cause}")
+
+
+@cache
+def _missing_from_machine() -> dict[str, str]:
+    """The alternative to each name, from the table with which the library words its own error."""
+    found = {}
+    for node in ast.walk(ast.parse(_library.sources()["machine/_system.py"])):
+        match node:
+            case ast.Tuple([ast.Constant(str(names)), ast.Constant(str(advice))]):
+                found |= dict.fromkeys(names.split(), advice)
+    return found
+
+
+def _is_too_fast(call: Call) -> bool:
+    callback, periods = call.arguments.get("callback"), call.arguments.get("period")
+    if not (callback and periods) or None in callback or call.arguments.keys() & {"freq", "tick_hz"}:
+        return False
+    is_short = all(type(period) is int and period < _LEAST_PERIOD_MS for period in periods)
+    return is_short and call.get(None, "mode") in _PERIODIC
+
+
+def import_notes(file: Path, tree: ast.Module, modules: Collection[str]) -> Iterator[Note]:
+    """For each top-level `try` whose import and whose fallback both name none of the `modules`."""
+    for node in tree.body:
+        match node:
+            case ast.Try(body=[first, *_], handlers=[ast.ExceptHandler(body=[fallback, *_])]):
+                if _missing_in(first, modules) and (name := _missing_in(fallback, modules)):
+                    yield Note(f"{file}:{fallback.lineno}: there is no module {name}; {advice_for(name)}")
+
+
+def _missing_in(statement: ast.stmt, modules: Collection[str]) -> str:
+    match statement:
+        case ast.Import([ast.alias(name), *_]) | ast.ImportFrom(str(name), _, 0):
+            package = name.partition(".")[0]
+            return "" if package in modules else package
+    return ""
