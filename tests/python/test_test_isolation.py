@@ -23,7 +23,7 @@ def call(request):
     try:
         return "status %d" % requests.post(env("URL"), data=env("TOKEN")).status_code
     except OSError as error:
-        return "error %d" % error.errno
+        return "error %d: %s" % (error.errno, error.args[-1])
 """
 REAL = "URL: '%s/real-topic'\nTOKEN: 'real-token'\n"
 HEATING = {
@@ -66,7 +66,8 @@ def test_the_secrets_of_a_test_replace_the_real_ones_and_an_unmocked_call_fails_
 secrets: {URL: "SERVER/a", TOKEN: made-up}
 unmocked: fail
 steps:
-- request: {path: /, contains: error 1}
+- request: {path: /, contains: "error 1: the call is refused: see the pod's log"}
+- wait: {log: the test has no mock for this host}
 - mock: {url: "SERVER/a"}
 - request: {path: /, contains: status 200}
 - wait: {mock: {url: "SERVER/a", contains: made-up}}

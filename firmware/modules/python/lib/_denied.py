@@ -25,12 +25,11 @@ def error(grant: str, arguments: tuple) -> OSError:
             what += f",gpio-{pin}"
     advice = "deploy it with --hardware " + what
     if grant == "call":
-        what, advice = (
-            "this call",
-            "it needs SERVICE_CALL, an allowed address and a NetworkPolicy that matches",
-        )
+        advice = "check SERVICE_CALL and NetworkPolicies"
     if getenv("DEVICE_NAME"):
         advice = f"check '{_DEVICE_FIELDS.get(grant, 'hardware')}' of the Device"
+    if grant == "call":  # the node logs why it refuses an outside host, as when a test has no mock
+        return OSError(1, "the call is refused: see the pod's log, or " + advice)
     return OSError(1, f"the pod has no permission for {what}: {advice}")
 
 
