@@ -89,6 +89,24 @@ def test_the_pwm_outputs_of_a_program_are_counted(tmp_path, code, expected):
     assert len(problems) == bool(expected) and expected in "".join(problems), problems
 
 
+def test_each_named_node_is_a_board_of_its_own(tmp_path):
+    def checked(*devices, **fields):
+        files = listed(*devices, **fields) | {"main.py": "from kube32 import screen\nscreen.show()"}
+        done = run("check", write(tmp_path / "app", files), "--board", "devkit")
+        return done.stdout.splitlines()[:-1], done.stderr
+
+    shed = on_pins("pulse-meter", 4, nodeName="shed")
+    attic = on_pins("pulse-meter", 5, 5, nodeSelector={"kubernetes.io/hostname": "attic"})
+    lines, tables = checked(*shed, *attic[:4], programNode="cardputer")
+    assert lines == [] and len(re.findall(r"pulse counters +4 +4", tables)) == 2
+    (line,), _ = checked(*shed, *on_pins("pulse-meter", 5, nodeName="attic"), programNode="cardputer")
+    assert "(node attic) has 4 pulse counters, and would need 5" in line
+    (line,), _ = checked(*shed, *on_pins("pulse-meter", 1, 5), programNode="cardputer")
+    assert "control plane has 4 pulse counters, and would need 5" in line
+    (line,), _ = checked(*shed, *attic[:3])
+    assert "deployment/app: the node has no display" in line
+
+
 def test_a_node_of_0_6_has_four_pwm_outputs():
     (layout,) = read_layouts("board", {"pins": {"free": [1]}})
     annotations = {NAMES.ann_hardware: layout.offer, NAMES.ann_firmware_kind: "esp32s3"}

@@ -233,15 +233,18 @@ class _Checker:
         return "", []
 
     def _valid_part(self) -> Wanted:
-        wanted, taken = copy.deepcopy(self._wanted), set[int]()
+        wanted, taken = copy.deepcopy(self._wanted), set[tuple[str, int]]()
         valid = {(obj["kind"], name_of(obj)) for obj in self._valid}
         for obj in wanted.objects:
             if (obj["kind"], name_of(obj)) in valid:
                 schemas.decode(resource_for(obj), obj)  # drops its empty fields
         entries, wanted.entries = wanted.entries, []
         for entry in entries:
-            if ("Device", name_of(entry.device)) in valid and taken.isdisjoint(capacity._pins(entry.device)):
-                taken.update(capacity._pins(entry.device))
+            if ("Device", name_of(entry.device)) not in valid:
+                continue
+            pins = {(node_of(entry.device), pin) for pin in capacity._pins(entry.device)}
+            if taken.isdisjoint(pins):
+                taken |= pins
                 wanted.entries.append(entry)
         if any((obj["kind"], name_of(obj)) not in valid for obj in wanted.objects):
             wanted.program = None

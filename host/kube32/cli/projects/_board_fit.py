@@ -4,6 +4,7 @@ The offers come from the board's file if there is no cluster or the node is simu
 """
 
 import copy
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
@@ -23,7 +24,6 @@ from kube32.formats import _board_limits
 from kube32.formats._capacity import fit, needs, resources
 from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
-from kube32.formats.footprint import reserved_bytes
 from kube32.formats.legacy import runs_legacy_abi
 from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
 from kube32.sdk.projects import MANIFEST
@@ -40,7 +40,8 @@ class Verdict:
 def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None) -> Verdict:
     """For the project, with valid Devices, alone on a board. It needs no cluster. Raises CliError.
 
-    `others` are the Devices elsewhere that its rules may use. With the board "", it only builds the objects.
+    Each node that its Devices name is such a board. `others` are the Devices of other projects, which its rules may
+    use. With the board "", it only builds the objects.
     """
     try:
         limits = _board_limits.named(board, is_worker=is_worker) if board else None
@@ -51,28 +52,32 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
     if limits is None:
         return Verdict([], [])
 
-    def site() -> Site:
-        pods = [replace(start, node=board) for start in _arriving(plan)]
-        return _completed(plan, wanted, _sites.of_board(board, limits, pods))
+    nodes = sorted(_named_nodes(wanted)) or [board]
 
-    if wanted.python_programs:
+    def site_of(node: str) -> Site:
+        site = _sites.of_board(node, limits, [start for start in _arriving(plan) if start.node == node])
+        title = f"{site.title} (node {node})" if len(nodes) > 1 else site.title
+        return _completed(plan, wanted, replace(site, title=title))
+
+    for node in nodes if wanted.python_programs else ():
         from kube32.cli.projects import _python_memory  # slow to import
 
-        _python_memory.lower_for_board(plan, wanted, site())
-    lowered = site()
-    plan.warnings += certificate_notes(wanted, [lowered])
-    verdict = judge(plan, wanted, [lowered])
-    return Verdict([*_missing_hardware(lowered), *verdict.problems], verdict.table + plan.warnings)
+        _python_memory.lower_for_board(plan, wanted, site_of(node))
+    sites = list(map(site_of, nodes))
+    plan.warnings += certificate_notes(wanted, sites)
+    verdict = judge(plan, wanted, sites)
+    missing = [problem for site in sites for problem in _missing_hardware(site)]
+    return Verdict(missing + verdict.problems, verdict.table + plan.warnings)
 
 
-def least_python_bytes(wanted: Wanted) -> int:
-    """The least memory with which the project's Python program and Python drivers are deployed."""
-    from kube32.cli.python import _sizing  # slow to import
+def _named_node(obj: Obj) -> str:
+    """The node that a Device or a pod names, also by its selector, or ""."""
+    return node_of(obj) or str((spec_of(obj).get("nodeSelector") or {}).get("kubernetes.io/hostname", ""))
 
-    wanted = copy.deepcopy(wanted)
-    if wanted.program and wanted.program.script:
-        wanted.program.script.add_defaults(wanted.program)
-    return sum(reserved_bytes(pod.lowest, None) for pod in _sizing.pods_of(wanted))
+
+def _named_nodes(wanted: Wanted) -> Counter[str]:
+    """Each with the number of its Devices."""
+    return Counter(filter(None, map(_named_node, wanted.devices)))
 
 
 def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
@@ -236,17 +241,21 @@ def _must_stay(plan: Plan, pod: Obj) -> bool:
     return bool(_required_node(plan, pod | {"spec": spec_of(pod) | {"nodeName": ""}}))
 
 
-def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -> Plan:
-    """The plan for an empty cluster with one node. It completes the objects of `wanted` in place."""
-    program = wanted.program
+def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) -> Plan:
+    """The plan for an empty cluster. It completes the objects of `wanted` in place.
+
+    What names no node is with most of the Devices. If they name none, everything is on the node `board`.
+    """
+    program, named = wanted.program, _named_nodes(wanted)
+    home = max(named, key=named.__getitem__, default=board)
     plan = Plan(wanted.project, Inventory("default", {}, {}, {}, None), program=program)
-    wanted.node = node
     for device in wanted.devices:
-        spec_of(device)["nodeName"] = node
+        spec_of(device)["nodeName"] = _named_node(device) or home
     if program:
         _program.settle_memory(program, program.main)
     objects = [(entry.device, entry.place) for entry in wanted.entries]
     objects += [(obj, MANIFEST) for obj in wanted.objects[len(objects) :]]
+    wanted.node = "" if named else board
     rules = wanted.rule_objects(others)
     objects += [(obj, str(wanted.rules)) for obj in rules]
     objects += [(obj, "") for obj in _page_content.manifests_of(wanted, rules)]
@@ -256,10 +265,10 @@ def _plan_without_cluster(wanted: Wanted, node: str, others: list[Obj] | None) -
         objects.append((secret, _secrets.FILE))
     for obj, place in objects:
         if obj["kind"] == "Device":
-            plan.steps.append(Step(obj, place, {}, obj, node))
+            plan.steps.append(Step(obj, place, {}, obj, node_of(obj)))
             continue
         if pod := manifests.pod_of(obj):
-            spec_of(pod)["nodeName"] = node
+            spec_of(pod)["nodeName"] = (_named_node(pod) if named else "") or home
         plan.changes.append(Change(obj, {}, obj, [], is_main=program is not None and obj is program.main))
     return plan
 

@@ -1,5 +1,6 @@
 """Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
 
+import copy
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
@@ -11,7 +12,7 @@ from kube32.contract import NAMES
 from kube32.formats._capacity.needs import of_python
 from kube32.formats._capacity.resources import Need
 from kube32.formats._programs import is_constants_runtime
-from kube32.formats.footprint import memory_limit
+from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python import _limits, runtime
 from kube32.python.program import Program
@@ -79,6 +80,14 @@ def pods_of(wanted: Wanted) -> list[PythonPod]:
     if wanted.program and (script := wanted.program.script):
         found.append(PythonPod(wanted.program.main, script.program, script.has_default_memory))
     return found
+
+
+def least_bytes(wanted: Wanted) -> int:
+    """The least memory with which the project's Python program and Python drivers are deployed."""
+    wanted = copy.deepcopy(wanted)
+    if wanted.program and wanted.program.script:
+        wanted.program.script.add_defaults(wanted.program)
+    return sum(reserved_bytes(pod.lowest, None) for pod in pods_of(wanted))
 
 
 def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:

@@ -9,11 +9,12 @@ from kube32._page.objects import name_for as page_name_for
 from kube32.cli import device_project, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _board_fit, _deploy, _folder, planning
+from kube32.cli.projects import _deploy, _folder, planning
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
+from kube32.cli.python import _sizing
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing.cluster import WORKER
@@ -126,7 +127,7 @@ def subject_of(
         send,
         wanted.program is not None,
         wanted.zone or UTC,
-        _board_fit.least_python_bytes(wanted),
+        _sizing.least_bytes(wanted),
         warnings,
         _shares_name=has_workload and name_of(main) in devices,
         _rules={board: name_of(pod) for board, pod in rule_pods.items()},
