@@ -9,7 +9,6 @@ from kube32.cli.cluster import run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import Project
 
 
 @click.command()
@@ -22,12 +21,12 @@ def stubs(folder: Path, *, force: bool) -> None:
     A new project already has all of these; run this command again after an upgrade.
     """
     from kube32.sdk import _editors
-    from kube32.sdk.build import _has_source
+    from kube32.sdk._project_files import files_of
 
     def verb() -> int:
         if not folder.is_dir():
             raise CliError(f"{folder} is not a directory: give a project's folder")
-        has_python = not _has_source(folder) or bool(Project(folder).python_drivers)
+        has_python = not files_of(folder).language or bool(files_of(folder).python_drivers)
         try:
             warnings = _editors.update(folder, has_python=has_python, force=force)
         except SdkError as error:

@@ -7,7 +7,7 @@ from pathlib import Path
 from kube32.cli import _release_defaults, device_file, device_settings
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _adoption, _deploy, planning
+from kube32.cli.projects import _adoption, planning
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.cli.projects.planning import bind as bind
@@ -86,4 +86,6 @@ async def deploy(
     cluster: Cluster, project: DeviceProject, *, quiet: bool, options: Options | None = None
 ) -> None:
     """Checks everything, then applies it and waits until it runs. Raises CliError."""
+    from kube32.cli.projects import _deploy  # slow to import, and `check` needs only the reader
+
     await _deploy.run(cluster, project._wanted(), options or Options(), quiet=quiet)

@@ -209,7 +209,6 @@ def check(
     It needs no cluster. For a project, it prints each error and warning with its file and line, and exits with 1
     after an error. A compiled program is built first. For a module, it lists the resources that it needs.
     """
-    from kube32.cli import check as checks
 
     def verb() -> int:
         as_json = wants_json(output)
@@ -223,6 +222,8 @@ def check(
             )
         if file.exists() and (board or devices or strict):
             raise CliError("--board, --devices and --strict apply only to a project's folder")
+        from kube32.cli import check as checks
+
         facts = checks.facts_of(file)
         if as_json:
             print_json(facts)

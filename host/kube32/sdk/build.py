@@ -43,11 +43,6 @@ def build(project: Project, *, debug: bool = False) -> Path:
     return project.module
 
 
-def _has_source(folder: Path) -> bool:
-    """Whether a folder has a program in a compiled language."""
-    return any(any(folder.glob(mark)) for language in LANGUAGES.values() for mark in language.marks)
-
-
 def build_stripped(project: Project) -> tuple[bytes, bytes]:
     """Like `build` without `debug`. Returns the module, and the same code with its debug information."""
     return _build(project, False)

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 _NONE, _LEB, _LEB2, _BLOCK, _BR_TABLE, _SELECT, _BYTE, _F32, _F64, _PREFIX = range(10)
 
+CODE_SECTION = 10
 SELECT_TYPED = 0x1C
 MEMORY_SIZE = 0x3F
 MEMORY_GROW = 0x40

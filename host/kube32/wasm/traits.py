@@ -1,8 +1,7 @@
 """What a valid module's code reveals about how it will run, for `kube32-cli check`."""
 
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm.code import MEMORY_GROW, bodies, encode_leb, instructions, locals_of
-from kube32.wasm.validate import CODE_SECTION
+from kube32.wasm.code import CODE_SECTION, MEMORY_GROW, bodies, encode_leb, instructions, locals_of
 
 _NO_LOCALS, _CALL, _LOCAL_GET = b"\x00", b"\x10", b"\x20"
 

@@ -1,4 +1,4 @@
-"""Starting a command leaves the standard library unpatched."""
+"""Starting a command loads only what it needs, and leaves the standard library unpatched."""
 
 import dataclasses
 import importlib
@@ -65,3 +65,17 @@ def test_ctrl_c_while_a_command_is_being_imported_shows_no_traceback(
     with pytest.raises((SystemExit, KeyboardInterrupt)) as ended:
         start()
     assert getattr(ended.value, "code", "a traceback") == 130
+
+
+@pytest.mark.parametrize("words", [["check", "--board", "devkit"], ["deploy", "--dry-run"]])
+def test_a_project_without_code_is_read_without_the_large_libraries(tmp_path, words):
+    """A Device with a config needs wasmtime, because its driver checks that."""
+    (tmp_path / "devices.yaml").write_text("devices: {lamp: {driver: switch, pins: {pin: 4}}}")
+    program = """
+import atexit, sys
+atexit.register(lambda: print(sorted(sys.modules.keys() & {"aiohttp", "jinja2", "wasmtime"})))
+from kube32.cli.main import main
+main()
+"""
+    command = [sys.executable, "-c", program, *words, tmp_path]
+    assert subprocess.check_output(command, text=True).splitlines()[-1] == "[]"

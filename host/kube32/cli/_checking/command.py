@@ -12,7 +12,7 @@ from kube32.formats import _board_limits, boards
 from kube32.formats._findings import Finding
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj
-from kube32.sdk.build import _has_source, build
+from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import DEVICES, Project
 
@@ -48,12 +48,14 @@ def _devices_in(source: Path) -> list[Obj]:
 
 def _build(files: Project) -> str:
     """Compiles a module that is missing or outdated. Returns the error, or ""; the compiler prints its own."""
-    if not _has_source(files.folder):
+    if not files_of(files.folder).language:
         return ""
     try:
         if files._deployed_module != files.module:  # another tool builds it
             return ""
         if not files.module.exists() or files.newer_source():
+            from kube32.sdk.build import build  # slow to import
+
             build(files)
     except SdkError as error:
         return str(error)

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from kube32._page.format import PASSWORD_VARIABLE
 from kube32.api.schema import schemas
-from kube32.cli import check as module_checks
 from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
 from kube32.cli._entity_checks import missing_output
@@ -28,10 +27,9 @@ from kube32.cli.projects._objects import resource_for, warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan, Step
-from kube32.cli.testing import _neighbors
+from kube32.cli.testing import _neighbors, _step_checks
 from kube32.cli.testing import plan as test_plan
 from kube32.cli.testing.command import _default_board
-from kube32.cli.testing.subject import _step_problems
 from kube32.contract.devices import DRIVERS
 from kube32.formats import _board_limits, _findings
 from kube32.formats._findings import Finding, tolerated, within
@@ -189,15 +187,17 @@ class _Checker:
 
     def check_module(self) -> None:
         if (program := self._wanted.program) and not program.script:
+            from kube32.cli.check import facts_of  # slow to import
+
             with within(program.file), tolerated():
-                for warning in module_checks.facts_of(program.file)["warnings"]:
+                for warning in facts_of(program.file)["warnings"]:
                     warn(warning)
 
     def check_test(self, test: test_plan.Plan) -> None:
         has_code = not Project(self._folder).has_only_devices
         has_log = has_code or bool(self._wanted.rules)
         steps = [step for step in test.steps if getattr(step.action, "device", "") not in self._faulty]
-        for problem in _step_problems(
+        for problem in _step_checks.problems(
             replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
         ):
             _findings.report(CliError(problem))

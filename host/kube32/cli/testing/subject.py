@@ -1,6 +1,6 @@
 """What a test deploys: a project with everything on one node, and perhaps others on further nodes."""
 
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, tzinfo
 from pathlib import Path
@@ -16,12 +16,11 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _sizing
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing._mock_calls import ExpectedCall
+from kube32.cli.testing import _step_checks
 from kube32.cli.testing.cluster import WORKER
-from kube32.cli.testing.device_steps import Click, Expect, Operate
-from kube32.cli.testing.plan import Disruption, Plan, Request, Wait
+from kube32.cli.testing.plan import Plan
 from kube32.formats._capacity.needs import node_ports_of
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of
+from kube32.formats.objects import Obj, name_of, namespace_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,30 +45,10 @@ class Subject:
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
-        for problem in _step_problems(plan, self.devices, has_code=self.has_code, has_log=bool(self.name)):
+        for problem in _step_checks.problems(
+            plan, self.devices, has_code=self.has_code, has_log=bool(self.name)
+        ):
             raise CliError(problem)
-
-
-def _step_problems(plan: Plan, devices: dict[str, Obj], *, has_code: bool, has_log: bool) -> Iterator[str]:
-    has_log = has_log or any("python" in spec_of(device) for device in devices.values())
-    for step in plan.steps:
-        action, problem = step.action, ""
-        if isinstance(action, Click | Expect | Operate) and action.device:
-            spec = spec_of(devices.get(action.device, {}))
-            if action.device.partition(".")[0] not in devices:
-                problem = f"unknown Device; the project has {', '.join(devices) or 'none'}"
-            elif isinstance(action, Click) and not (
-                spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
-            ):
-                problem = "click needs a GPIO number, or a Device with the driver button"
-        elif not has_code and (isinstance(action, Request) or action == Disruption("migrate")):
-            problem = "this step needs a project with source code"
-        elif not has_log and isinstance(action, Wait) and action.kind == "log":
-            problem = "the project has no rules, and so no log"
-        elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
-            problem = "the test has no mock for this host; add a mock step before this one"
-        if problem:
-            yield f"{step.title}: {problem}"
 
 
 def _neighbor_nodes(plan: Plan | None) -> list[str]:
