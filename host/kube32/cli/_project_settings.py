@@ -31,16 +31,16 @@ def read(folder: Path) -> Settings:
     files = files_of(folder)
     for problem in files.problems():
         _findings.report(CliError(problem))
-    table = _parsed(files, "timezone", lambda node: zones._hex_table_of(reader._zone(node)))
-    data = _parsed(files, "files", partial(_files, folder))
+    table = parsed(files, "timezone", lambda node: zones._hex_table_of(reader._zone(node)))
+    data = parsed(files, "files", partial(_files, folder))
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
         table or "", files.value("storage", None), data or {}, files.value("callbacks"), is_unread
     )
 
 
-def _parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
-    """None if the setting is absent or invalid."""
+def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
+    """None if the setting is absent or invalid. `parse` raises TextError, which is reported with its line."""
     if (setting := files.settings.get(name)) and not setting.problem:
         try:
             return parse(setting.node)

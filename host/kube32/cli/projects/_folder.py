@@ -81,7 +81,7 @@ def read(
     used.update(name for _, program in wanted.python_programs for name in program.settings.files)
     with _findings.tolerated():
         if DEVICES in used:
-            _add_page(wanted, source / DEVICES)
+            _add_page(wanted, files)
     if secrets is None:
         _add_secrets(wanted, source / _secrets.FILE)
     else:
@@ -120,10 +120,10 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
         wanted.entries.remove(entry)
 
 
-def _add_page(wanted: Wanted, file: Path) -> None:
-    with _findings.within(file):
-        wanted.layout = _page_layout.read(files_of(file.parent))
-        wanted.page = _page_settings.read(file)
+def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
+    with _findings.within(files.folder / DEVICES):
+        wanted.layout = _page_layout.read(files)
+        wanted.page = _page_settings.read(files)
     if wanted.page:
         wanted.page.node = wanted.node or wanted.page.node or wanted.home
         wanted.page.zone = str(wanted.zone or "")

@@ -10,7 +10,7 @@ from kube32.cli.projects import _placement, _program
 from kube32.cli.projects.inventory import Inventory
 from kube32.formats._projects import owners_of
 from kube32.formats.names import is_dns_label
-from kube32.formats.objects import namespace_of
+from kube32.formats.objects import Obj, namespace_of
 from kube32.rules.model import unknown
 from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
@@ -19,22 +19,24 @@ from kube32.sdk.projects import MANIFEST, Project
 
 def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:
     """The cluster with the project's namespace, its name, and its folder if that has its files. Raises CliError."""
-    folder, project = Path(written), Project(Path(written))
+    folder, files = Path(written), files_of(Path(written))
     if not folder.is_dir():
         return cluster, written.removeprefix("project/"), None
-    if not (project.has_devices or project.is_python or files_of(folder).language or project.uses(MANIFEST)):
+    if not (files.has_devices or files.program or files.language or files.uses(MANIFEST)):
         return cluster, written if is_dns_label(written) else device_file.name_for(folder), None
+    main: Obj = {"metadata": {"name": folder.resolve().name}}
+    if objects := manifests_in(folder):
+        main = _program.main_of(objects, str(folder / MANIFEST))
+    name = device_file.project_name(folder) if files.has_devices else _placement.project_for(main)
+    return replace(cluster, namespace=namespace_of(main) or cluster.namespace), name, folder
+
+
+def manifests_in(folder: Path) -> list[Obj]:
+    """The objects of its pod.yaml. Raises CliError."""
     try:
-        objects = project.manifests
+        return Project(folder).manifests
     except SdkError as error:
         raise CliError(str(error), error.code) from None
-    main = (
-        _program.main_of(objects, str(folder / MANIFEST))
-        if objects
-        else {"metadata": {"name": folder.resolve().name}}
-    )
-    name = device_file.project_name(folder) if project.has_devices else _placement.project_for(main)
-    return replace(cluster, namespace=namespace_of(main) or cluster.namespace), name, folder
 
 
 def unknown_project(name: str, found: Inventory) -> CliError:

@@ -5,15 +5,16 @@ import reprlib
 import unicodedata
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
 
 import yaml
 
-from kube32.cli.errors import CliError
+from kube32.cli import _project_settings
 from kube32.cli.testing import fields
 from kube32.contract.data import load
 from kube32.formats import _findings
 from kube32.formats.objects import Obj
-from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.rules.model import unknown
 from kube32.sdk._project_files import DEVICES, ProjectFiles
@@ -66,16 +67,15 @@ class Layout:
 
 def read(files: ProjectFiles) -> Layout:
     """It is empty if devices.yaml has no such field. Raises CliError."""
-    layout, file, given = Layout(), files.folder / DEVICES, files.settings.get(_FIELD)
-    if given is None or (isinstance(given.node, yaml.MappingNode) and not given.node.value):
-        return layout
-    try:
-        for key, node in fields.mapping(given.node, _FIELD).items():
-            with _findings.tolerated():
-                layout.settings[key] = _settings(key, node)
-                layout.places[key] = f"{file}:{node.start_mark.line + 1}"
-    except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    return _project_settings.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES)) or Layout()
+
+
+def _layout(file: Path, entries: yaml.Node) -> Layout:
+    layout, is_empty = Layout(), isinstance(entries, yaml.MappingNode) and not entries.value
+    for key, node in () if is_empty else fields.mapping(entries, _FIELD).items():
+        with _findings.tolerated():
+            layout.settings[key] = _settings(key, node)
+            layout.places[key] = f"{file}:{node.start_mark.line + 1}"
     return layout
 
 

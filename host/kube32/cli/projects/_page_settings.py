@@ -9,13 +9,13 @@ import yaml
 
 from kube32._page.format import MAX_PASSWORD_BYTES, MAX_SERIES, MIN_PASSWORD_BYTES, PASSWORD_VARIABLE
 from kube32._page.objects import Password
+from kube32.cli import _project_settings
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract.data import load
 from kube32.formats import yaml_io
-from kube32.formats._user_files import file_at
-from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
+from kube32.sdk._project_files import ProjectFiles
 
 _FIELD = "page"
 _SERIES = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
@@ -45,15 +45,9 @@ class PageSettings:
         )
 
 
-def read(file: Path) -> PageSettings | None:
+def read(files: ProjectFiles) -> PageSettings | None:
     """None if the project has no page. Raises CliError."""
-    given = file_at(file).fields
-    if _FIELD not in given:
-        return None
-    try:
-        return _settings(given[_FIELD], f"{file}:{given[_FIELD].start_mark.line + 1}")
-    except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    return _project_settings.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
 
 
 def _settings(node: yaml.Node, place: str) -> PageSettings | None:

@@ -47,10 +47,16 @@ def apply(wanted: Wanted, folder: Path) -> None:
             for _, program in wanted.python_programs
             if program.needs.local_time
         ]
-    if not (settings.has_unread_files or any(files.problems())):
-        wanted.notes += dict.fromkeys(_about_opens(wanted, folder))
-    if not _findings.error_count():  # a faulty part may use any file
-        wanted.notes += _about_files(wanted, folder, places)
+    if programs := wanted.python_programs:
+        from kube32.cli.python import _volumes  # slow to import
+
+        if not (settings.has_unread_files or any(files.problems())):
+            of_opens = [each for obj, code in programs for each in _volumes.warnings(obj, code, folder)]
+            wanted.notes += dict.fromkeys(of_opens)
+        if not _findings.error_count():  # a faulty part may use any file
+            wanted.notes += _volumes.left_out(folder, [code for _, code in programs])
+    if not _findings.error_count():
+        wanted.notes += _without_effect(wanted, places)
     wanted.notes += _callbacks.notes(wanted)
     _set_displays(wanted, folder)
 
@@ -85,23 +91,11 @@ def _about_json(folder: Path, files: dict[str, bytes]) -> Iterator[str]:
             yield f"{folder / name}:{error.lineno}: the file is not valid JSON: {error.msg}"
 
 
-def _about_opens(wanted: Wanted, folder: Path) -> Iterator[str]:
-    for obj, program in wanted.python_programs:
-        from kube32.cli.python import _volumes  # slow to import
-
-        yield from _volumes.warnings(obj, program, folder)
-
-
-def _about_files(wanted: Wanted, folder: Path, places: dict[str, str]) -> Iterator[str]:
+def _without_effect(wanted: Wanted, places: dict[str, str]) -> Iterator[str]:
     programs = wanted.python_programs
-    if programs:
-        from kube32.cli.python import _volumes  # slow to import
-
-        yield from _volumes.left_out(folder, [program for _, program in programs])
-    if "files" in places and not programs:
-        yield f"{places['files']}: files has no effect, because the project has no Python code; remove it"
-    if "callbacks" in places and not programs:
-        yield f"{places['callbacks']}: callbacks has no effect, because the project has no Python code; remove it"
+    for name in ("files", "callbacks"):
+        if name in places and not programs:
+            yield f"{places[name]}: {name} has no effect, because the project has no Python code; remove it"
     has_app = any(obj["kind"] != "Device" or program.settings.storage is False for obj, program in programs)
     if "storage" in places and not has_app:
         yield f"{places['storage']}: storage has no effect, because the project has no Python program; remove it"

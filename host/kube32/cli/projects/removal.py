@@ -31,8 +31,7 @@ from kube32.formats._projects import is_of_page
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of, uid_of
 from kube32.rules import RulesError, pod_name
 from kube32.rules.objects import name_in
-from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, RULES, Project
+from kube32.sdk._project_files import DEVICES, RULES, ProjectFiles, files_of
 
 # They hold data, or the objects of others.
 _KEPT_KINDS = ("Namespace", "PersistentVolumeClaim")
@@ -61,15 +60,16 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     plan = Plan(name, found)
     _deletions.add(plan, "", prune=True)
     removal = Removal(name, found, plan.deleted_rules, plan.deleted, plan.deleted_others, plan.released)
+    files = files_of(folder) if folder else None
     if (
-        folder
-        and Project(folder).has_devices
+        files
+        and files.has_devices
         and not found.objects_of(name)
-        and (Project(folder).has_only_devices or Project(folder).is_python)
+        and (files.has_only_devices or files.program)
     ):
-        _add_unowned(removal, folder)
-    if folder and not Project(folder).has_only_devices:
-        await _add_manifests(cluster, removal, folder)
+        _add_unowned(removal, files)
+    if files and not files.has_only_devices:
+        await _add_manifests(cluster, removal, files.folder)
     if not (removal.rules or removal.devices or removal.others or removal.shared):
         raise _lookup.unknown_project(name, found)
     plan.deleted = removal.devices
@@ -81,16 +81,13 @@ async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
     return removal
 
 
-def _add_unowned(removal: Removal, folder: Path) -> None:
+def _add_unowned(removal: Removal, files: ProjectFiles) -> None:
     """What 0.3.0 has deployed from a folder has no owner, so it is found by the names in the files."""
-    found, file = removal.inventory, folder / DEVICES
-    listed = (
-        {name_of(entry.device) for entry in device_file.read(file)}
-        if Project(folder).uses(DEVICES)
-        else set()
-    )
+    found, folder = removal.inventory, files.folder
+    entries = device_file.read(folder / DEVICES) if files.uses(DEVICES) else []
+    listed = {name_of(entry.device) for entry in entries}
     try:
-        rules = name_in(folder / RULES) if Project(folder).uses(RULES) else ""
+        rules = name_in(folder / RULES) if files.uses(RULES) else ""
     except RulesError as error:
         raise CliError(str(error)) from None
     summary = found.summaries.get(rules)
@@ -110,16 +107,13 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
     Those of 0.4.0 have no label, and others may be outside the namespace.
     """
     known = removal.inventory.objects_of(removal.project)
-    try:
-        project = Project(folder)
-        wanted = [(obj["kind"], name_of(obj), obj["metadata"].get("namespace")) for obj in project.manifests]
-        if not wanted and removal.others:
-            return
-        if not wanted:
-            wanted = [(kind, device_file.name_for(folder), None) for kind in ("Deployment", "Pod")]
-        wanted.append(("Service", *wanted[0][1:]))  # that of --port
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
+    objects = _lookup.manifests_in(folder)
+    wanted = [(obj["kind"], name_of(obj), obj["metadata"].get("namespace")) for obj in objects]
+    if not wanted and removal.others:
+        return
+    if not wanted:
+        wanted = [(kind, device_file.name_for(folder), None) for kind in ("Deployment", "Pod")]
+    wanted.append(("Service", *wanted[0][1:]))  # that of --port
     for kind, name, namespace in dict.fromkeys(wanted):
         try:
             obj = await cluster.client.find(kind, name, namespace or cluster.namespace)
