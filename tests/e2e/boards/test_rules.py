@@ -279,5 +279,7 @@ def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
     assert desk.level(RELAY) == 1
     becomes(desk, RELAY, 0)
     status = desk.send("GET", f"{CORE}/pods/rules/proxy/")[1]
-    assert status["rules"] == [{"state": "idle", "fired": 1}, {"state": "active", "fired": 1}]
+    sequence, level_rule = status["rules"]
+    assert sequence == {"state": "idle", "fired": 1, "running": False}
+    assert level_rule == {"state": "active", "fired": 1}
     assert desk.level(FAN) == 1
