@@ -120,8 +120,8 @@ def _settled(site: Site, *, has_lower_limits: bool) -> set[resources.Resource]:
     """The resources whose shortage is reported in another way, or has no effect."""
     if not site.board:
         return {resources.PODS, resources.MEMORY, resources.REQUESTS}
-    if has_lower_limits:
-        return {resources.MEMORY, resources.REQUESTS}
+    if has_lower_limits:  # the board would also save less memory
+        return {resources.MEMORY, resources.REQUESTS, resources.FLASH}
     is_scheduled = any(not node_of(start.pod) for start in site.pods)
     return set() if is_scheduled and not site.shortages(resources.MEMORY) else {resources.REQUESTS}
 
