@@ -15,6 +15,7 @@ from kube32.cli.projects.plan import Options
 from kube32.client.api import ApiError
 from kube32.contract.devices import NO_READING
 from kube32.formats import _board_limits
+from tests.e2e.support.devkit import devkit_program
 from tests.python.cluster import write
 
 # These only aim the generator. The firmware decides what fits.
@@ -258,3 +259,30 @@ class Site:
 
     def _volumes(self):
         return json.loads(self.cluster.http("GET", "/api/v1/persistentvolumes")[2]).get("items")
+
+
+class DevkitSite(Site):
+    """The firmware as its own control plane. A trial that fills its heap shrinks its pod pool until the next boot."""
+
+    def __init__(self, devkit):
+        super().__init__(devkit, "control")
+        self._boot()
+        self._full_pool = self._pool()
+
+    def trial(self, case):
+        if self._pool() < self._full_pool:
+            self.cluster.processes[self.node].stop()
+            self._boot()
+            assert self._pool() == self._full_pool
+        return super().trial(case)
+
+    def _boot(self):
+        self.cluster.boot("--hardware", "devkit", "--psram", str(2 << 20), program=devkit_program())
+
+    def _pool(self):
+        def ask():
+            status, _, body = self.cluster.http("GET", f"/api/v1/nodes/{self.node}/proxy/capacity")
+            return status == 200 and json.loads(body)
+
+        capacity = self.cluster.until("the node reports its capacity", ask)
+        return capacity["freeBytes"] + sum(capacity["pods"].values())

@@ -22,9 +22,9 @@ from kube32.formats._capacity.offers import offers
 from kube32.python import runtime
 from tests.conftest import SimCluster
 from tests.e2e.support import cardputer
-from tests.e2e.support.devkit import Devkit, devkit_program
+from tests.e2e.support.devkit import Devkit
 from tests.python.cluster import write
-from tests.python.near_limits import AIMS, Case, Outcome, Site, generate
+from tests.python.near_limits import AIMS, Case, DevkitSite, Outcome, Site, generate
 
 CASES = int(os.environ.get("KUBE32_LIMIT_CASES", "0"))
 SEED = int(os.environ.get("KUBE32_LIMIT_SEED", "1"))
@@ -38,7 +38,7 @@ REFUSALS = {
     "pods": r"at most \d+ pods",
     "memory": r"lacks \d+ bytes",
     "drivers": r"lacks \d+ bytes|at most \d+ pods",
-    "dimmers": "PWM outputs are in use|EBUSY",
+    "dimmers": r"PWM outputs are in use|_analog.py.*\sOSError: 16",
     "frequencies": '"ok": ?false',
     "meters": '"ok": ?false',
     "senders": '"ok": ?false|RMT channels, and would need',
@@ -60,8 +60,7 @@ def sites(request, tmp_path_factory):
     with closing(simulated), closing(devkit):
         simulated.control_plane("control", "--hardware", board)
         if board == "devkit":
-            devkit.boot("--hardware", board, "--psram", str(2 << 20), program=devkit_program())
-            firmware = Site(devkit, "control")
+            firmware = DevkitSite(devkit)
         else:
             cardputer.provision(simulated, "tiny")
             cardputer.boot(simulated, "tiny", "--hardware", board, keeps=True)
@@ -82,6 +81,8 @@ def disagreement(case, simulated, firmware):
         failure = firmware.trial(case).failure
         print(f"{case}: no warning; firmware: {failure or 'works'}")
         return failure and f"it has no warning, but fails on the firmware: {failure}"
+    if all("add --strict" in line for line in outcome.warnings):
+        return lowering_disagreement(outcome, firmware.trial(case))
     spare = FRAGMENTED.get((case.board, case.limit), 1.1)
     with mock.patch.object(rollout, "_MEMORY_S", 3):  # no other pod is about to free memory
         larger = firmware.trial(replace(case, amount=math.ceil(case.amount * spare)))
@@ -89,6 +90,21 @@ def disagreement(case, simulated, firmware):
     if re.search(REFUSALS[case.limit], larger.failure):
         return ""
     return f"{outcome.warnings}, but a larger project does not reach that limit on the firmware: {larger}"
+
+
+def lowering_disagreement(simulated, firmware):
+    """A project that fits only with lower limits gets those that the simulated board names, and works with them."""
+    named = re.findall(r"(\w+)/(d\d+)?\S* has .* would get only (\w+)", "\n".join(simulated.warnings))
+    given = re.findall(r"(\w+)/(d\d+)?\S* gets (\w+) of memory instead", "\n".join(firmware.warnings))
+    print(f"lowered to {named}; firmware: {firmware.failure or 'works'}")
+    if (
+        not firmware.failure
+        and named
+        and sorted(named) == sorted(given)
+        and len(firmware.warnings) == len(given)
+    ):
+        return ""
+    return f"the simulated board names the limits {named}, but the firmware has {firmware}"
 
 
 def disagreements(cases, *sites):
@@ -150,13 +166,13 @@ def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
     folder = Path(write(tmp_path / "app", {"main.py": "import kube32\nkube32.route('/')(lambda request: 1)"}))
     node = "/api/v1/nodes/control/proxy"
     with closing(Devkit(tmp_path)) as devkit:
-        devkit.boot("--hardware", "devkit", "--psram", str(2 << 20), program=devkit_program())
+        site = DevkitSite(devkit)
 
         def outcome(kib):
             """The warnings, and the status of an update. The node checks its flash before the image."""
             wanted, warnings = _folder.read(folder, "", PodFlags(memory=f"{kib}Ki")), []
             options = Options(warn_of_limit=warnings.append)
-            Site(devkit, "control").run(lambda cluster: _deploy.run(cluster, wanted, options, quiet=True))
+            site.run(lambda cluster: _deploy.run(cluster, wanted, options, quiet=True))
             return warnings, devkit.http("PUT", f"{node}/firmware?sha256={'0' * 64}", b"no image")[0]
 
         assert outcome(640) == ([], 400)
