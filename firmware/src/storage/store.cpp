@@ -61,9 +61,13 @@ Store::Store(Journal *journal, uint64_t first_revision)
 
 // Takes over what the journal had at boot; what is no object is left out, with a line.
 void Store::load() {
+    // Buffers that were freed after each entry is made would leave a gap of their size beside every entry.
+    std::string text;
+    Json json;
     while (std::optional<LogWrite> write = journal_->next_recovered()) {
-        Json json;
-        const bool good = is_utf8(write->key) && !Json::parse(*write->value, json);
+        text = *write->value;
+        write->value.reset();
+        const bool good = is_utf8(write->key) && !Json::parse(text, json);
         const uint32_t metadata = good ? json.member(0, "metadata") : Json::none;
         if (metadata == Json::none || json.type(metadata) != Json::Type::object) {
             journal_->add_fault("the record of " + quoted(write->key) + " is not a valid object");

@@ -196,12 +196,13 @@ def test_budget_gives_one_pod_1280_kib(board):
     assert "default/large" in board.fill_store(2000)[1]
 
 
-@pytest.mark.xfail(reason="the recovery of a full store leaves no block for this pool", run=False)
-def test_a_pod_of_1280_kib_returns_beside_a_full_store(board):
+@pytest.mark.parametrize("object_bytes", [2000, 9000])
+def test_a_pod_of_1280_kib_returns_beside_a_full_store(board, object_bytes):
     run_largest_pod(board)
-    board.fill_store(2000)
+    stored, _ = board.fill_store(object_bytes)
     board.power_cycle()
     assert board.count_of("large") == 1
+    assert board.maps() >= stored
 
 
 def test_an_update_saves_no_pod_with_hardware_and_restarts_those_that_it_names(board, tmp_path):
