@@ -32,6 +32,8 @@ LINK = ("--initial-memory=65536", "--max-memory=65536", "-z", "stack-size=4096")
 # They are part of the firmware image, so they are optimized for size. The image stores each as its difference from
 # another, which is smaller if the linker does not reorder strings (-O0).
 DRIVER_LINK = (*LINK[:-1], "stack-size=480", "--compress-relocations", "-O0")
+# Even with -Oz, these passes of LLVM make the drivers about 1% larger.
+DRIVER_PASSES = ("-mllvm", "-disable-lsr", "-mllvm", "-enable-pre=false")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
@@ -76,7 +78,7 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
             options = []
             if name in DRIVERS:
                 header.with_name("contract.h").write_text(driver_header(DRIVERS[name]), encoding="utf-8")
-                options = ["-Oz", "-include", str(header.with_name("contract.h"))]
+                options = ["-Oz", *DRIVER_PASSES, "-include", str(header.with_name("contract.h"))]
                 source, link = MODULES / "drivers" / f"{DRIVERS[name]}.c", DRIVER_LINK
                 home = Path(devices.__file__).with_name("drivers")
             made[name] = (out or home) / f"{source.stem}.wasm"

@@ -82,7 +82,9 @@ static const char *measure_now(void) {
     return result;
 }
 
-static const char *set_tare(int32_t counts) {
+// Takes a value within the range of int32_t.
+static const char *set_tare(double value) {
+    const int32_t counts = __builtin_wasm_trunc_s_i32_f64(value); // a cast would check the range again
     const int32_t error = k32_state_save(&(Saved){counts, TAG}, sizeof(Saved));
     if (error < 0)
         return error == K32_ERR_AGAIN ? "saved too often: try again later" : "the tare cannot be saved";
@@ -93,13 +95,13 @@ static const char *set_tare(int32_t counts) {
 
 // The counts above the tare at which the calibrated weight is 0. A calibration that only adds a reading
 // leaves the weight as it is.
-static int32_t counts_of_zero(void) {
+static double counts_of_zero(void) {
     out_length = 0;
     find("CALIBRATION_", (Text){"\"weight_g\"", 10});
     const double offset = found.numbers[0], *from = found.numbers + 1, *to = found.numbers + 3;
     const double grams = from[0] - (offset + to[0]) * (from[1] - from[0]) / (to[1] - to[0]);
     const int applies = !found.name.length && __builtin_fabs(grams) < 4e6; // it is NaN without a calibration
-    return applies ? (int32_t)__builtin_rint(grams * COUNTS_PER_GRAM) : 0;
+    return applies ? __builtin_rint(grams * COUNTS_PER_GRAM) : 0;
 }
 
 static const char *act(Text body) {
@@ -113,7 +115,7 @@ static const char *act(Text body) {
         return "send the action tare, or preset with a tare_raw from -8388607 to 8388607";
     const char *result = measure_now();
     if (is_preset || !result)
-        TRY(set_tare(is_preset ? (int32_t)preset : raw - counts_of_zero()));
+        TRY(set_tare(is_preset ? preset : raw - counts_of_zero()));
     failure = result;
     publish();
     return 0;

@@ -376,7 +376,12 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e",
                    "516a32f5987ebe28", "609a26566e9bf4e8", "24982e59dc5dd8b1", "75d20c596ac0b4b3", "917fcf5650bb9065",
                    "2e0eec15a1ed3fc4", "2d6e102f9572fc37", "c48ff108d3de9c26", "4b0b4e156cc624d8", "ed0fe2a334befc09",
-                   "dd774b56a7ff77c5", "4cf304a794bf31d8", "a6bf133ebce86a71", "cd3efdd43ed0acf2"]
+                   "dd774b56a7ff77c5", "4cf304a794bf31d8", "a6bf133ebce86a71", "cd3efdd43ed0acf2",
+                   "8322e96c22c2c99d", "ca831e408ebccb57", "f62b8db55e848c6c", "42361cafdb696861", "1303ce848b7a137a",
+                   "9d0ca01ef9260d98", "f23270c4b0f0e2c8", "fd3ce71d9996f7b2", "0b7e35cdc1c642b0", "4ed9e19f50e22a44",
+                   "5dface28fc2ec994", "4d50108115a34098", "bcaf81a6db4b4286", "1b241e84df786114", "55e34a0f6dc96f44",
+                   "d8874de2f97927dc", "d9496d36e8fa48c6", "2b8ff6cb875450f7", "61b65d9b5b925a52", "a535cb22c7e78501",
+                   "2b8ff6cb875450f7", "0643c051f442ef69"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

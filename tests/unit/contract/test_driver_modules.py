@@ -4,6 +4,7 @@ import hashlib
 
 import pytest
 import wasmtime
+from tests.support.releases import release
 
 from kube32.contract import LIMITS
 from kube32.contract.devices import DRIVERS, RELEASED_DIGESTS, driver_module
@@ -86,3 +87,14 @@ def test_a_switch_drives_only_the_restored_level(initial, active, saved, level):
 
 def test_a_switch_without_restore_runs_on_a_node_that_cannot_save():
     assert pin_calls_of_start("switch", {"PIN_PIN": "4"}, 1)[0] == ("esp32_gpio_write", 4, 0)
+
+
+@pytest.mark.long
+def test_a_driver_of_the_last_release_is_current_or_counts_as_outdated():
+    """Otherwise an upgraded cluster would keep it."""
+    folder = release("1ae0a7d3", with_firmware=False).tree / "host/kube32/contract/drivers"
+    released = {file.stem: file.read_bytes() for file in folder.glob("*.wasm")}
+    changed = {name: wasm for name, wasm in released.items() if wasm != driver_module(name)}
+    assert changed
+    for name, wasm in changed.items():
+        assert hashlib.sha256(wasm).hexdigest().startswith(RELEASED_DIGESTS), name
