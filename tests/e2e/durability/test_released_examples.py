@@ -1,4 +1,4 @@
-"""The unchanged examples of each release pass their own tests with today's tools."""
+"""The unchanged examples and templates of each release pass their own tests with today's tools."""
 
 import shutil
 import subprocess
@@ -13,13 +13,21 @@ from tests.support.releases import release
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 # In 0.5.0 too, these need the option, because their pins are reserved on the default board.
 FOR_A_DEVKIT = ("rainbow", "spi-display")
+# The other languages share their pod ABI with C, and need their own toolchains.
+TEMPLATES = [
+    *(
+        ("--lang", lang, "--template", name)
+        for lang in ("c", "python")
+        for name in ("http", "screen", "sensor", "driver")
+    ),
+    *(
+        ("--template", name)
+        for name in ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
+    ),
+]
 
 
-@pytest.mark.parametrize(("commit", "count"), [("a4a57663", 10), ("bf2ab460", 15)])
-def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
-    examples = shutil.copytree(release(commit, with_firmware=False).tree / "examples", tmp_path / "examples")
-    folders = sorted(file.parent for file in examples.rglob("test.yaml"))
-    assert len(folders) == count
+def failures_of(folders):
     failures = []
     for folder in folders:
         command = [BIN / "kube32-cli", "test", folder, "--timeout", str(PATIENCE_S)]
@@ -29,4 +37,21 @@ def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
         done = subprocess.run(command, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             failures.append(f"{folder.name}:\n{done.stdout}{done.stderr}")
-    assert not failures, "\n".join(failures)
+    return "\n".join(failures)
+
+
+@pytest.mark.parametrize(("commit", "count"), [("a4a57663", 10), ("bf2ab460", 15), ("1ae0a7d3", 16)])
+def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
+    examples = shutil.copytree(release(commit, with_firmware=False).tree / "examples", tmp_path / "examples")
+    folders = sorted(file.parent for file in examples.rglob("test.yaml"))
+    assert len(folders) == count
+    assert not failures_of(folders)
+
+
+@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
+def test_the_templates_of_a_release_deploy_and_pass(tmp_path, commit):
+    cli = release(commit, with_firmware=False).cli
+    folders = [tmp_path / "-".join(options[1::2]) for options in TEMPLATES]
+    for folder, options in zip(folders, TEMPLATES, strict=True):
+        subprocess.run([cli, "new", folder, *options], capture_output=True, check=True)
+    assert not failures_of(folders)
