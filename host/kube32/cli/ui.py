@@ -24,7 +24,7 @@ _LARGEST_PORT = 65535
 @click.option("--no-browser", is_flag=True, help="Print the URL without opening a browser.")
 @click.pass_context
 def ui(context: click.Context, port: int, no_browser: bool) -> None:
-    """Open the web UI to view logs, migrate pods and drain nodes."""
+    """Open the web UI to operate Devices, view logs and migrate pods."""
     from kube32.ui.server import UiServer, listen
 
     async def verb(cluster: Cluster) -> int:
