@@ -297,6 +297,18 @@ def test_the_loss_of_a_shared_device_is_named(house, tmp_path):
     assert "device/air kept for project vent" in cli("remove", heat, "--yes")
 
 
+def test_a_renamed_folder_is_told_how_to_keep_its_page(house):
+    cli, fields = (
+        house.cluster.cli,
+        {"node": "control", "page": "public", "devices": {"air": {"driver": "flag"}}},
+    )
+    assert "warning" not in cli("deploy", house.write("porch", json.dumps(fields)), code=None)
+    said = cli("deploy", house.write("veranda", json.dumps(fields)), "--plan", code=None)
+    assert 'add "name: porch" to devices.yaml' in said and "veranda-page would be created" in said
+    said = cli("deploy", house.write("veranda", json.dumps(fields | {"name": "porch"})), code=None)
+    assert "porch-page unchanged" in said and "warning" not in said
+
+
 NOTES = """
     import os, kube32
 

@@ -8,7 +8,7 @@ from kube32._page import objects
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _page_address, _page_pods, _replacing, _workloads
+from kube32.cli.projects import _objects, _page_address, _page_pods, _placement, _replacing, _workloads
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._page_content import Page, order_of
@@ -20,6 +20,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page, owners_of
 from kube32.formats.objects import Obj, annotation, name_of, spec_of
+from kube32.sdk.projects import DEVICES
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
@@ -38,6 +39,8 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         plan.kept.update(map(_objects.short_title, deployed))
         plan.warnings.append(f"the page is not updated, because node {page.node} is not Ready")
         return
+    if not (deployed or plan.force):
+        _warn_of_earlier_name(plan, wanted)
     if settings.history is None:
         page.kept = await _page_pods.kept_series(cluster, plan, objects.deployment_among(deployed))
     await _describe(cluster, plan, page, [step for step in plan.steps if not step.restarts])
@@ -55,6 +58,16 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
                 raise
             raise CliError(f"{settings.place}: {error.message}", 1) from None
     plan.page = page
+
+
+def _warn_of_earlier_name(plan: Plan, wanted: Wanted) -> None:
+    """At once, because it also explains a shortage, whose refusal prints none of the plan's warnings."""
+    for twin in sorted(_placement.twins(wanted, plan.inventory)):
+        if objects.deployment_among(plan.inventory.objects_of(twin)):
+            _objects.warn(
+                f"project {twin} has the same Devices and keeps its own page. If that is this project's old name, "
+                f'add "name: {twin}" to {DEVICES} to keep the address and history, or rename it with --force'
+            )
 
 
 async def refresh(cluster: Cluster, plan: Plan) -> None:
