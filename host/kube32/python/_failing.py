@@ -11,11 +11,11 @@ from pathlib import Path
 from kube32.formats._findings import Note
 from kube32.python import _library
 from kube32.python._advice import advice_for
-from kube32.python._values import Call, Named, one
+from kube32.python._values import Call, Named, Values, one
 
 _WITH_SOCKETS = ("asyncio.start_server", "asyncio.open_connection")
 _LEAST_PERIOD_MS = 10  # as in machine/_timer.py
-_PERIODIC = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
+_PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
 
 def call_note(name: str, call: Call) -> Note | None:
@@ -36,7 +36,7 @@ def call_note(name: str, call: Call) -> Note | None:
 @cache
 def _missing_from_machine() -> dict[str, str]:
     """The alternative to each name, from the table with which the library words its own error."""
-    found = {}
+    found: dict[str, str] = {}
     for node in ast.walk(ast.parse(_library.sources()["machine/_system.py"])):
         match node:
             case ast.Tuple([ast.Constant(str(names)), ast.Constant(str(advice))]):
