@@ -75,9 +75,19 @@ _ROUTES = {
     "/rows": "kube32.route('/rows')(lambda request: [{'n': n, 'text': str(n) * 8} for n in range(12)])",
 }
 _FILL = "with open({path!r}, 'wb') as file: return all(file.write(bytes(256)) for _ in range({{0}} // 256))"
+# On a busy machine, a burst can take so long that its excess is within the rate. It is then repeated.
+_BURST = """import time
+    while True:
+        began = time.ticks_ms()
+        if not all(kube32.publish('news') for _ in range({0})):
+            return False
+        earned = (time.ticks_diff(time.ticks_ms(), began) + 1) * {limits.pod_publish_per_s} / 1000
+        if not 0 < {0} - {limits.pod_publish_burst} <= earned:
+            return True
+        time.sleep({limits.pod_publish_burst} / {limits.pod_publish_per_s})"""
 _PROBES = {
     "message": "return kube32.publish('news', bytes({0}))",
-    "burst": "return all(kube32.publish('news') for _ in range({0}))",
+    "burst": _BURST,
     "secret": "return sum(len(kube32.env('KEY%d' % n) or '') for n in range(8)) > 0",
     "scratch": _FILL.format(path="/tmp/data"),
     "stored": _FILL.format(path="data"),
@@ -109,7 +119,8 @@ class Case:
         devices, kib = self._pods(rng)
         pins = iter(_PINS[self.board])
         devices = [_wired(device, pins) for device in devices]
-        probe = _PROBES.get(self.limit, "return True").format(self.amount)
+        limits = _board_limits.named(self.board, is_worker=False).limits
+        probe = _PROBES.get(self.limit, "return True").format(self.amount, limits=limits)
         main = f"import kube32\ndef probe():\n    {probe}\nkube32.route('/')(lambda request: [probe()])\n"
         if self.limit == "topics":
             main += "".join(f"kube32.on('topic{n}')(print)\n" for n in range(self.amount))
