@@ -29,11 +29,11 @@ addEventListener("pointerdown", (event) => {
   window.pressHit = document.querySelector(%r)?.contains(event.target) ?? false;
   if (!window.pressHit) event.stopImmediatePropagation();
 }, { capture: true, once: true })"""
-_CHECK_CLICK = """window.clickMissed = true;
+CHECK_CLICK = """window.clickMissed = true;
 addEventListener("click", (event) => {
   window.clickMissed = !document.querySelector(%r)?.contains(event.target);
 }, { capture: true, once: true })"""
-_PRESS_ATTEMPTS = 10
+PRESS_ATTEMPTS = 10
 
 
 class Navigated(Exception):
@@ -131,7 +131,7 @@ class Page:
 
         A live update can move the element after it was measured, so a press that misses is repeated.
         """
-        for _ in range(_PRESS_ATTEMPTS):
+        for _ in range(PRESS_ATTEMPTS):
             at = await self.middle(selector)
             await self.run(_CHECK_PRESS % selector)
             await self._mouse("mousePressed", at)
@@ -142,9 +142,9 @@ class Page:
 
     async def click(self, selector: str) -> None:
         """Clicks on an element. A click is repeated if the element moved away between press and release."""
-        for _ in range(_PRESS_ATTEMPTS):
+        for _ in range(PRESS_ATTEMPTS):
             at = await self._press_on(selector)
-            await self.run(_CHECK_CLICK % selector)
+            await self.run(CHECK_CLICK % selector)
             await self._mouse("mouseReleased", at)
             with suppress(Navigated):
                 if await self.run("window.clickMissed"):

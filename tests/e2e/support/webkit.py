@@ -11,7 +11,7 @@ import aiohttp
 from kube32_build.system_packages import MissingPackages
 
 from tests.conftest import own_port
-from tests.e2e.support.browser import Navigated, Page
+from tests.e2e.support.browser import CHECK_CLICK, PRESS_ATTEMPTS, Navigated, Page
 from tests.patience import PATIENCE_S
 
 PROGRAMS = {"WebKitWebDriver": "webkit2gtk-driver", "Xvfb": "xvfb"}
@@ -61,7 +61,16 @@ class WebKitPage:
         )
 
     async def click(self, selector):
-        await self.call("POST", f"{await self._element(selector)}/click")
+        """A click is repeated if it missed, because a page disables its controls while its values are old."""
+        for _ in range(PRESS_ATTEMPTS):
+            element = await self._element(selector)
+            await self.call("POST", "/execute/sync", script=CHECK_CLICK % selector, args=[])
+            await self.call("POST", f"{element}/click")
+            with suppress(Navigated):
+                if await self.run("window.clickMissed"):
+                    continue
+            return
+        raise AssertionError(f"{selector} receives no click: it is disabled, or it moves")
 
     async def enter(self, selector, text):
         await self.until(f"document.querySelector({selector!r})?.checkVisibility()")
