@@ -160,7 +160,6 @@ void acknowledge_all() {
 // time that this thread has used.
 void slow_down() {
     static const char *const setting = std::getenv("KUBE32_CPU_SLOWDOWN");
-    static thread_local uint64_t paid_us = 0;
     if (setting == nullptr) {
         return;
     }
@@ -169,6 +168,7 @@ void slow_down() {
         clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
         return uint64_t(used.tv_sec) * 1000000 + uint64_t(used.tv_nsec) / 1000;
     };
+    static thread_local uint64_t paid_us = used_us(); // a restart with `exec` does not reset that clock
     constexpr uint64_t least_us = 100;
     if (const uint64_t owed_us = used_us() - paid_us; owed_us >= least_us) {
         usleep(useconds_t(owed_us * std::strtoul(setting, nullptr, 10)));
