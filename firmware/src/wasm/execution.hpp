@@ -55,7 +55,7 @@ struct Execution {
     uint64_t *globals;
     TableState tables[limits::pod_tables];
     const Unit *const *functions; // code by the number among the functions that the module defines
-    const uint32_t *function_types;
+    const uint16_t *function_types;
     uint32_t imports;
     uint64_t result; // bits of a single result of integer type, and of f32 and f64
     uint32_t single;

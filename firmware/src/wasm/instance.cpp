@@ -133,7 +133,7 @@ Error Instance::make(const Module &module, Host &host, const Options &options) {
     if (shared_stack_ != nullptr) {
         stack_ = {shared_stack_->slots_.data(), shared_stack_->slots_.size()};
     }
-    tables_.reset(new (std::nothrow) Array<uint32_t>[module.tables.size()]);
+    tables_.reset(new (std::nothrow) Array<uint32_t, TableAllocator>[module.tables.size()]);
     if (!execution_ || stack_.empty() || !tables_ || !globals_.resize(module.globals.size()) ||
         !dropped_data_.resize(module.data_segments.size()) ||
         !dropped_elements_.resize(module.element_segments.size())) {
@@ -369,7 +369,7 @@ std::span<const uint32_t> Instance::table(uint32_t index) const {
 }
 
 bool Instance::resize_table(uint32_t index, uint32_t size) {
-    Array<uint32_t> &entries = tables_[index];
+    auto &entries = tables_[index];
     const Limits &declared = module_->tables[index];
     const size_t old = entries.size();
     if (size > limits::pod_table_elements || (declared.maximum && size > *declared.maximum) ||

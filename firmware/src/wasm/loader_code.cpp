@@ -9,6 +9,7 @@ namespace kube32::wasm {
 
 bool Loader::elements() {
     const uint32_t found = count(limits::module_items, "too many element segments");
+    uint32_t entries = 0;
     for (uint32_t i = 0; i < found && !error_; i++) {
         const uint32_t flags = u32();
         if (!error_ && flags > 7) {
@@ -33,7 +34,13 @@ bool Loader::elements() {
                 return fail("an element segment's type is not funcref");
             }
         }
-        segment.size = count(limits::module_items - module_.elements.size(), "too many element entries");
+        segment.size = count(limits::module_items - entries, "too many element entries");
+        entries += segment.size;
+        // An active segment is read only once, at a start, so plain indexes need no copy in RAM.
+        segment.has_mapped_elements = segment.mode == Mode::active && (flags & 4) == 0 && !mapped_.empty();
+        if (segment.has_mapped_elements) {
+            segment.first = uint32_t(position_);
+        }
         for (uint32_t entry = 0; entry < segment.size && !error_; entry++) {
             uint64_t function = no_function;
             if (flags & 4) {
@@ -47,7 +54,7 @@ bool Loader::elements() {
                 }
                 escape(function);
             }
-            if (!keep(module_.elements, uint32_t(function))) {
+            if (!segment.has_mapped_elements && !keep(module_.elements, uint32_t(function))) {
                 return false;
             }
         }

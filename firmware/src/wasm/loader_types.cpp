@@ -92,13 +92,14 @@ uint32_t Loader::first_equal(const FuncType &type, uint32_t index, Array<uint32_
 }
 
 bool Loader::types() {
+    static_assert(limits::module_items - 1 <= UINT16_MAX, "see Module::function_types");
     const uint32_t found = count(limits::module_items, "too many types");
     size_t room = 16;
     while (room < 2 * size_t(found)) {
         room *= 2;
     }
     Array<uint32_t> buckets; // number of a type + 1, by what is in it
-    if (!buckets.resize(room)) {
+    if (!buckets.resize(room) || !module_.types.reserve(found)) {
         return out_of_memory();
     }
     for (uint32_t i = 0; i < found && !error_; i++) {
@@ -160,7 +161,7 @@ bool Loader::imports() {
         if (number == Imports::missing && !miss(std::string(module).append(".").append(field))) {
             return false;
         }
-        if (!keep(module_.imports, number) || !keep(module_.function_types, type.same_as)) {
+        if (!keep(module_.imports, number) || !keep(module_.function_types, uint16_t(type.same_as))) {
             return false;
         }
     }
@@ -187,7 +188,7 @@ bool Loader::functions() {
         if (error_ || index >= module_.types.size()) {
             return fail("no such type");
         }
-        if (!keep(module_.function_types, module_.types[index].same_as)) {
+        if (!keep(module_.function_types, uint16_t(module_.types[index].same_as))) {
             return false;
         }
     }

@@ -1,6 +1,10 @@
 // What a module tells of itself once it is loaded.
 #include "kube32/wasm/module.hpp"
 
+#include "leb128.hpp"
+
+#include <algorithm>
+
 namespace kube32::wasm {
 
 const Export *Module::find(std::string_view name) const {
@@ -15,6 +19,22 @@ const Export *Module::find(std::string_view name) const {
 void Module::place_code(const Unit *start) {
     for (const Unit *&function : functions) {
         function = start + reinterpret_cast<uintptr_t>(function) / sizeof(Unit);
+    }
+}
+
+void Module::copy_elements(const Segment &segment, uint32_t from, std::span<uint32_t> into) const {
+    if (!segment.has_mapped_elements) {
+        std::copy_n(elements.data() + segment.first + from, into.size(), into.data());
+        return;
+    }
+    const uint8_t *group = mapped.data() + segment.first; // the loader has validated these numbers
+    for (size_t entry = 0; entry < from + into.size(); entry++) {
+        Leb128 index(32, false);
+        while (index.take(*group++) == Leb128::State::more) {
+        }
+        if (entry >= from) {
+            into[entry - from] = uint32_t(index.value());
+        }
     }
 }
 

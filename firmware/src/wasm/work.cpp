@@ -113,7 +113,7 @@ uint64_t Work::init_memory(Instance &instance, uint32_t index, const uint32_t *o
 uint64_t Work::init_table(Instance &instance, uint32_t index, uint32_t of_segment, const uint32_t *operands,
                           Trap &trap) {
     const Segment &segment = instance.module_->element_segments[of_segment];
-    Array<uint32_t> &entries = instance.tables_[index];
+    auto &entries = instance.tables_[index];
     const uint32_t there = instance.dropped_elements_[of_segment] ? 0 : segment.size;
     const uint32_t to = operands[0];
     const uint32_t from = operands[1];
@@ -121,15 +121,14 @@ uint64_t Work::init_table(Instance &instance, uint32_t index, uint32_t of_segmen
     if (from > there || size > there - from || to > entries.size() || size > entries.size() - to) {
         trap = Trap::table_bounds;
     } else if (size != 0) {
-        std::memcpy(entries.data() + to, instance.module_->elements.data() + segment.first + from,
-                    size * sizeof(uint32_t));
+        instance.module_->copy_elements(segment, from, {entries.data() + to, size});
     }
     return 0;
 }
 
 uint64_t Work::table(Instance &instance, unsigned op, const uint32_t *operands, uint32_t a, uint32_t b,
                      Trap &trap) {
-    Array<uint32_t> &entries = instance.tables_[a];
+    auto &entries = instance.tables_[a];
     const uint32_t size = uint32_t(entries.size());
     switch (op) {
     case op_table_size:
@@ -164,7 +163,7 @@ uint64_t Work::table(Instance &instance, unsigned op, const uint32_t *operands, 
         std::fill(entries.data() + operands[0], entries.data() + operands[0] + operands[2], operands[1]);
         return 0;
     default: {
-        Array<uint32_t> &source = instance.tables_[b];
+        auto &source = instance.tables_[b];
         const uint32_t count = operands[2];
         if (operands[0] > size || count > size - operands[0] || operands[1] > source.size() ||
             count > source.size() - operands[1]) {

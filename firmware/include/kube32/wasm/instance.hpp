@@ -165,7 +165,7 @@ class Instance {
     std::span<uint32_t> stack_;       // its slots
     uint32_t *saved_stack_ = nullptr; // frames, then records, while another instance has the stack
     Array<uint64_t> globals_;
-    std::unique_ptr<Array<uint32_t>[]> tables_;
+    std::unique_ptr<Array<uint32_t, TableAllocator>[]> tables_;
     Array<uint8_t> dropped_data_;
     Array<uint8_t> dropped_elements_;
     Unit entry_[4] = {}; // calls a function, then comes back

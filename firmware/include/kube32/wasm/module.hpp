@@ -67,14 +67,15 @@ struct Missing {
 // A constant segment is read where the module is stored (docs/internals/interpreter.md, "Constant segment").
 enum class Mode : uint8_t { active, passive, declared, constant };
 
-// Module::content has the bytes of a data segment; entries of an element segment lie in Module::elements,
-// from `first`.
+// Module::content has the bytes of a data segment, and Module::copy_elements the entries of an element
+// segment.
 struct Segment {
     Mode mode;
     uint32_t table;
     uint32_t offset;
     uint32_t first;
     uint32_t size;
+    bool has_mapped_elements = false; // `first` is their offset in Module::mapped, not in Module::elements
 };
 
 // Who knows functions that modules import.
@@ -149,6 +150,8 @@ class Module {
         return (mapped.empty() ? Bytes(data.data(), data.size()) : mapped)
             .subspan(segment.first, segment.size);
     }
+    // Fills `into` with the segment's entries from `from` on, which must exist.
+    void copy_elements(const Segment &segment, uint32_t from, std::span<uint32_t> into) const;
     // Whether a reference to the function can exist: imports, exports, element segments, ref.func of globals.
     bool can_escape(uint32_t function) const {
         return function < function_types.size() && (escaping[function / 8] >> function % 8 & 1);
@@ -160,11 +163,11 @@ class Module {
     std::array<uint8_t, 32> digest{};
     uint64_t wasm_bytes = 0;
     uint64_t code_bytes = 0; // of the code section, as WebAssembly
-    Array<FuncType> types;
+    Array<FuncType, TableAllocator> types;
     Array<uint8_t> type_codes;
     Array<uint16_t> imports;                        // the numbers that Imports gave
     Array<Missing> missing;                         // those that it has no function for
-    Array<uint32_t, TableAllocator> function_types; // imports first; each the same_as of its type
+    Array<uint16_t, TableAllocator> function_types; // imports first; each the same_as of its type
     // Where each function that the module defines begins. Before place_code they are byte offsets.
     Array<const Unit *, TableAllocator> functions;
     size_t code_units = 0;
