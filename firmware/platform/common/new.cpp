@@ -28,6 +28,10 @@ void *wait_for_block(std::size_t bytes) {
     std::abort();
 }
 
+bool is_this_thread(const void *thread) {
+    return thread != nullptr && thread == current_thread();
+}
+
 } // namespace
 
 void *operator new(std::size_t bytes) {
@@ -41,8 +45,10 @@ void *operator new[](std::size_t bytes) {
 }
 
 void *operator new(std::size_t bytes, const std::nothrow_t &) noexcept {
-    const void *maker = memory::record_maker;
-    return maker != nullptr && maker == current_thread() ? memory::take_record(bytes) : std::malloc(bytes);
+    if (is_this_thread(memory::buffer_maker)) {
+        return memory::take_briefly(bytes);
+    }
+    return is_this_thread(memory::record_maker) ? memory::take_record(bytes) : std::malloc(bytes);
 }
 
 void *operator new[](std::size_t bytes, const std::nothrow_t &) noexcept {

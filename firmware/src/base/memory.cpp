@@ -19,6 +19,16 @@ constexpr size_t unchecked_text_bytes = 512;
 // The lowest threshold leaves space for these, so they need only a block.
 constexpr size_t small_text_bytes = 2048;
 
+// On a full board, these texts and TLS records share the pool's slack, so that they spare the heap's reserve.
+void reserve_buffer(std::string &text, size_t capacity) {
+    constexpr size_t least_bytes = 1024;
+    const bool is_pool_fixed = pod_pool_floor_bytes() == 0; // a block would keep it from shrinking
+    const bool may_use_slack = is_pool_fixed && capacity >= least_bytes;
+    buffer_maker = may_use_slack ? current_thread() : nullptr;
+    text.reserve(capacity);
+    buffer_maker = nullptr;
+}
+
 } // namespace
 
 void set_reserve(size_t bytes) {
@@ -61,7 +71,7 @@ bool has_room_for(std::string &text, size_t more) {
     }
     // `text.reserve` would double the capacity, which is more than was checked.
     std::string larger;
-    larger.reserve(capacity);
+    reserve_buffer(larger, capacity);
     larger += text;
     text.swap(larger);
     return true;

@@ -212,6 +212,13 @@ bool prefers_pool(size_t bytes) {
     return pool.begin != nullptr && !has_room(Work::prefers, bytes);
 }
 
+// Never takes space that the budget grants to a linear memory.
+void *take_from_slack(size_t bytes) {
+    constexpr size_t header_bytes = 512; // of all linear memories, with their padding
+    const Guard guard(*pool.mutex);
+    return pool.take_high(bytes, false, size_t(limits::pod_pool_slack_bytes) - header_bytes);
+}
+
 } // namespace
 
 void open_pod_pool(size_t bytes) {
@@ -376,9 +383,7 @@ void *take_anywhere(size_t bytes) {
 
 void *take_briefly(size_t bytes) {
     if (pool.begin != nullptr && !has_free(Work::grows, bytes)) {
-        constexpr size_t header_bytes = 512; // of all linear memories, with their padding
-        const Guard guard(*pool.mutex);
-        if (void *block = pool.take_high(bytes, false, size_t(limits::pod_pool_slack_bytes) - header_bytes)) {
+        if (void *block = take_from_slack(bytes)) {
             return block;
         }
     }
@@ -462,8 +467,7 @@ void *TableAllocator::resize(void *block, size_t old_bytes, size_t bytes) {
                               memory::has_free(memory::Work::queues, bytes);
     const bool is_pool_fixed = memory::pod_pool_floor_bytes() == 0; // a table would keep it from shrinking
     if (moved == nullptr && may_use_pool && is_pool_fixed) {
-        const Guard guard(*pool.mutex);
-        moved = pool.take_high(bytes, true);
+        moved = memory::take_from_slack(bytes);
     }
     if (moved != nullptr && block != nullptr) {
         std::memcpy(moved, block, std::min(old_bytes, bytes));

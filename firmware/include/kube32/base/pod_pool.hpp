@@ -99,6 +99,9 @@ template <class Make> auto as_records(Make make) {
     return make();
 }
 
+// The thread on which `new` uses `take_briefly`, if any.
+inline std::atomic<const void *> buffer_maker = nullptr;
+
 // For a large buffer that is released soon: from the heap, or else from any gap of the pool. nullptr if there
 // is none.
 void *take_anywhere(size_t bytes);
