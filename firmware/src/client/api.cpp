@@ -26,6 +26,11 @@ namespace {
 constexpr uint32_t answer_ms = 30000;
 constexpr uint32_t memory_wait_ms = 2000;
 constexpr uint32_t memory_poll_ms = 20;
+constexpr uint32_t borrow_wait_ms = 1000;
+
+bool lacks_heap_for_session() {
+    return !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes);
+}
 
 Answer unanswered() {
     Answer none;
@@ -145,7 +150,8 @@ Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_vie
 
 async::Task<void> Api::turn_of(async::Slot &writer) {
     co_await writer.granted.wait();
-    co_await net::WorkTicket::yield_to_handshake(loop_);
+    co_await net::WorkTicket::until_affordable(loop_, net::WorkTicket::request_bytes,
+                                               limits::api_handshake_ms);
 }
 
 // The Lease borrows an idle connection. Once it finds none, it opens one that no other request can take.
@@ -169,6 +175,22 @@ async::Task<Result<net::Response>> Api::open(std::string_view method, std::strin
     request.is_urgent = lane == Lane::lease;
     request.response_ms =
         lane == Lane::lease ? uint32_t(limits::node_lease_renew_ms) : uint32_t(limits::node_response_ms);
+    net::WorkTicket ticket;
+    if (lane == Lane::lease && lease_client_) {
+        if (!ticket.take(loop_, net::WorkTicket::request_bytes, net::WorkTicket::Priority::urgent)) {
+            co_await ticket.wait(loop_);
+        }
+        // The last request may still be reading its response. A further session would cost more than this
+        // wait.
+        const auto has_idle = [this] { return client_.has_idle() || lease_client_->has_idle(); };
+        for (uint32_t waited_ms = 0; waited_ms < borrow_wait_ms && !has_idle() && lacks_heap_for_session();
+             waited_ms += memory_poll_ms) {
+            co_await loop_.sleep(memory_poll_ms);
+        }
+        if (!has_idle()) {
+            ticket.release(); // a handshake takes its own
+        }
+    }
     auto response = co_await client_for(lane).ask(request);
     co_return response;
 }

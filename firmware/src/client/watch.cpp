@@ -1,5 +1,8 @@
 // Lists and watches.
 #include "kube32/client/watch.hpp"
+
+#include "../net/work_ticket.hpp"
+
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
@@ -10,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace kube32::client {
 
@@ -192,6 +196,8 @@ static void reserve_for_large_object(std::string &text, size_t more) {
 async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter &filter, std::string &line) {
     std::array<uint8_t, 512> piece;
     bool has_line = true; // perhaps
+    net::WorkTicket ticket;
+    bool has_ticket = false;
     while (true) {
         const size_t end = has_line ? pending_.find('\n') : pending_.npos;
         if (end != pending_.npos) {
@@ -203,6 +209,11 @@ async::Task<bool> Watch::next_line(net::Response &response, ManagedFieldsFilter 
         const int32_t got = co_await response.read(piece);
         if (got <= 0) {
             co_return false;
+        }
+        // An event is urgent, because its frames hold memory while it waits.
+        if (!std::exchange(has_ticket, true) &&
+            !ticket.take(loop_, net::WorkTicket::request_bytes, net::WorkTicket::Priority::urgent)) {
+            co_await ticket.wait(loop_);
         }
         if (!oversized_) {
             reserve_for_large_object(pending_, size_t(got));

@@ -1,6 +1,7 @@
 // Assembles the node from its parts, and connects its pods to their surroundings.
 #include "kube32/kubelet/kubelet.hpp"
 
+#include "../net/work_ticket.hpp"
 #include "console_facts.hpp"
 #include "departure.hpp"
 #include "endpoints.hpp"
@@ -35,6 +36,7 @@ namespace kube32::kubelet {
 namespace {
 
 constexpr uint64_t halt_grace_ms = 2000;
+constexpr uint32_t event_budget_wait_ms = 4000;
 
 // A Node reports the budget less one container's overhead, which is the largest pod.
 uint64_t allocatable_of(uint64_t budget) {
@@ -315,6 +317,7 @@ std::string Kubelet::State::deliver_locally(const std::string &space, const std:
 // A node that may have been declared lost sends nothing.
 async::Task<void> Kubelet::State::send_event(std::string space, std::string uid, std::string topic,
                                              std::string payload, std::string local) {
+    co_await net::WorkTicket::until_affordable(loop_, net::WorkTicket::request_bytes, event_budget_wait_ms);
     if (lease_is_fresh()) {
         std::string path = client::path_of("kube32.io/v1", space, "topics", topic);
         if (topic.starts_with(mqtt::contract::pod_prefix)) { // the control plane checks the pod's grant

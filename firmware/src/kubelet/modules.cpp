@@ -1,6 +1,7 @@
 // Modules: from the API server, from files, in memory.
 #include "modules.hpp"
 
+#include "../net/work_ticket.hpp"
 #include "storage/layout.hpp"
 #include "words.hpp"
 
@@ -24,6 +25,14 @@ namespace {
 
 constexpr std::string_view ending = ".wasm";
 constexpr uint32_t preload_poll_ms = 100;
+constexpr uint32_t load_budget_wait_ms = 4000;
+
+// About what a load takes of the heap: the translator, and the module's tables.
+size_t load_bytes(size_t module_bytes) {
+    constexpr size_t translator_bytes = 3072;
+    constexpr size_t module_bytes_per_table_byte = 24;
+    return translator_bytes + module_bytes / module_bytes_per_table_byte;
+}
 
 std::string file_in(const std::string &folder, const std::string &digest) {
     return folder + "/" + digest + std::string(ending);
@@ -321,6 +330,8 @@ async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obs
         }
         loaded->file = platform::KeptFile(file_of(digest));
     }
+    co_await net::WorkTicket::until_affordable(loop_, load_bytes(loaded->file.content().size()),
+                                               load_budget_wait_ms);
     const Error error = co_await translate(*loaded, digest);
     if (error.kind() == ErrorKind::memory) {
         obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};

@@ -7,7 +7,9 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_migration.hpp"
 
+#include <algorithm>
 #include <array>
+#include <optional>
 
 namespace kube32::net {
 
@@ -136,14 +138,23 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::reuse_or_conn
                             : memory::has_free(memory::Work::queues, limits::tls_handshake_bytes) ? 4
                                                                                                   : 12;
     uint64_t until_ms = loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * factor;
+    // Once only streams have connections, a handshake is likely. Modules that load meanwhile leave its
+    // memory.
+    std::optional<WorkTicket> placeholder;
     for (uint64_t now_ms; idle_.empty() && (now_ms = loop_.now_ms()) < until_ms;) {
+        constexpr uint64_t look_ms = 20;
+        if (factor == 1 && timed_.empty() && !placeholder) {
+            placeholder.emplace().take(loop_, limits::tls_handshake_bytes);
+        }
         has_idle_.clear();
-        co_await async::within(loop_, until_ms - now_ms, wait(has_idle_));
+        co_await async::within(loop_, std::min(until_ms - now_ms, look_ms), wait(has_idle_));
         // A request with a timeout will release its connection, or its memory.
         if (!timed_.empty() && !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
             until_ms = loop_.now_ms() + place_.reuse_wait_ms;
+            placeholder.reset();
         }
     }
+    placeholder.reset();
     if (auto connection = take_idle()) {
         co_return std::move(connection);
     }

@@ -35,6 +35,30 @@ uint32_t status_of(Fault fault) {
     }
 }
 
+// A request for a pod that calls its neighbors, such as a page's refresh, takes twice as much as others.
+bool lacks_heap_for_pod_request() {
+    return limits::tls_full_records == 0 &&
+           !memory::has_free(memory::Work::queues, 2 * WorkTicket::request_bytes);
+}
+
+// The node's own requests free memory as they end, so they go first for a while. The ticket has begun again
+// when this returns.
+async::Task<void> wait_for_backlog(async::Loop &loop, WorkTicket &ticket) {
+    constexpr uint64_t most_wait_ms = 2500;
+    constexpr uint32_t round_ms = 100;
+    const uint64_t until_ms = loop.now_ms() + most_wait_ms;
+    bool has_backlog = true;
+    while (has_backlog && lacks_heap_for_pod_request() && loop.now_ms() < until_ms) {
+        ticket.release();
+        const uint64_t round_end_ms = loop.now_ms() + round_ms;
+        co_await WorkTicket::yield_to_others(loop, round_ms);
+        has_backlog = loop.now_ms() >= round_end_ms;
+        if (!ticket.take(loop, WorkTicket::request_bytes)) {
+            co_await ticket.wait(loop);
+        }
+    }
+}
+
 } // namespace
 
 bool Exchange::count_for(SocketBudget::Owner owner) {
@@ -399,6 +423,9 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
     WorkTicket ticket;
     if (!ticket.take(loop_, WorkTicket::request_bytes)) {
         co_await ticket.wait(loop_);
+    }
+    if (lacks_heap_for_pod_request()) {
+        co_await wait_for_backlog(loop_, ticket);
     }
     std::string text;
     const auto found = co_await async::within(loop_, limits::api_read_stall_ms, reader.head(text));

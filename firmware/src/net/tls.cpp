@@ -44,6 +44,8 @@ constexpr uint64_t greets_ms = 50;
 constexpr size_t least_greeting = 64;
 constexpr uint64_t greeting_late_ms = 2000;
 constexpr uint32_t heap_wait_ms = 1000;
+// A board without PSRAM frees memory only as it works off its backlog, one request at a time.
+constexpr uint32_t short_heap_wait_ms = 2500;
 constexpr uint32_t heap_poll_ms = 20;
 constexpr size_t gcm_expansion_bytes = 24; // of a record: nonce and tag
 
@@ -61,6 +63,16 @@ static_assert(limits::tls_record_bytes == 2048, "see MBEDTLS_SSL_MAX_FRAG_LEN_20
 
 bool has_small_records() {
     return limits::tls_full_records == 0;
+}
+
+// Whether a handshake that has waited this long goes on waiting for memory.
+bool waits_for_heap(uint64_t waited_ms) {
+    if (waited_ms < heap_wait_ms) {
+        const auto work = has_small_records() ? memory::Work::queues : memory::Work::keeps;
+        return !memory::has_free(work, limits::tls_handshake_bytes);
+    }
+    return has_small_records() && waited_ms < short_heap_wait_ms &&
+           !memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
 }
 
 // Left to itself mbedTLS picks P-521, which costs several times as much.
@@ -156,6 +168,7 @@ struct Tls::State {
     std::shared_ptr<HandshakeGate> gate;              // with small records
     std::array<std::optional<async::Turn>, 2> greets; // whose handshake it is
     size_t greeted = 0;
+    size_t established = 0; // sessions that have completed their handshake
 };
 
 // What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
@@ -264,10 +277,12 @@ class Tls::Session final : public Stream {
   public:
     Session(async::Loop &loop, std::shared_ptr<Context> context)
         : loop_(loop), context_(std::move(context)) {}
+    ~Session() override { context_->state->established -= size_t(is_established_); }
 
     // The handshake. `turns`: who computes for one.
     async::Task<Error> greet(const Tls &tls, async::Turn &turns, std::string server_name) {
         State &state = *tls.state_;
+        const uint64_t since_ms = loop_.now_ms(); // the peer's patience runs from here
         std::optional<HandshakeGate::Pass> pass;
         if (has_small_records()) {
             const bool may_begin = co_await pass.emplace(state.gate_on(loop_)).take(socket_, state.is_server);
@@ -277,21 +292,20 @@ class Tls::Session final : public Stream {
             }
         }
         // One that runs out of memory is wasted, and starves the others meanwhile.
-        const auto work = has_small_records() ? memory::Work::queues : memory::Work::keeps;
         WorkTicket ticket;
-        for (uint64_t until_ms = 0;;) {
+        while (true) {
             if (!ticket.take(loop_, size_t(limits::tls_handshake_bytes))) {
                 co_await ticket.wait(loop_);
             }
-            if (until_ms == 0) {
-                until_ms = loop_.now_ms() + heap_wait_ms;
-            }
-            if (memory::has_free(work, limits::tls_handshake_bytes) || loop_.now_ms() >= until_ms) {
+            if (!waits_for_heap(loop_.now_ms() - since_ms)) {
                 break;
             }
             // A kept claim would hold up the work that frees memory, and expire as the handshake begins.
             ticket.release();
             co_await loop_.sleep(heap_poll_ms);
+        }
+        if (pass && state.is_server && state.gate->lacks_heap_at_boot(state.established != 0)) {
+            co_return Error(ErrorKind::io, "TLS: the node is starting").with_cause(ErrorCause::tls);
         }
         int code = context_->set_up();
         if (code == 0 && !server_name.empty()) {
@@ -307,6 +321,8 @@ class Tls::Session final : public Stream {
             code = context_->step_result;
             if (code == 0) {
                 remember_peer();
+                is_established_ = true;
+                state.established++;
                 if (!state.is_server) {
                     memory::note_success(memory::Need::connection);
                 }
@@ -419,6 +435,7 @@ class Tls::Session final : public Stream {
     Socket &socket_ = context_->socket;
     mbedtls_ssl_context &ssl_ = context_->ssl;
     std::optional<PeerCertificate> peer_;
+    bool is_established_ = false;
 };
 
 Tls::Tls() : state_(std::make_shared<State>()) {}

@@ -7,8 +7,14 @@ namespace kube32::net {
 
 namespace {
 
-// Work that lasts longer has allocated what it needs, so the free heap accounts for it.
+// Work that lasts longer has allocated most of what it needs, so the free heap accounts for that. It keeps a
+// share of its claim for the peer's response.
 constexpr uint64_t claim_ms = 1000;
+constexpr size_t lasting_share = 3;
+// That share ends too, because a request may be a stream, or depend on the work that waits.
+constexpr uint64_t request_share_ms = 1000;
+constexpr uint64_t handshake_share_ms = 4000;
+constexpr uint64_t urgent_wait_ms = 2000;
 constexpr uint32_t line_poll_ms = 5;
 
 // In the order of arrival. Such a board has one loop.
@@ -16,27 +22,45 @@ async::Waiters tickets;
 
 } // namespace
 
-bool WorkTicket::take(async::Loop &loop, size_t bytes) {
+bool WorkTicket::take(async::Loop &loop, size_t bytes, Priority priority) {
     if (limits::tls_full_records != 0) {
         return true;
     }
     bytes_ = bytes;
     claims_until_ms_ = 0;
+    due_ms_ = priority == Priority::urgent ? loop.now_ms() + urgent_wait_ms : 0;
     tickets.add(*this);
     return try_begin(loop.now_ms());
 }
 
+size_t WorkTicket::claimed_bytes(uint64_t now_ms) const {
+    if (!has_begun()) {
+        return 0;
+    }
+    if (now_ms < claims_until_ms_) {
+        return bytes_;
+    }
+    const uint64_t share_ms = bytes_ > request_bytes ? handshake_share_ms : request_share_ms;
+    return now_ms < claims_until_ms_ + share_ms ? bytes_ / lasting_share : 0;
+}
+
 bool WorkTicket::try_begin(uint64_t now_ms) {
-    size_t claimed_bytes = 0;
+    size_t claimed = 0;
+    bool has_new_claim = false;
     bool is_ahead = true;
     bool is_next = true;
     tickets.each([&](async::Waiter &entry) {
         const auto &other = static_cast<const WorkTicket &>(entry);
         is_ahead = is_ahead && &other != this;
-        is_next = is_next && !(is_ahead && other.claims_until_ms_ == 0);
-        claimed_bytes += now_ms < other.claims_until_ms_ ? other.bytes_ : 0;
+        const bool goes_first = other.is_urgent() == is_urgent() ? is_ahead : other.is_urgent();
+        is_next = is_next && (other.has_begun() || !goes_first);
+        has_new_claim = has_new_claim || now_ms < other.claims_until_ms_;
+        claimed += other.claimed_bytes(now_ms);
     });
-    if (!is_next || (claimed_bytes != 0 && !memory::has_free(memory::Work::grows, claimed_bytes + bytes_))) {
+    const memory::Work threshold = has_new_claim ? memory::Work::grows : memory::Work::queues;
+    const bool fits = claimed == 0 || memory::has_free(threshold, claimed + bytes_);
+    const bool is_due = is_urgent() && now_ms >= due_ms_;
+    if (!is_due && !(is_next && fits)) {
         return false;
     }
     claims_until_ms_ = now_ms + claim_ms;
@@ -64,14 +88,16 @@ async::Task<void> WorkTicket::yield_to_others(async::Loop &loop, uint32_t most_m
     }
 }
 
-async::Task<void> WorkTicket::yield_to_handshake(async::Loop &loop) {
-    // One that takes longer has timed out, so a series of them starves nobody.
-    for (const uint64_t until_ms = loop.now_ms() + limits::api_handshake_ms; loop.now_ms() < until_ms;) {
-        bool has_handshake = false;
-        tickets.each([&has_handshake](async::Waiter &entry) {
-            has_handshake = has_handshake || static_cast<const WorkTicket &>(entry).bytes_ > request_bytes;
+async::Task<void> WorkTicket::until_affordable(async::Loop &loop, size_t bytes, uint32_t most_ms) {
+    for (const uint64_t until_ms = loop.now_ms() + most_ms; loop.now_ms() < until_ms;) {
+        size_t claimed = 0;
+        tickets.each([&claimed, now_ms = loop.now_ms()](async::Waiter &entry) {
+            const auto &other = static_cast<const WorkTicket &>(entry);
+            // It would otherwise take the memory that a handshake or urgent work waits for.
+            const bool has_precedence = other.bytes_ > request_bytes || other.is_urgent();
+            claimed += has_precedence && !other.has_begun() ? other.bytes_ : other.claimed_bytes(now_ms);
         });
-        if (!has_handshake || memory::has_free(memory::Work::grows, 2 * request_bytes)) {
+        if (claimed == 0 || memory::has_free(memory::Work::queues, claimed + bytes)) {
             break;
         }
         co_await loop.sleep(line_poll_ms);

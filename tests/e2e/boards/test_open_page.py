@@ -88,13 +88,8 @@ def has_returned(house, phone):
         house.has_health(name, "Healthy")
 
 
-@pytest.mark.nightly
-@pytest.mark.xfail(
-    "KUBE32_POWER_CUTS" not in os.environ,
-    reason="this board does not yet keep 8 KiB of heap during a boot",
-    run=False,
-)
-def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
+def cut_power_repeatedly(tmp_path, monkeypatch, check):
+    """Calls `check` with the board each time that it has returned. Every second boot has 10% loss."""
     with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
         cluster.control_plane("control", "--hardware", "devkit")
         house, board = House(cluster), FullBoard(cluster)
@@ -113,7 +108,24 @@ def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path,
                     board.boot()
                     has_returned(house, phone)
                 print(f"cut {cut}: {time.monotonic() - began:.0f} s", board.heap(), flush=True)
-                has_never_been_short(board)
+                check(board)
+
+
+def test_every_pod_of_a_full_board_with_an_open_page_returns(tmp_path, monkeypatch):
+    def has_not_restarted_itself(board):
+        assert text.links.heap_restart() not in board.process.log
+
+    cut_power_repeatedly(tmp_path, monkeypatch, has_not_restarted_itself)
+
+
+@pytest.mark.nightly
+@pytest.mark.xfail(
+    "KUBE32_POWER_CUTS" not in os.environ,
+    reason="with a microSD card, this board does not keep 8 KiB of heap in every boot",
+    run=False,
+)
+def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
+    cut_power_repeatedly(tmp_path, monkeypatch, has_never_been_short)
 
 
 @pytest.mark.nightly
