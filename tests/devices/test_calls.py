@@ -1,4 +1,4 @@
-"""Python code that reads a Device: a driver keeps working in its default memory, and a program waits for it."""
+"""A Python driver that reads another Device keeps working in its default memory."""
 
 import json
 import random
@@ -10,7 +10,6 @@ from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
 from tests.conftest import ROOT
 from tests.devices.rig import Driver
-from tests.python.rig import Pod, http_server
 
 EXAMPLE = ROOT / "examples/python/dew-point"
 REPORT = {
@@ -52,31 +51,3 @@ def test_the_dew_point_example_keeps_reading(seed):
             device.metrics()
     assert [line for line in device.log if "MemoryError" in line] == []
     assert device.request("GET /")["readings"]["dew_point_c"] == 9.3
-
-
-@pytest.mark.parametrize(
-    ("ready_ms", "env", "expected", "waited_s"),
-    [
-        (5000, {}, ["20", "20"], 5),
-        (10**6, {}, ["device air: no reading yet"] * 2, 6),
-        (100, {"DEVICE_NAME": "dew"}, ["device air: no reading yet"] * 2, 0),
-    ],
-)
-def test_a_program_waits_a_limited_time_for_a_first_reading(ready_ms, env, expected, waited_s):
-    code = """
-        import time
-        from kube32 import Device
-        for _ in range(2):
-            try:
-                result = Device("air").read()["temperature_c"]
-            except OSError as error:
-                result = error
-            print(result, "at", time.ticks_ms() // 1000, "s")
-    """
-
-    def call(pod, *arguments):
-        report = json.dumps(REPORT).encode() if pod.now_ms >= ready_ms else Caller.peer_report
-        return http_server([], lambda _: (200, report))(pod, *arguments)
-
-    pod = Pod(code, env=env, k32_http_call=call).run(7000)
-    assert pod.log == [f"{line} at {waited_s} s" for line in expected]

@@ -2,16 +2,10 @@
 
 import json
 
-import _k32
-
 import requests
 
 if False:  # for editors
     from collections.abc import Callable
-
-# After a power cut, a program starts before its sensors have measured. It waits 6 s for them in its whole life.
-# A driver does not, because it must keep responding, and its next reading tries again.
-_waits_left = 0 if _k32.getenv("DEVICE_NAME") else 60
 
 
 class Device:
@@ -32,16 +26,10 @@ class Device:
             raise OSError(f"device {self.name}: {error}")
 
     def _call(self, url: str, action: dict | None) -> dict[str, object]:
-        global _waits_left
-        while True:
-            response = requests.request(
-                "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
-            )
-            report = response.json()
-            if action or not _waits_left or report.get("error") != "no reading yet":
-                break
-            _waits_left -= 1
-            _k32.spin(100000)  # unlike a sleep, it runs no handler or callback meanwhile
+        response = requests.request(
+            "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
+        )
+        report = response.json()
         if report.get("ok"):
             return report["readings"]
         if action and "output" in report and response.status_code == 200:  # only its sensors fail
