@@ -45,7 +45,8 @@ class MemoryVolume::Opened final : public File {
             return abi::K32_ERR_NOSPC;
         }
         if (size > content->capacity() || content.use_count() > 1) {
-            Content larger = with_capacity(size + size / 4);
+            const uint64_t left = volume_.most_bytes_ - std::min<uint64_t>(size, volume_.most_bytes_);
+            Content larger = with_capacity(size + size_t(std::min<uint64_t>(size / 4, left)));
             if (larger == nullptr) {
                 return abi::K32_ERR_NOSPC;
             }
