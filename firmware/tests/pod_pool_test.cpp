@@ -2,6 +2,7 @@
 #include "kube32/base/array.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/shrinking_pool.hpp"
 
 #include "testing.hpp"
 
@@ -173,4 +174,27 @@ TEST_CASE("scratch arrays keep their content between the heap and the pod pool, 
     for (uint32_t i = 0; i < 5'000; i++) {
         REQUIRE(numbers[i] == i);
     }
+}
+
+TEST_CASE("a shrinking pool forgets pods that have left, also while others come and go") {
+    constexpr size_t pool_bytes = 512 << 10;
+    constexpr size_t small_bytes = 16 << 10;
+    constexpr uint64_t step_ms = 10'000;
+    memory::open_pod_pool(pool_bytes);
+    memory::let_pod_pool_shrink(2 * small_bytes);
+    memory::note_pod_demand(pool_bytes, true, 0);
+    uint64_t now_ms = 0;
+    const auto churn = [&now_ms](int steps) {
+        for (int step = 0; step < steps; step++) {
+            now_ms += step_ms;
+            memory::note_pod_demand(step % 2 == 0 ? small_bytes : 0, true, now_ms);
+        }
+    };
+    churn(5);
+    CHECK(!memory::yield_to_heap(small_bytes));
+    churn(2);
+    CHECK(memory::yield_to_heap(small_bytes));
+    CHECK(memory::pod_pool_bytes() < pool_bytes);
+    memory::let_pod_pool_shrink(0);
+    memory::open_pod_pool(0);
 }

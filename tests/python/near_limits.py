@@ -273,15 +273,20 @@ class Site:
 
 
 class DevkitSite(Site):
-    """The firmware as its own control plane. A trial that fills its heap shrinks its pod pool until the next boot."""
+    """The firmware as its own control plane. It reboots for each kind of limit, and after its pod pool has shrunk.
+
+    Otherwise the pool would stay small, or keep the memory of the previous trial's pods for their replacement.
+    """
 
     def __init__(self, devkit):
         super().__init__(devkit, "control")
         self._boot()
-        self._full_pool = self._pool()
+        self._full_pool, self._limit = self._pool(), None
 
     def trial(self, case):
-        if self._pool() < self._full_pool:
+        is_other_limit = self._limit not in (None, case.limit)
+        self._limit = case.limit
+        if is_other_limit or self._pool() < self._full_pool:
             self.cluster.processes[self.node].stop()
             self._boot()
             assert self._pool() == self._full_pool

@@ -22,7 +22,8 @@ struct Demand {
     size_t floor_bytes = 0;
     size_t bytes = 0;
     size_t recent_bytes = SIZE_MAX; // the most that it has been lately; SIZE_MAX until it is complete
-    uint64_t fell_ms = 0;
+    uint64_t recent_ms = 0;         // since when it has been less
+    size_t later_bytes = 0;         // the most that it has been since then
 };
 constinit Demand demand;
 constinit std::atomic<const void *> shrinking_thread = nullptr;
@@ -69,16 +70,17 @@ size_t pod_pool_floor_bytes() {
 }
 
 void note_pod_demand(size_t bytes, bool is_complete, uint64_t now_ms) {
-    if (bytes < demand.bytes) {
-        demand.fell_ms = now_ms;
-    }
     demand.bytes = bytes;
     if (!is_complete) {
         demand.recent_bytes = SIZE_MAX;
-    } else if (demand.recent_bytes == SIZE_MAX || now_ms - demand.fell_ms >= replacement_ms) {
-        demand.recent_bytes = bytes;
-    } else {
-        demand.recent_bytes = std::max(demand.recent_bytes, bytes);
+        return;
+    }
+    demand.later_bytes = std::max(demand.later_bytes, bytes);
+    const bool is_peak = demand.recent_bytes == SIZE_MAX || bytes >= demand.recent_bytes;
+    if (is_peak || now_ms - demand.recent_ms >= replacement_ms) {
+        demand.recent_bytes = is_peak ? bytes : demand.later_bytes;
+        demand.recent_ms = now_ms;
+        demand.later_bytes = is_peak ? 0 : bytes;
     }
 }
 
