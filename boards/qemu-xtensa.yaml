@@ -3,3 +3,4 @@ name: an emulated Xtensa
 chip: qemu
 profile: board
 interpreter: iram
+native_code: true

@@ -54,6 +54,12 @@ sd:
     CONFIG_FATFS_SECTOR_512: true
     CONFIG_WL_SECTOR_SIZE_512: true
 
+# `native_code` in a board file selects this.
+native-code:
+  note: compiler of pods to Xtensa code
+  sources: [src/wasm/native/*, src/kubelet/native/*, platform/esp32s3/native_code.cpp]
+  esp_idf: [esp_mm]
+
 # `--signing-key` selects this. kube32-build signs the program after ESP-IDF or PlatformIO has built it.
 signed-updates:
   note: signature verification of OTA updates

@@ -2,6 +2,7 @@
 // there too.
 #pragma once
 
+#include "session_native.hpp"
 #include "wasm_session.hpp"
 
 #include <optional>
@@ -34,6 +35,7 @@ struct Session::Loaded {
     SpecHost host;
     std::vector<uint8_t> content; // of a module that is used where it lies
     wasm::Module module;
+    SessionEngine engine;
     wasm::Instance instance;
     std::optional<wasm::Pod> pod;
     wasm::Trap last_trap = wasm::Trap::none; // of the command `call`

@@ -31,12 +31,15 @@ std::span<const Session::Command> Session::commands() {
     static constexpr Command all[] = {
         {"module",
          "FILE [pod] [restore] [memory=BYTES] [grants=NAME,...|all] [slice=LOOKS] [claimless] "
-         "[mapped] [stack=BYTES]",
-         "loads and starts a module: ok, refused WHY, trap WHY; mapped: as one that lies in flash", 1, 8,
-         false, true, &Session::module},
-        {"probe", "FILE [...]", "the same, and forgets it", 1, 8, false, true, &Session::probe},
+         "[mapped] [stack=BYTES] [engine=native|alternating] [fuel=COUNT]",
+         "loads and starts a module: ok, refused WHY, trap WHY; mapped: as one that lies in flash; engine: "
+         "compiles and checks it, and on Xtensa runs that code; fuel: polls so soon after each pause",
+         1, 10, false, true, &Session::module},
+        {"probe", "FILE [...]", "the same, and forgets it", 1, 10, false, true, &Session::probe},
         {"close", "", "forgets the module", 0, 0, false, true, &Session::close},
         {"heap", "", "heap BYTES in use", 0, 0, false, true, &Session::heap},
+        {"entries", "", "entries COUNT: how often a call has begun or resumed in native code", 0, 0, false,
+         true, &Session::entries},
         {"begin", "", "k32_init or k32_restored: ok", 0, 0, true, false, &Session::begin},
         {"request", "METHOD TARGET BODY [NAME=VALUE ...]", "response STATUS BODY [NAME=VALUE ...] [trap WHY]",
          3, any, true, false, &Session::request},
@@ -142,6 +145,8 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
     bool claim = true;
     bool mapped = false;
     std::string_view grants;
+    std::string_view engine;
+    uint32_t fuel = 0;
     for (const std::string_view word : words.subspan(1)) {
         if (word == "pod") {
             options.pod_rules = true;
@@ -159,12 +164,17 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
             slice = uint32_t(decimal(word.substr(6)));
         } else if (word.substr(0, 7) == "grants=") {
             grants = word.substr(7);
+        } else if (word.substr(0, 7) == "engine=") {
+            engine = word.substr(7);
+        } else if (word.substr(0, 5) == "fuel=") {
+            fuel = uint32_t(decimal(word.substr(5)));
         } else {
             return "error unknown option";
         }
     }
     start.explains_oom = options.pod_rules;
-    into = std::make_unique<Loaded>(most_looks_, slice, claim);
+    into = std::make_unique<Loaded>(fuel != 0 ? endless_looks : most_looks_, slice, claim);
+    native::limit_fuel(int32_t(fuel));
     into->node.grant(grants);
     into->content = std::move(*content);
     MemorySource source(into->content, mapped);
@@ -174,6 +184,10 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
     }
     if (!mapped) {
         into->content = {};
+    }
+    if (const std::string why = engine.empty() ? "" : into->engine.choose(engine, into->module);
+        !why.empty()) {
+        return "error " + why;
     }
     error = into->instance.start(into->module, into->host, start);
     if (error) {
@@ -196,6 +210,10 @@ std::string Session::heap(Words) {
     return "heap" + spaced(platform::heap_used());
 }
 
+std::string Session::entries(Words) {
+    return "entries" + spaced(native::entries());
+}
+
 std::string Session::demangle(Words words) {
     return percent(demangled(unpercent(words[0])));
 }
@@ -211,7 +229,7 @@ std::string Session::begin(Words) {
 std::string Session::request(Words words) {
     asked_ = Asked::request;
     held_.clear();
-    for (const std::string_view word : words) {
+    for (const std::string_view &word : words) {
         const size_t middle = &word - words.data() < 3 ? std::string_view::npos : word.find('=');
         held_.push_back(unpercent(word.substr(0, middle)));
         if (middle != std::string_view::npos) {
@@ -300,6 +318,7 @@ std::string Session::places(Words) {
 // The answer to what was asked, or what the call waits for. Nobody is here who could take turns with it.
 std::string Session::returned(Pod::Progress progress) {
     while (progress == Pod::Progress::waits && pod_->host.pod.wish().kind == Wish::Kind::turn) {
+        pod_->engine.paused();
         progress = pod_->pod->go_on();
     }
     if (progress == Pod::Progress::waits) {
@@ -349,6 +368,7 @@ std::string Session::waits() const {
 
 std::string Session::go_on(const Outcome &outcome) {
     if (asked_ != Asked::function) {
+        pod_->engine.paused();
         return returned(pod_->pod->go_on(outcome));
     }
     Trap trap = Trap::none;
@@ -358,6 +378,7 @@ std::string Session::go_on(const Outcome &outcome) {
 
 Error Session::function_goes_on(const Outcome &outcome, Trap &trap) {
     trap = Trap::none;
+    pod_->engine.paused();
     const uint64_t bits = pod_->host.pod.go_on(outcome, pod_->instance.memory(), trap);
     return trap == Trap::paused ? Error() : pod_->instance.resume(bits, results_, trap);
 }

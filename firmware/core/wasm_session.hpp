@@ -52,6 +52,7 @@ class Session {
     std::string load(Words words, std::unique_ptr<Loaded> &into);
     std::string close(Words words);
     std::string heap(Words words);
+    std::string entries(Words words);
     std::string call(Words words);
     std::string get(Words words);
     std::string begin(Words words);

@@ -20,6 +20,7 @@ from kube32_build.build import ROOT, BuildError, build
 
 from kube32.api.identity.pki import make_request
 from tests.contract import constant_segments
+from tests.contract.differential.batch import batch
 from tests.contract.modules_gen import generate
 from tests.contract.pods import GOLDEN
 from tests.fuzz.api_seeds import PARSERS
@@ -60,6 +61,10 @@ SEEDS = {
         *(path.read_bytes() for path in sorted(GOLDEN.glob("*.wasm"))),
         *(generate(seed) for seed in range(30)),
         *constant_segments.seeds(),
+    ],
+    "fuzz_native": lambda: [
+        *SEEDS["fuzz_module"](),
+        *(batch(range(seed, seed + 1)).wasm for seed in range(1, 100)),
     ],
     "fuzz_k32s": lambda: [path.read_bytes() for path in sorted(GOLDEN.glob("*.k32s"))],
     "fuzz_k32l": lambda: [

@@ -34,5 +34,7 @@ SECTIONS {
     .flash.rodata : { *(.rodata .rodata.*) *(.eh_frame*) . = ALIGN(4); } >drom :drom
     .flash.text : { *(.literal .literal.* .text .text.*) . = ALIGN(4); } >irom :irom
     .heap (NOLOAD) : { heap_start = .; . += 0x800000; heap_end = .; } >psram
+    /* Pods' native code, where an ESP32-S3 can map flash. start.S emulates instructions there. */
+    native_code_start = 0x43000000;
     /DISCARD/ : { *(.comment) *(.note*) *(.xtensa.info) *(.xt.*) }
 }

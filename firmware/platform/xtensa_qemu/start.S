@@ -95,6 +95,7 @@ exception:
         wsr     a0, excsave1
         rsr     a0, exccause
         beqi    a0, 5, spilled_caller
+        j       emulate
 give_up:                                /* ends the program with 100 + the cause */
         rsr     a3, exccause
         addi    a3, a3, 100
@@ -121,6 +122,95 @@ spilled_caller:
         j       underflow12
 1:      j       underflow4
 2:      j       underflow8
+
+/* Pods' native code is generated for an ESP32-S3, which has MULUH and unaligned loads and stores. This core has
+   neither, so they are emulated, but only in that code. a0 points at the saved registers, a3 at the instruction, and
+   a4 holds its first three bytes. */
+        .literal_position
+emulate:
+        movi    a0, saved_registers
+        .irp    n, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15
+        s32i    a\n, a0, 4 * \n
+        .endr
+        rsr     a2, excsave1
+        s32i    a2, a0, 0
+        rsr     a3, epc1
+        movi    a2, native_code_start
+        bgeu    a3, a2, 1f
+unknown:
+        j       give_up
+1:      l8ui    a4, a3, 2
+        .irp    n, 1, 0
+        slli    a4, a4, 8
+        l8ui    a2, a3, \n
+        or      a4, a4, a2
+        .endr
+        extui   a5, a4, 4, 4            /* the place of the register t */
+        addx4   a5, a5, a0
+        extui   a6, a4, 12, 4           /* r */
+        extui   a7, a4, 0, 4            /* op0 */
+        addi    a3, a3, 3
+        rsr     a2, exccause
+        addi    a2, a2, -9
+        beqz    a2, unaligned
+        extui   a2, a4, 16, 8
+        movi    a8, 0xa2
+        bne     a2, a8, unknown
+        bnez    a7, unknown
+        extui   a2, a4, 8, 4            /* MULUH, from the products of the halves */
+        addx4   a2, a2, a0
+        l32i    a8, a2, 0
+        l32i    a9, a5, 0
+        extui   a10, a8, 16, 16
+        extui   a11, a9, 16, 16
+        mul16u  a12, a8, a9
+        extui   a12, a12, 16, 16
+        mul16u  a13, a10, a9
+        add     a13, a13, a12
+        extui   a12, a13, 0, 16
+        extui   a13, a13, 16, 16
+        mul16u  a14, a8, a11
+        add     a14, a14, a12
+        extui   a14, a14, 16, 16
+        mul16u  a8, a10, a11
+        add     a8, a8, a13
+        add     a8, a8, a14
+        addx4   a5, a6, a0
+        j       emulated_result
+unaligned:
+        beqi    a7, 2, 1f
+        addi    a3, a3, -1              /* L32I.N and S32I.N become L32I and S32I */
+        extui   a6, a7, 0, 1
+        slli    a6, a6, 2
+        addi    a6, a6, 2
+1:      rsr     a9, excvaddr
+        extui   a10, a6, 0, 2           /* 1 or 2, so twice that is the width */
+        addx2   a10, a10, a9
+        bbsi.l  a6, 2, 3f
+        movi    a8, 0
+2:      addi    a10, a10, -1
+        l8ui    a2, a10, 0
+        slli    a8, a8, 8
+        or      a8, a8, a2
+        bne     a10, a9, 2b
+        bbci.l  a6, 3, emulated_result
+        sext    a8, a8, 15
+emulated_result:
+        s32i    a8, a5, 0
+        j       emulated
+3:      l32i    a8, a5, 0
+4:      s8i     a8, a9, 0
+        srli    a8, a8, 8
+        addi    a9, a9, 1
+        bne     a9, a10, 4b
+emulated:
+        wsr     a3, epc1
+        .irp    n, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 0
+        l32i    a\n, a0, 4 * \n
+        .endr
+        rfe
+
+        .lcomm  saved_registers, 64
 
         .section .text.start, "ax"
         .align  4

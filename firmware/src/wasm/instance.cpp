@@ -1,6 +1,7 @@
 // Starts a module, calls it, gives its memory and tables their sizes.
 #include "work.hpp"
 
+#include "native/runtime.hpp"
 #include "ops.hpp"
 
 #include "kube32/base/assert.hpp"
@@ -97,6 +98,9 @@ Instance::Instance() = default;
 
 Instance::~Instance() {
     give_memory();
+    if constexpr (native::is_available) {
+        native::forget(execution_.get());
+    }
 }
 
 Error Instance::start(const Module &module, Host &host, const Options &options, Trap *trap) {
@@ -215,6 +219,9 @@ Trap Instance::run(uint32_t function) {
     x.memory = memory_.data();
     x.frame = stack_.data();
     x.records = first_record();
+    if constexpr (native::is_available) {
+        return native::begin_call(x, *module_, function);
+    }
     return wasm::run(x);
 }
 
@@ -228,6 +235,11 @@ std::vector<Frame> Instance::frames(Trap trap, size_t most) const {
     std::vector<Frame> found;
     if (execution_ == nullptr || !holds_stack()) {
         return found;
+    }
+    if constexpr (native::is_available) {
+        if (!native::show_as_bytecode(*execution_)) {
+            return found;
+        }
     }
     const auto &starts = module_->functions;
     const CallRecord *record = execution_->records;
@@ -291,7 +303,11 @@ Error Instance::resume(uint64_t bits, std::span<Value> results, Trap &trap) {
     execution_->result = bits;
     execution_->trap = Trap::none;
     execution_->is_at_fault = false;
-    trap = wasm::run(*execution_);
+    if constexpr (native::is_available) {
+        trap = native::resume_call(*execution_, *module_);
+    } else {
+        trap = wasm::run(*execution_);
+    }
     return ended(trap, results);
 }
 

@@ -1,7 +1,8 @@
 // The last step of a function's translation: chooses superinstructions, and turns op numbers into opcodes.
-#include "emitter.hpp"
+#include "sequences.hpp"
 
 #include "arithmetic.hpp"
+#include "emitter.hpp"
 
 #include <algorithm>
 
@@ -43,6 +44,10 @@ size_t matched_length(const Sequence &sequence, const Sequence &ahead) {
 }
 
 } // namespace
+
+unsigned first_op(unsigned handler) {
+    return handler < OPS ? handler : sequences[handler - OPS][0];
+}
 
 // A superinstruction replaces only the opcode of its first instruction. The others keep theirs, so each
 // remains a branch target and the place of its own traps. Going backwards, each instruction gets the handler

@@ -126,6 +126,7 @@ _FIELDS = {
     "partitions": _TEXT,
     "untested": _FLAG,
     "large_instruction_cache": _FLAG,
+    "native_code": _FLAG,
 }
 
 

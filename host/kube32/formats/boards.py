@@ -17,7 +17,7 @@ from kube32.formats.board_fields import PROFILES as PROFILES
 from kube32.formats.board_fields import BoardError as BoardError
 from kube32.formats.board_fields import Field
 from kube32.formats.board_inheritance import BOARD_ID, board_files, merged_fields
-from kube32.formats.components import CONTROL_PLANE, all_components
+from kube32.formats.components import CONTROL_PLANE, NATIVE_CODE, all_components
 from kube32.formats.hardware.layout import Layout, LayoutError, read_layouts
 
 FOLDER = paths.BOARDS
@@ -57,6 +57,7 @@ class Board:
     partitions: str = ""  # the path of its own partition table
     untested: bool = False  # its image has not been run, not even on an emulator
     large_instruction_cache: bool = False  # 32 KiB instead of 16, on an ESP32-S3
+    native_code: bool = False  # it compiles pods to Xtensa code
 
     @property
     def partition_table(self) -> Path:
@@ -176,15 +177,17 @@ def for_qemu(physical: Board) -> Board:
         raise BoardError(f"{physical.id} has no ESP32 chip, so QEMU cannot run it")
     if physical.is_emulated:
         return physical
-    drivers = {name for layout in physical.hardware for name in layout.components}
+    # QEMU's model of the flash cache has not been tried with native code.
+    omitted = {NATIVE_CODE, *(name for layout in physical.hardware for name in layout.components)}
     return replace(
         physical,
         id=physical.id + QEMU_SUFFIX,
         name=f"{physical.name} in QEMU",
         network="ethernet",
         flash_mode="dio",
-        components=tuple(name for name in physical.components if name not in drivers),
+        components=tuple(name for name in physical.components if name not in omitted),
         hardware=(),
+        native_code=False,
     )
 
 
@@ -217,7 +220,11 @@ def read(path: Path) -> Board:
     found["hardware"] = _hardware(path, fields)
     found["partitions"] = _partitions(path, fields)
     drivers = [name for layout in found["hardware"] for name in layout.components]
-    found["components"] = tuple(sorted({*listed, *drivers}))
+    compiler = [NATIVE_CODE] if found.get("native_code") else []
+    if found["chip"] == "esp32" and NATIVE_CODE in (*listed, *compiler):
+        culprit = fields["native_code" if compiler else "components"]
+        raise culprit.error("native code is supported only for the chip esp32s3", path)
+    found["components"] = tuple(sorted({*listed, *drivers, *compiler}))
     made = Board(id=path.stem, **found)
     if made.is_esp and made.internal_heap_bytes <= 0:
         raise BoardError(f"{path}: total heap_taken_bytes must be less than heap_bytes {made.heap_bytes}")

@@ -9,6 +9,7 @@ from kube32.contract import paths
 from kube32.formats import yaml_io
 
 CONTROL_PLANE = "control-plane"
+NATIVE_CODE = "native-code"
 
 
 @dataclass(frozen=True, slots=True)

@@ -43,9 +43,11 @@ _GLOBALS = [(kind, constant(Random(number), kind)) for number, kind in enumerate
 _AS_I64 = {I32: (0xAD,), I64: (), F32: (0xBC, 0xAD), F64: (0xBD,)}
 # local 1 = rotl((local 1 ^ the value) * an odd number, 29)
 _HASH = (GET, 1, 0x85, I64_CONST, *s64(0x2545F4914F6CDD1D), 0x7E, I64_CONST, 29, 0x89, SET, 1)
+# The same with an addition, where a 64-bit multiplication is slow.
+ADDING_HASH = (*_HASH[:-6], 0x7C, *_HASH[-5:])
 
 
-def batch(seeds: range) -> Case:
+def batch(seeds: range, memory_hash: tuple[int, ...] = _HASH) -> Case:
     """`run(seed)` resets the state and runs a program; `digest(seed)` then hashes every global and memory byte."""
     functions = [((shape, shape), _body(*(GET, 0) * len(shape))) for shape in SHAPES[:IDENTITIES]]
     programs = []
@@ -67,7 +69,7 @@ def batch(seeds: range) -> Case:
         functions.append(((PARAMS, (I64,)), program.body(_SIZES)))
     dispatch = len(functions)
     functions.append(((PARAMS, (I64,)), _dispatch(programs)))
-    functions += [(((I32,), (I64,)), body) for body in (_run(seeds.start, dispatch), _digest())]
+    functions += [(((I32,), (I64,)), body) for body in (_run(seeds.start, dispatch), _digest(memory_hash))]
     calls = [(export, seed) for seed in seeds for export in ("run", "digest")]
     return Case(_module(functions), calls, _MEMORY_BYTES)
 
@@ -109,10 +111,10 @@ def _run(first: int, dispatch: int) -> bytes:
     return _body(*code, GET, 1)
 
 
-def _digest() -> bytes:
+def _digest(memory_hash: tuple[int, ...]) -> bytes:
     code = [CONST, 0, SET, 0, LOOP, 0x40]
     for offset in range(0, 64, 8):
-        code += (GET, 0, LOADS[I64][0][0], 0, offset, *_HASH)
+        code += (GET, 0, LOADS[I64][0][0], 0, offset, *memory_hash)
     code += (GET, 0, CONST, *s64(64), ADD, TEE, 0, CONST, *s64(_MEMORY_BYTES), NE, BR_IF, 0, END)
     for index, (kind, _) in enumerate(_GLOBALS):
         code += (GLOBAL_GET, index, *_AS_I64[kind], *_HASH)

@@ -160,7 +160,7 @@ def test_a_generic_image_has_no_layout_with_parts_that_it_could_adopt(name):
 def test_the_image_for_qemu_keeps_the_flash_layout(name):
     physical, emulated = boards.board(name), boards.board(f"{name}-qemu")
     assert partitions.of_board(emulated) == partitions.of_board(physical)
-    assert set(emulated.components) == set(physical.components) - {"pins"}
+    assert set(emulated.components) == set(physical.components) - {"pins", "native-code"}
 
 
 def test_the_self_test_names_no_pin_that_is_wrong_for_a_board():

@@ -1,0 +1,181 @@
+// Generates the Xtensa code of one function at a time. It makes three passes over the steps: the first
+// assumes long branches, the second shortens those that then reach, and the third writes.
+#pragma once
+
+#include "analysis.hpp"
+#include "routines.hpp"
+
+#include <span>
+
+namespace kube32::wasm::native {
+
+// A return address in generated code, and where the interpreter would be instead.
+struct Site {
+    enum Kind : uint8_t { fault, request, poll, call };
+    Kind kind;
+    uint32_t place; // from the function's entry
+    uint32_t unit;  // of its instruction; for a poll, of the next one to run
+    uint32_t next;
+    uint32_t frame_slots; // by which FRAME is advanced during a call
+};
+
+class SiteListener {
+  public:
+    virtual void found(const Site &site) = 0;
+
+  protected:
+    ~SiteListener() = default;
+};
+
+// What a function refers to in the rest of the file.
+struct Links {
+    // Returns the thunk's address, or 0 if there is no memory or there are too many.
+    uint32_t thunk(AccessKind kind, uint32_t offset);
+
+    std::span<const Entry> entries;
+    Routines routines{};
+    uint32_t first_thunk = thunk_bytes; // any address but 0 will do for measuring
+    struct Thunk {
+        uint16_t key; // offset * AccessKind::count + the kind's number
+        uint16_t index;
+    };
+    Array<Thunk> thunks;       // by key
+    uint32_t memory_bytes = 0; // the code so far needs at least this much memory
+};
+
+// The module's constant segment, if it has one.
+const Segment *constant_segment(const Module &module);
+
+class Generator {
+  public:
+    using Outcome = Analysis::Outcome;
+    Generator(const Module &module, Links &links);
+    [[nodiscard]] bool prepare() { return decoder_.prepare(); }
+
+    // Analyzes and measures a function. `function` counts those that the module defines.
+    Outcome lay_out(uint32_t function, SiteListener *listener = nullptr);
+    // The rest concerns that function.
+    uint32_t prefix_bytes() const { return uint32_t(literals_.size() * sizeof(uint32_t)) + exits_bytes; }
+    uint32_t bytes() const { return prefix_bytes() + body_bytes_; }
+    const Analysis &analysis() const { return analysis_; }
+    // `buffer` has `bytes()`, which will be at `address` in the file.
+    [[nodiscard]] bool write(uint32_t address, MutableBytes buffer);
+
+  private:
+    enum class Pass : uint8_t { long_branches, short_branches, write };
+    // Where a word is now.
+    struct Word {
+        enum Kind : uint8_t { in_register, in_memory, constant };
+        Kind kind;
+        Register reg;   // or the base of the address
+        uint8_t slot;   // a tracked slot that has the same value, or no_slot
+        int32_t number; // the constant, or the offset from the base
+
+        bool is_in(Register which) const { return kind == in_register && reg == which; }
+    };
+    static Word in(Register which) { return {Word::in_register, which, no_slot, 0}; }
+    static Word at(Register base, uint32_t offset) {
+        return {Word::in_memory, base, no_slot, int32_t(offset)};
+    }
+    static Word constant(uint32_t value) { return {Word::constant, a0, no_slot, int32_t(value)}; }
+
+    // --- generator.cpp: the function and its control flow
+    void run(Pass pass, uint32_t address, MutableBytes buffer);
+    void prologue();
+    void pin(uint8_t number);
+    void check_fuel(uint32_t poll_exit);
+    void begin_label(bool is_entered);
+    void step(const Step &step);
+    uint32_t label(uint32_t unit);
+    void branch(Condition condition, Word a, Word b, uint32_t unit);
+    void choose_branch(uint32_t unit, bool compares_with_zero, bool can_be_narrow);
+    void table(const Step &step);
+    void leave();
+    void call(const Step &step);
+    void slow(const Step &step);
+    void call_routine(uint32_t address, Site::Kind kind, uint32_t frame_slots = 0);
+    void trap_unless(uint32_t skip, uint32_t routine);
+
+    // --- generator_values.cpp: slots, the accumulator and globals
+    Word slot(uint32_t number) const;
+    Word low(const Source &source) const;
+    Word high(const Source &source) const;
+    void load_constant(Register to, int32_t value);
+    void access_word(Access kind, Register value, Word place);
+    void load_into(Register to, Word word);
+    Register fetch(Word word, Register scratch);
+    struct Registers {
+        Register s;
+        Register t;
+    };
+    Registers fetch_both(Word a, Word b, Register scratch);
+    void put(Word place, Word word);
+    void forget(uint8_t changed_slot);
+    void forget_all();
+    void settle();
+    Register destination(const Source &result) const;
+    void finish(const Source &result);
+    void finish_high(const Source &result, Register from);
+    void get(const Step &step);
+    void move(Word to, Word from);
+    void move_step(const Step &step);
+    void select_word(Register to, Word condition, Word first, Word second);
+    void select(const Step &step);
+    Word global(uint32_t number, bool is_high);
+    void global_step(const Step &step);
+
+    // --- generator_memory.cpp: loads, stores and their bounds checks
+    bool can_assume_memory(uint64_t bytes);
+    Word displaced(Register base, uint32_t offset, unsigned bytes);
+    Word checked_place(const Step &step);
+    void add_offset(Register to, Word address, uint32_t offset);
+    void check(Word address, uint32_t offset, AccessKind kind);
+    void load(const Step &step);
+    void store(const Step &step);
+
+    // --- generator_numeric.cpp: arithmetic
+    void unary(const Step &step);
+    void binary(const Step &step);
+    bool with_constant(unsigned op, Register to, Word a, uint32_t value);
+    void integer(unsigned op, Register to, Word a, Word b);
+    void divide(unsigned op, Register to, Word a, Word b);
+    void float_op(FloatOp op, const Step &step);
+    void compare_floats(Register to, const Step &step);
+    void compare_integers(Condition condition, Word a, Word b);
+    void compare(const Step &step);
+    void branch_step(const Step &step);
+    void combine_high(Alu op, const Step &step);
+    void compare_wide(const Step &step);
+    void multiply_wide(const Step &step);
+    void shift_wide(const Step &step, unsigned count);
+    bool wide(const Step &step);
+    void call_arithmetic(const Step &step);
+
+    const Module &module_;
+    const Segment *const constants_;
+    Links &links_;
+    Decoder decoder_;
+    Analysis analysis_;
+    Assembler out_;
+    SiteListener *listener_ = nullptr;
+    Array<uint32_t> literals_;
+    bool lacks_memory_ = false;
+    std::array<Register, tracked_slots> register_of_{}; // a0 unless the slot is pinned
+
+    Pass pass_ = Pass::long_branches;
+    uint32_t pool_ = 0; // the address of the literals
+    uint32_t entry_ = 0;
+    uint32_t epilogue_ = 0;    // 0 until the first return
+    uint32_t first_check_ = 0; // of fuel, from the entry
+    uint32_t body_bytes_ = 0;
+    uint32_t unit_ = 0; // of the current instruction
+    uint32_t next_ = 0;
+
+    // What is known since the last label.
+    Register accumulator_ = ACC; // the register that holds its low word
+    uint8_t accumulator_slot_ = no_slot;
+    uint8_t pointer_slot_ = no_slot;               // TEMP is MEMORY plus this slot, unless it was written
+    std::array<uint16_t, tracked_slots> proven_{}; // so many bytes of memory follow the address in each slot
+};
+
+} // namespace kube32::wasm::native

@@ -1,0 +1,206 @@
+// Moves a stopped call between the engines. Their stacks differ in the return addresses and in the pinned
+// slots. The file does not record either, so each function on the stack is laid out again.
+#include "generator.hpp"
+#include "state.hpp"
+
+#include <algorithm>
+#include <functional>
+
+namespace kube32::wasm::native {
+
+namespace {
+
+// A function that is under way.
+struct Activation {
+    uint32_t function;
+    uint32_t position; // a Site's place in native code, or a unit of bytecode
+    Site site;
+    PinnedSlots pinned;
+    bool is_leaf;
+    bool is_found;
+};
+
+// The activations of a call, the innermost first.
+class Activations final : public SiteListener {
+  public:
+    Activations(const Code &code, bool is_native)
+        : code_(code), generator_(code.module, links_), is_native_(is_native) {}
+
+    bool prepare() { return generator_.prepare(); }
+    bool add_native(uint32_t address);
+    bool add_bytecode(const Unit *pc);
+    // Finds the sites of all that were added.
+    bool resolve();
+    uint32_t entry_of(uint32_t function) const;
+
+    Array<Activation> all;
+
+  private:
+    void found(const Site &site) override;
+    bool matches(const Site &site, const Activation &activation) const;
+
+    const Code &code_;
+    Links links_;
+    Generator generator_;
+    const bool is_native_;
+    uint32_t function_ = 0; // that is being laid out
+};
+
+uint32_t Activations::entry_of(uint32_t function) const {
+    return uint32_t(code_.address) + entries_of(code_)[code_.module.imports.size() + function].offset;
+}
+
+bool Activations::add_native(uint32_t address) {
+    Activation added{};
+    added.function = function_at(code_, address);
+    added.position = address - entry_of(added.function);
+    return all.push(added);
+}
+
+bool Activations::add_bytecode(const Unit *pc) {
+    const auto &starts = code_.module.functions;
+    const Unit *const *start = std::upper_bound(starts.begin(), starts.end(), pc - 1) - 1;
+    Activation added{};
+    added.function = uint32_t(start - starts.begin());
+    added.position = uint32_t(pc - *start);
+    return all.push(added);
+}
+
+// Bytecode stops after a call, and its innermost function also at a poll. Where both apply, either will do.
+bool Activations::matches(const Site &site, const Activation &activation) const {
+    if (is_native_) {
+        return site.place == activation.position;
+    }
+    const bool can_stop = site.kind == Site::call || (site.kind == Site::poll && &activation == all.begin());
+    return can_stop && site.next == activation.position;
+}
+
+void Activations::found(const Site &site) {
+    for (Activation &activation : all) {
+        if (activation.function == function_ && !activation.is_found && matches(site, activation)) {
+            activation.site = site;
+            activation.pinned = generator_.analysis().pinned();
+            activation.is_leaf = generator_.analysis().is_leaf();
+            activation.is_found = true;
+        }
+    }
+}
+
+bool Activations::resolve() {
+    for (const Activation &activation : all) {
+        function_ = activation.function;
+        if (!activation.is_found) {
+            generator_.lay_out(function_, this);
+        }
+        if (!activation.is_found) {
+            return false;
+        }
+    }
+    return true;
+}
+
+// It works in both directions: a pinned slot holds the caller's register.
+void swap_pinned(const Activation &activation, uint32_t *frame, State &state) {
+    for (unsigned index = 0; index < pinned_registers && activation.pinned[index] != no_slot; index++) {
+        std::swap(frame[activation.pinned[index]], state.registers[FIRST_PINNED + index]);
+    }
+}
+
+bool is_bytecode_of(const Module &module, const Unit *pc) {
+    const std::less<> is_before;
+    return !module.functions.empty() && is_before(module.functions[0], pc) &&
+           !is_before(module.functions[0] + module.code_units, pc);
+}
+
+} // namespace
+
+std::span<const Entry> entries_of(const Code &code) {
+    return {reinterpret_cast<const Entry *>(code.file.data()), code.module.function_types.size()};
+}
+
+uint32_t function_at(const Code &code, uint32_t address) {
+    const std::span<const Entry> defined = entries_of(code).subspan(code.module.imports.size());
+    const uint32_t latest_entry = address - uint32_t(code.address) + exits_bytes;
+    const auto is_before = [](const Entry &entry, uint32_t offset) { return entry.offset < offset; };
+    return uint32_t(std::lower_bound(defined.begin(), defined.end(), latest_entry, is_before) -
+                    defined.begin()) -
+           1;
+}
+
+bool transfer_to_bytecode(State &state) {
+    Execution &x = state.x;
+    const uint32_t outside = uint32_t(state.code.address) + state.code.layout.entered;
+    if (state.registers[SPARE] == outside) { // the outermost function found no stack
+        state.has_frames = false;
+        return true;
+    }
+    const std::unique_ptr<Activations> stack(new (std::nothrow) Activations(state.code, true));
+    if (stack == nullptr || !stack->prepare() || !stack->add_native(state.registers[SPARE]) ||
+        !stack->resolve()) {
+        return false;
+    }
+    CallRecord *const records =
+        pointer_to<CallRecord>(state.registers[RECORD]) + (stack->all[0].is_leaf ? 0 : 1);
+    for (const CallRecord *record = records; number_of(record->pc) != outside; record++) {
+        if (!stack->add_native(number_of(record->pc))) {
+            return false;
+        }
+    }
+    if (!stack->resolve()) {
+        return false;
+    }
+    auto *frame = pointer_to<uint32_t>(state.registers[FRAME]);
+    for (size_t depth = 0; depth < stack->all.size(); depth++) {
+        const Activation &activation = stack->all[depth];
+        const Unit *bytecode = state.code.module.functions[activation.function];
+        frame -= activation.site.frame_slots;
+        swap_pinned(activation, frame, state);
+        if (depth != 0) {
+            records[depth - 1] = {bytecode + activation.site.next, frame};
+            continue;
+        }
+        const bool is_at_instruction = x.is_at_fault && x.trap != Trap::stack;
+        x.pc = bytecode + (is_at_instruction ? activation.site.unit : activation.site.next);
+        x.frame = frame;
+        x.records = records;
+    }
+    records[stack->all.size() - 1] = {state.exit, frame};
+    state.has_frames = false;
+    return true;
+}
+
+bool transfer_to_native(State &state) {
+    const Execution &x = state.x;
+    const Module &module = state.code.module;
+    const std::unique_ptr<Activations> stack(new (std::nothrow) Activations(state.code, false));
+    if (!is_bytecode_of(module, x.pc) || stack == nullptr || !stack->prepare()) {
+        return false;
+    }
+    CallRecord *record = x.records;
+    const Unit *pc = x.pc;
+    for (; is_bytecode_of(module, pc); pc = record++->pc) {
+        if (!stack->add_bytecode(pc)) {
+            return false;
+        }
+    }
+    if (!stack->resolve()) {
+        return false;
+    }
+    state.exit = pc;
+    uint32_t address = uint32_t(state.code.address) + state.code.layout.entered;
+    for (size_t depth = stack->all.size(); depth-- != 0;) {
+        const Activation &activation = stack->all[depth];
+        x.records[depth].pc = pointer_to<const Unit>(address);
+        swap_pinned(activation, depth == 0 ? x.frame : x.records[depth - 1].frame, state);
+        address = stack->entry_of(activation.function) + activation.site.place;
+    }
+    const Activation &innermost = stack->all[0];
+    state.registers[SPARE] = address;
+    state.registers[FRAME] = number_of(x.frame + innermost.site.frame_slots);
+    state.registers[RECORD] = number_of(x.records - (innermost.is_leaf ? 0 : 1));
+    state.is_polling = innermost.site.kind == Site::poll;
+    state.has_frames = true;
+    return true;
+}
+
+} // namespace kube32::wasm::native
