@@ -9,7 +9,8 @@ namespace kube32::node {
 
 namespace {
 
-constexpr std::array<std::string_view, 4> names_by_bit{"rtc-buffers", "cache-resize", "fast-flash", "wpa3"};
+constexpr std::array<std::string_view, 5> names_by_bit{"rtc-buffers", "cache-resize", "fast-flash", "wpa3",
+                                                       "native-code"};
 
 } // namespace
 

@@ -16,12 +16,13 @@ inline constexpr Techniques rtc_buffers = 1;
 inline constexpr Techniques cache_resize = 2;
 inline constexpr Techniques fast_flash = 4;
 inline constexpr Techniques wpa3 = 8;
+inline constexpr Techniques native_code = 16;
 
 // These run before the settings can be read.
 inline constexpr Techniques early = cache_resize | fast_flash;
 // A safe boot keeps WPA3, which its network may require.
 inline constexpr Techniques dispensable = early | rtc_buffers;
-inline constexpr Techniques all = dispensable | wpa3;
+inline constexpr Techniques all = dispensable | wpa3 | native_code;
 } // namespace technique
 
 inline constexpr std::string_view disable_setting = "disable";

@@ -211,3 +211,42 @@ TEST_CASE("the sectors for files are erased ahead only in a boot that has stored
     board.start();
     CHECK(steps_ahead() == 0);
 }
+
+TEST_CASE("a lent file counts as free, and is erased only after its borrower has given it back") {
+    struct Borrower final : FileBorrower {
+        bool give_back(const uint8_t *address) override {
+            CHECK((address >= held.data() && address < held.data() + held.size()));
+            if (is_willing) {
+                files->release(std::exchange(held, Bytes()));
+            }
+            return is_willing;
+        }
+        FlashFiles *files = nullptr;
+        Bytes held;
+        bool is_willing = false;
+    };
+    Board board(8);
+    const Content code = content(5 * 4096, 1);
+    const Content large = content(7 * 4096, 2);
+    REQUIRE(!board.files->write("/code/native/a", code));
+    Borrower borrower;
+    borrower.files = &*board.files;
+    borrower.held = board.files->hold("/code/native/a");
+    CHECK(board.files->free_bytes() == 3 * 4096);
+    board.files->lend(borrower.held, borrower);
+    CHECK(board.files->free_bytes() == 8 * 4096);
+    SUBCASE("with its name") {}
+    SUBCASE("after it was deleted") {
+        REQUIRE(!board.files->remove("/code/native/a"));
+    }
+
+    CHECK(board.files->write("/modules/b.wasm", large).kind() == ErrorKind::full);
+    CHECK(Content(borrower.held.begin(), borrower.held.end()) == code);
+
+    borrower.is_willing = true;
+    REQUIRE(!board.files->write("/modules/b.wasm", large));
+    CHECK(borrower.held.empty());
+    board.start();
+    CHECK(board.files->read("/modules/b.wasm") == large);
+    CHECK(!board.files->exists("/code/native/a"));
+}

@@ -11,6 +11,7 @@
 #include "flash_clock.hpp"
 #include "hardware.hpp"
 #include "heap.hpp"
+#include "native_code.hpp"
 #include "network.hpp"
 #include "random.hpp"
 #include "reset.hpp"
@@ -252,8 +253,12 @@ void run() {
     tell_heap("start");
     open_settings();
     static Chip chip;
-    if (const std::string crash = take_crash(); !crash.empty()) {
-        node::store_crash(chip, crash);
+    std::string crash = take_crash();
+    if constexpr (has_native_code) {
+        note_native_crash(last_reset(), crash);
+    }
+    if (!crash.empty()) {
+        node::store_crash(chip, std::exchange(crash, {}));
     }
     const node::Techniques configured = configured_switches();
     if (!apply_switches(configured, chip.supervisor().is_safe_boot(), last_reset())) {

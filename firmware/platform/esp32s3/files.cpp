@@ -49,6 +49,10 @@ void use_files(FlashFiles &shared) {
     files = &shared;
 }
 
+FlashFiles *flash_files() {
+    return files;
+}
+
 Error open_files() {
     if (auto flash = open_partitions(); !flash) {
         return flash.take_error();

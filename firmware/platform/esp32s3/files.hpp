@@ -14,6 +14,9 @@ Result<Partitions> open_partitions();
 // In place of `open_files`, for a control plane, whose log also has the cluster's objects.
 void use_files(FlashFiles &shared);
 
+// Null before they are open.
+FlashFiles *flash_files();
+
 // Before the first file is wanted. After an Error there are no files, and none can be written; a node works
 // without.
 Error open_files();

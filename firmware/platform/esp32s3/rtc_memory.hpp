@@ -20,6 +20,7 @@ struct Retained {
     uint32_t switches_mark;
     uint32_t next_disabled;
     CrashRecord crash;
+    uint32_t native_activity; // see wasm::native::keep_activity_in
 };
 
 Retained &retained();

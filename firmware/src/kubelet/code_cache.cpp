@@ -1,6 +1,7 @@
 // A look-up translates a module once, which also gives the size of its code. Storing it translates it again.
 #include "code_cache.hpp"
 
+#include "native_code.hpp"
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
@@ -82,6 +83,9 @@ async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink
             co_return Error(ErrorKind::memory, words(text::statuses::no_memory_now));
         }
         if (has_more && platform::monotonic_ns() - begun_ns > slice_ns) {
+            if constexpr (wasm::native::is_available) {
+                native_code::postpone();
+            }
             co_await loop_.turn_of_others();
             begun_ns = platform::monotonic_ns();
         }

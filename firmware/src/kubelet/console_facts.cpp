@@ -1,6 +1,8 @@
 // The answers to K32_CMD:STATUS, STORE, HEAP, POOL, TASKS and NET.
 #include "console_facts.hpp"
 
+#include "native_code.hpp"
+
 #include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -59,6 +61,9 @@ Facts console_facts(std::string_view command, const Options &options, Registry &
         put("uptimeMs", number(uptime_ms));
         put("pods", number(registry.all().size()));
         put("tls", options.proof.empty() ? "on" : "off");
+        if constexpr (wasm::native::is_available) {
+            put(native_code::engine_fact, std::string(native_code::engine()));
+        }
     } else if (command == "STORE") {
         put("journal", std::string(text::console::no_objects.text));
     } else if (command == "HEAP") {

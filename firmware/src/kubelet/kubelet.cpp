@@ -7,6 +7,7 @@
 #include "endpoints.hpp"
 #include "fence.hpp"
 #include "lease.hpp"
+#include "native_code.hpp"
 #include "node_reporter.hpp"
 #include "pool_demand.hpp"
 #include "roster.hpp"
@@ -135,7 +136,8 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
 
     Error start() {
         Error error = check_interpreter();
-        reporter_.set_speed(measured_mops());
+        const double native_mops = error ? 0 : start_native_code();
+        reporter_.set_speed(native_mops > 0 ? native_mops : measured_mops());
         if (!error && !options_.ingress_host.empty()) {
             error = services_.open_ingress(options_.ingress_host, options_.ingress_port);
             if (error && options_.any_ingress_port) {
@@ -253,6 +255,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     std::string deliver_locally(const std::string &space, const std::string &topic,
                                 const std::string &payload, std::string_view only);
     async::Task<void> collect_states();
+    double start_native_code();
     async::Task<void> become_ready();
     async::Task<void> follow_pool();
     async::Task<void> write_crash(std::string description, std::function<void()> on_written);
@@ -260,6 +263,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     uint64_t used_bytes() const;
 
     Options options_;
+    [[no_unique_address]] native_code::Scope native_code_; // it outlasts the pods
     wasm::Stack stack_{size_t(limits::pod_stack_bytes)};
     async::Loop &loop_;
     client::Api &api_;
@@ -352,6 +356,22 @@ uint64_t Kubelet::State::used_bytes() const {
         sum += pod->memory_bytes();
     }
     return sum;
+}
+
+// Returns the speed of native code, or 0 if pods run as bytecode.
+double Kubelet::State::start_native_code() {
+    if constexpr (wasm::native::is_available) {
+        if (options_.firmware == nullptr || options_.is_safe_boot) {
+            return 0;
+        }
+        const native_code::Probe probe = native_code::start(
+            loop_, options_.folder + std::string(cache_folder), options_.firmware->state().running.sha256);
+        if (probe.error) {
+            report_crash(std::string(probe.error.text()), [] {});
+        }
+        return probe.mops;
+    }
+    return 0;
 }
 
 async::Task<void> Kubelet::State::write_crash(std::string description, std::function<void()> on_written) {

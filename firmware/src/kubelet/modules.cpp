@@ -2,6 +2,7 @@
 #include "modules.hpp"
 
 #include "../net/work_ticket.hpp"
+#include "native_code.hpp"
 #include "storage/layout.hpp"
 #include "words.hpp"
 
@@ -233,6 +234,9 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
         co_return nullptr;
     }
     note(quoted_image, digest);
+    if constexpr (wasm::native::is_available) {
+        native_code::request(module);
+    }
     co_return module;
 }
 
@@ -315,6 +319,9 @@ async::Task<void> Modules::keep_loaded(ModulePtr module) {
 }
 
 async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obstacle &obstacle) {
+    if constexpr (wasm::native::is_available) {
+        native_code::postpone();
+    }
     auto loaded = memory::as_records([] { return std::make_shared<Loaded>(); });
     const bool is_digest = digest.find_first_not_of("0123456789abcdef") == digest.npos && !digest.empty();
     loaded->file = platform::KeptFile(is_digest ? file_of(digest) : std::string());

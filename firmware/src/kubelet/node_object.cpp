@@ -1,6 +1,7 @@
 // The Node: what it has, how it is, where it is reached.
 #include "node_object.hpp"
 
+#include "native_code.hpp"
 #include "status.hpp"
 
 #include "kube32/base/words.hpp"
@@ -244,6 +245,9 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
         const auto tenths = unsigned(now.mops * 10 + 0.5); // a chip's printf has no floating point
         snprintf(mops.data(), mops.size(), "%u.%u", tenths / 10, tenths % 10);
         text.put(names::ann_interp_mops, mops.data());
+    }
+    if constexpr (wasm::native::is_available) {
+        text.put(native_code::engine_annotation, native_code::engine());
     }
     if (options.firmware != nullptr) {
         const FirmwareState &state = options.firmware->state();

@@ -1,6 +1,7 @@
 // Calls into a pod, and what happens between them.
 #include "run.hpp"
 
+#include "native_code.hpp"
 #include "saved_states.hpp"
 #include "words.hpp"
 
@@ -178,6 +179,9 @@ bool Run::thaw(Holder holder) {
 }
 
 async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
+    if constexpr (wasm::native::is_available) {
+        native_code::pause();
+    }
     const bool held_before = holds(holder);
     hold(holder);
     if (!is_frozen()) {

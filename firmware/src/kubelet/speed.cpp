@@ -24,10 +24,13 @@ class Nobody final : public wasm::Host {
 double measured_mops() {
     wasm::MemorySource source(speed::module);
     wasm::Module module;
+    return wasm::Module::load(source, {}, module) ? 0 : measured_mops(module);
+}
+
+double measured_mops(const wasm::Module &module) {
     Nobody host;
     wasm::Instance instance;
-    Error error = wasm::Module::load(source, {}, module);
-    error = error ? std::move(error) : instance.start(module, host, {});
+    Error error = instance.start(module, host, {});
     const wasm::Export *tick = error ? nullptr : module.find(speed::called);
     const std::array<wasm::Value, 1> argument{{{0x7F, 0}}}; // an i32
     std::array<wasm::Value, 1> result{};
@@ -47,10 +50,17 @@ double measured_mops() {
 Error check_interpreter() {
     wasm::MemorySource source(speed::check_module);
     wasm::Module module;
+    if (const Error error = wasm::Module::load(source, {.pod_rules = false}, module)) {
+        return error.kind() == ErrorKind::memory ? Error()
+                                                 : Error::of(ErrorKind::refused, text::board::miscomputes);
+    }
+    return check_results(module);
+}
+
+Error check_results(const wasm::Module &module) {
     Nobody host;
     wasm::Instance instance;
-    Error error = wasm::Module::load(source, {.pod_rules = false}, module);
-    error = error ? std::move(error) : instance.start(module, host, {});
+    Error error = instance.start(module, host, {});
     if (error.kind() == ErrorKind::memory) { // pods will say so
         return {};
     }

@@ -2,14 +2,19 @@
 #pragma once
 
 #include "kube32/base/error.hpp"
+#include "kube32/wasm/module.hpp"
 
 namespace kube32::kubelet {
 
 // Million WebAssembly instructions in a second of processor time. Takes `interp_mops_ms`.
 double measured_mops();
+// The same with `speed::module` already loaded, which may have native code.
+double measured_mops(const wasm::Module &module);
 
 // An error when this build of the interpreter gets numbers wrong. Whoever builds has a compiler that no test
 // has seen.
 Error check_interpreter();
+// The same with `speed::check_module` already loaded.
+Error check_results(const wasm::Module &module);
 
 } // namespace kube32::kubelet

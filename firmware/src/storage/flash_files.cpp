@@ -2,6 +2,7 @@
 #include "kube32/storage/flash_files.hpp"
 
 #include "kube32/formats/crc32.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/k32l_layout.hpp"
 
 #include <algorithm>
@@ -121,6 +122,16 @@ void FlashFiles::release(Bytes content) {
         free_sectors(last.place);
     } else if (last.is_cached) {
         mark(last.place, Use::cached);
+    }
+}
+
+void FlashFiles::lend(Bytes content, FileBorrower &borrower) {
+    for (Held &held : held_) {
+        if (this->content(held.place).data() == content.data() && held.is_cached && held.holders == 1) {
+            held.is_lent = true;
+            borrower_ = &borrower;
+            mark(held.place, Use::cached);
+        }
     }
 }
 
@@ -249,6 +260,15 @@ std::vector<uint64_t> FlashFiles::gaps() const {
 
 // Deletes the cached file in this sector. Its record goes before any of its sectors is erased.
 Error FlashFiles::evict(uint32_t sector) {
+    if constexpr (board::has_native_code) {
+        const auto is_lent_there = [&](const Held &held) {
+            return held.is_lent && sector - held.place.first < sectors_of(held.place.bytes);
+        };
+        const uint8_t *address = content({sector, 0}).data();
+        if (std::ranges::any_of(held_, is_lent_there) && !borrower_->give_back(address)) {
+            return {}; // the sector stays in use
+        }
+    }
     for (const Found &file : below(cache_folder)) {
         const auto record = log_.read(key_of(file.path));
         const auto place = record ? place_of(*record) : std::nullopt;

@@ -79,7 +79,7 @@ TEST_CASE("BUDGET takes a size within its range, and only on a control plane") {
 
 TEST_CASE("DISABLE takes only the names of techniques") {
     Devkit board;
-    CHECK(board.answers("DISABLE:wpa3,wifi", "rtc-buffers,cache-resize,fast-flash,wpa3"));
+    CHECK(board.answers("DISABLE:wpa3,wifi", "rtc-buffers,cache-resize,fast-flash,wpa3,native-code"));
     CHECK(board.kept.empty());
     CHECK(board.answers("DISABLE:wpa3, rtc-buffers", "K32_OK"));
     CHECK(node::technique_names(*node::parse_techniques(board.kept["disable"])) == "rtc-buffers,wpa3");

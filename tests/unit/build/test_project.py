@@ -101,6 +101,24 @@ def test_an_image_has_only_the_listed_components(name, is_listed, monkeypatch) -
     assert f"has_control_plane = {str(is_listed).lower()};".encode() in header
 
 
+@pytest.mark.parametrize("is_on", [True, False])
+def test_only_an_image_with_native_code_has_the_compiler(is_on, tmp_path) -> None:
+    path = tmp_path / "mine.yaml"
+    path.write_text(f"extends: devkit\nnative_code: {str(is_on).lower()}\n")
+    files = project.files(boards.read(path), with_sources=False)
+    sources = files["components/kube32/CMakeLists.txt"]
+    for source in (b"src/wasm/native/compiler.cpp", b"src/kubelet/native/", b"esp32s3/native_code.cpp"):
+        assert (source in sources) == is_on
+
+
+@pytest.mark.parametrize("line", ["native_code: true", "components: [native-code]"])
+def test_native_code_needs_an_esp32_s3(line, tmp_path) -> None:
+    path = tmp_path / "mine.yaml"
+    path.write_text(f"extends: esp32-ethernet\n{line}\n")
+    with pytest.raises(boards.BoardError, match=":2: native code is supported only for the chip esp32s3"):
+        boards.read(path)
+
+
 def test_the_mqtt_component_needs_the_control_plane(tmp_path) -> None:
     path = tmp_path / "mine.yaml"
     path.write_text("extends: devkit\ncomponents: [mqtt]\n")

@@ -36,6 +36,16 @@ class SharedLog {
     ~SharedLog() = default;
 };
 
+// Holds cached files, and can do without them.
+class FileBorrower {
+  public:
+    // Releases its file that has this byte, if there is one. False if it cannot now.
+    virtual bool give_back(const uint8_t *address) = 0;
+
+  protected:
+    ~FileBorrower() = default;
+};
+
 class FlashFiles {
   public:
     // Both outlive the files. What else is in the log stays there.
@@ -67,6 +77,10 @@ class FlashFiles {
     // is replaced or removed, until it is released as often as it was held.
     Bytes hold(std::string_view path);
     void release(Bytes content);
+    // The sectors of a cached file that is held once count as free, and the borrower is asked for them when
+    // another file needs them. There is one borrower, which exists while it holds a file. Only for native
+    // code.
+    void lend(Bytes content, FileBorrower &borrower);
     bool is_here(Bytes content) const;
     // The content of any file until `close`: a longer one is held, a short one copied. Empty if it is
     // missing.
@@ -106,6 +120,7 @@ class FlashFiles {
         uint32_t holders;
         bool is_gone; // nobody else needs its sectors any more
         bool is_cached;
+        bool is_lent = false;
     };
     enum class Use : uint8_t { dirty, erased, cached, taken };
     struct Gap {
@@ -133,6 +148,7 @@ class FlashFiles {
     std::vector<Draft> drafts_;
     std::vector<Held> held_;
     uint64_t revision_;
+    FileBorrower *borrower_ = nullptr;
     bool has_stored_ = false; // a sector, in this boot
 };
 

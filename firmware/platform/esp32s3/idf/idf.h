@@ -56,6 +56,13 @@ void REG_WRITE(uint32_t address, uint32_t value);
 #define SOC_MMU_VALID_VAL_MASK 0x3FFF
 #define SOC_MMU_VADDR_MASK 0x1FFFFFF
 #define SOC_MMU_ENTRY_NUM 512
+#define SOC_MMU_DBUS_VADDR_BASE 0x3C000000
+#define SOC_MMU_IBUS_VADDR_BASE 0x42000000
+
+// --- esp_cache.h
+#define ESP_CACHE_MSYNC_FLAG_DIR_M2C (1 << 3)
+#define ESP_CACHE_MSYNC_FLAG_TYPE_INST (1 << 5)
+esp_err_t esp_cache_msync(void *address, size_t bytes, int flags);
 
 // --- esp_app_desc.h
 struct esp_app_desc_t {

@@ -1,0 +1,14 @@
+// Turns native code off after it has crashed.
+#pragma once
+
+#include "node/safe_boot.hpp"
+
+#include <string>
+
+namespace kube32::board {
+
+// Once at boot, when the settings are open. If the last boot crashed in native code, it adds that to `crash`,
+// the description for the Event.
+void note_native_crash(node::Reset reset, std::string &crash);
+
+} // namespace kube32::board
