@@ -1,5 +1,6 @@
 """Bench "interpreter": the firmware's interpreter on the programs of bench/workloads. CPU time against wasm3 and
-wasmtime on this machine; executed instructions and sizes on an emulated Xtensa.
+wasmtime on this machine; executed instructions and sizes on an emulated Xtensa, as bytecode, as native code
+and as native C.
 
 KUBE32_BENCH_MODULES names a folder of other modules to measure instead, each with an export `run(rounds) -> i32`.
 KUBE32_BENCH_XTENSA_BASELINE names the k32core.elf of another revision. wasm3 is PyPI's pywasm3. If it, a compiler or
@@ -25,6 +26,7 @@ from kube32_build.build import ROOT, BuildError, build
 from bench import workloads
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
+from bench.workloads import native
 from kube32.contract.data import load
 from kube32.sdk.errors import SdkError
 
@@ -232,17 +234,23 @@ def _emulated_hash() -> float:
 
 
 def _emulated(report: Report, programs: list[Program]) -> None:
-    """Xtensa instructions for one of WebAssembly, and relative to the baseline."""
+    """Xtensa instructions for one of WebAssembly in each engine, and relative to the baseline."""
     baseline = os.environ.get("KUBE32_BENCH_XTENSA_BASELINE")
-    each, ratios = [], []
+    each, ratios, compiled = [], [], []
     for program in programs:
         executed = _instructions(program.path, xtensa.program())
         each.append(executed / program.instructions)
         report.add(f"{program.path.stem} on Xtensa", each[-1], "per instruction")
+        compiled.append(_instructions(program.path, xtensa.program(), " engine=native") / executed)
+        report.add(f"{program.path.stem} as native code", compiled[-1] * each[-1], "per instruction")
+        if program.path.stem in native.NAMES:
+            in_c = _instructions_in_c(program.path.stem) / program.instructions
+            report.add(f"{program.path.stem} as native C", in_c, "per instruction")
         if baseline:
             ratios.append(executed / _instructions(program.path, Path(baseline).absolute()))
             report.add(f"{program.path.stem} on Xtensa / baseline", ratios[-1], "x")
     report.add("geomean on Xtensa", statistics.geometric_mean(each), "per instruction")
+    report.add("geomean of native code / bytecode", statistics.geometric_mean(compiled), "x", aim=0.33)
     if baseline:
         report.add("geomean on Xtensa / baseline", statistics.geometric_mean(ratios), "x", aim=0.75)
 
@@ -256,9 +264,10 @@ def _sizes(report: Report) -> None:
     report.add("text of all three", whole, "bytes", aim=TEXT_AIM)
 
 
-def _instructions(path: Path, core: Path) -> int:
+def _instructions(path: Path, core: Path, options: str = "") -> int:
     """Xtensa instructions of `run(1)`: what a process takes more than one that only loads the module."""
     lines, took = workloads.script(path, 1), []
+    lines[0] += options
     for script in (lines[:1], lines):
         command = emulate.command(["script", _script(script)], count=True, program=core)
         done = subprocess.run(
@@ -266,6 +275,20 @@ def _instructions(path: Path, core: Path) -> int:
         )
         if [line.partition(" ")[0] for line in done.stdout.splitlines()] != ["ok", "values"][: len(script)]:
             raise BenchFailed(f"{path.name} on Xtensa: {done.stdout}{done.stderr}")
+        took.append(int(done.stderr.split()[-1]))
+    return took[1] - took[0]
+
+
+def _instructions_in_c(name: str) -> int:
+    """The same for the workload's source, compiled by GCC with -O2."""
+    elf, took = native.program(name), []
+    for arguments in ([], ["run"]):
+        command = emulate.command(arguments, count=True, program=elf)
+        done = subprocess.run(
+            command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=300
+        )
+        if done.returncode != 0:
+            raise BenchFailed(f"{name} as native C on Xtensa: exit code {done.returncode}")
         took.append(int(done.stderr.split()[-1]))
     return took[1] - took[0]
 

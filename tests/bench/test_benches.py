@@ -196,6 +196,7 @@ def test_interpreter() -> None:
     found.has("interp-mops", "snapshot of 32 KiB", "load of counter.wasm")
     found.has("c_device", "geomean_to_wasmtime", "translated bytes")
     found.has_or_skips("Xtensa", "geomean on Xtensa", "text of the interpreter", "text of all three")
+    found.has_or_skips("Xtensa", "c_device as native code", "c_device as native C")
 
 
 def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: Path) -> None:
