@@ -4,6 +4,7 @@
 #include "last_crash.hpp"
 #include "peripherals.hpp"
 #include "settings.hpp"
+#include "usb_link.hpp"
 
 #include "kube32/base/words.hpp"
 #include "kube32/formats/sha256.hpp"
@@ -43,6 +44,10 @@ std::string_view trimmed(std::string_view text) {
     const size_t begin = std::min(text.find_first_not_of(blank), text.size());
     text.remove_prefix(begin);
     return text.substr(0, text.find_last_not_of(blank) + 1);
+}
+
+std::string too_long() {
+    return words(text::console::too_long, static_cast<unsigned long long>(limits::console_line_bytes));
 }
 
 bool only_asks(std::string_view command) {
@@ -141,6 +146,9 @@ std::string Commands::facts_of(std::string_view command) const {
             facts.emplace_back("lastCrash", std::move(crash));
         }
     }
+    for (auto &fact : usb_link_facts(command)) {
+        facts.push_back(std::move(fact));
+    }
     for (auto &fact : machine_.facts(command)) {
         facts.push_back(std::move(fact));
     }
@@ -188,7 +196,7 @@ std::string Commands::answer(std::string_view line) {
         return {};
     }
     if (line.size() > limits::console_line_bytes) {
-        return words(text::console::too_long, static_cast<unsigned long long>(limits::console_line_bytes));
+        return too_long();
     }
     if (asked.substr(0, prefix.size()) != prefix) {
         return words(text::console::no_command, all_commands());
@@ -226,6 +234,17 @@ std::string Commands::answer(std::string_view line) {
     return words(text::console::unknown, printable(name), all_commands());
 }
 
+// The computer sends whole lines between frames. So text without a line end before a frame's mark is damaged,
+// and must not become part of a command.
+bool ConsoleLines::is_text(char byte) {
+    if (port_ == nullptr || port_->feed(uint8_t(byte)) == net::FrameDecoder::Byte::text) {
+        return true;
+    }
+    pending_.clear();
+    is_skipping_ = false;
+    return false;
+}
+
 std::string ConsoleLines::feed(std::string_view data) {
     std::string answers;
     const auto say = [&answers](const std::string &text) {
@@ -241,13 +260,17 @@ std::string ConsoleLines::feed(std::string_view data) {
             }
             continue;
         }
+        if (!is_text(c)) {
+            continue;
+        }
         if (c != '\r' && c != '\n') {
             if (!is_skipping_) {
                 pending_ += c;
             }
             if (pending_.size() > limits::console_line_bytes) {
-                say(words(text::console::too_long,
-                          static_cast<unsigned long long>(limits::console_line_bytes)));
+                if (port_ == nullptr) { // else it may be the tail of a frame
+                    say(too_long());
+                }
                 pending_.clear();
                 is_skipping_ = true;
             }
@@ -255,6 +278,8 @@ std::string ConsoleLines::feed(std::string_view data) {
         }
         if (!is_skipping_) {
             say(commands_.answer(pending_));
+        } else if (port_ != nullptr) {
+            say(too_long());
         }
         pending_.clear();
         is_skipping_ = false;

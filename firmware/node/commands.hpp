@@ -10,6 +10,10 @@
 
 #include <string>
 
+namespace kube32::net {
+class LinkPort;
+}
+
 namespace kube32::node {
 
 class Commands {
@@ -75,12 +79,17 @@ class Commands {
 // What has come from one terminal, line by line.
 class ConsoleLines {
   public:
-    explicit ConsoleLines(Commands &commands) : commands_(commands) {}
+    // With a `port`, the frames of the USB link go there.
+    explicit ConsoleLines(Commands &commands, net::LinkPort *port = nullptr)
+        : commands_(commands), port_(port) {}
     // The answers to the lines that end in `data`.
     std::string feed(std::string_view data);
 
   private:
+    bool is_text(char byte);
+
     Commands &commands_;
+    net::LinkPort *port_;
     std::string pending_;
     bool is_skipping_ = false; // the rest of a line that is too long
 };

@@ -5,6 +5,7 @@
 
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/net/serial_link.hpp"
 
 #include <algorithm>
 
@@ -23,6 +24,13 @@ async::Task<void> serve_by_settings(async::Loop &loop, Options options, ServerOp
     server.plain_host = server.host;
     server.plain_port = plain_port(machine);
     server.names_itself = true;
+    if (const net::SerialLink *link = net::SerialLink::current()) {
+        server.host = options.ingress_host = usb_link::address;
+        server.port = link->numbers().api;
+        options.ingress_port = link->numbers().ingress;
+        server.plain_port.reset();
+        server.names_itself = false;
+    }
     uint64_t retry_at_ms = 0;
     while (machine.stops() == 0 && !commands.is_restart_wanted()) {
         if (loop.now_ms() >= retry_at_ms) {

@@ -6,6 +6,7 @@
 
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/names.hpp"
+#include "kube32/net/serial_link.hpp"
 
 #include <cctype>
 #include <initializer_list>
@@ -97,13 +98,13 @@ std::string Service::try_network(std::string_view data) {
     if (ssid.empty() || !is_valid(wifi)) {
         return one(error, cannot_connect);
     }
-    if (Network *network = machine_.network()) {
+    if (Network *network = machine_.network(); network != nullptr && net::SerialLink::current() == nullptr) {
         candidate_ = wifi;
         deadline_ms_.reset();
         network->configure(wifi);
         return one(error, none) + one(state, provisioning);
     }
-    if (keep_network(machine_, wifi)) { // a process has no radio to try them with
+    if (keep_network(machine_, wifi)) { // a process or a linked board has no radio to try them with
         return one(error, cannot_connect);
     }
     commands_.want_restart();
@@ -135,7 +136,8 @@ std::string Service::current_state() {
         return one(state, provisioning);
     }
     const Network *network = machine_.network();
-    const bool works = !stored_wifi(machine_).ssid.empty() && (network == nullptr || !network->has_failed());
+    const bool uses_wifi = !stored_wifi(machine_).ssid.empty() && net::SerialLink::current() == nullptr;
+    const bool works = uses_wifi && (network == nullptr || !network->has_failed());
     return works ? one(state, provisioned) + results(ask_state, {}) : one(state, ready);
 }
 

@@ -2,11 +2,13 @@
 #include "settings.hpp"
 
 #include "role.hpp"
+#include "usb_link.hpp"
 
 #include "kube32/base/words.hpp"
 #include "kube32/client/api.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/generated/messages_links.hpp"
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/hardware/board.hpp"
 
@@ -83,6 +85,9 @@ Error check(std::string_view command, std::string_view value) {
     if (command == "DISABLE" && !parse_techniques(value)) {
         return wrong(text::roles::bad_technique, technique_names(technique::all));
     }
+    if (command == "LINK" && !parse_link(value)) {
+        return wrong(text::links::usb_setting);
+    }
     if (command == "PLAIN" && !read_plain_port(value)) {
         return wrong(text::roles::bad_port);
     }
@@ -151,7 +156,8 @@ Error keep_network(Machine &machine, const WifiCredentials &wifi) {
     if (Network *network = machine.network()) {
         network->configure(wifi);
     }
-    return {};
+    const bool leaves_link = !wifi.ssid.empty() && !machine.setting(link_setting).empty();
+    return leaves_link ? machine.set(link_setting, "") : Error();
 }
 
 bool is_setting(std::string_view command) {
@@ -197,7 +203,10 @@ void read_identity(const Machine &machine, Options &into) {
     into.name = name_of(machine, into);
     std::string ip;
     uint16_t port = 0;
-    if (read_address(machine.setting("node_ip"), ip, port)) {
+    if (const net::SerialLink *link = net::SerialLink::current()) {
+        into.node_ip = usb_link::address;
+        into.port = link->numbers().kubelet;
+    } else if (read_address(machine.setting("node_ip"), ip, port)) {
         into.node_ip = ip.empty() ? into.node_ip : ip;
         into.port = port == 0 ? into.port : port;
     }
@@ -215,6 +224,9 @@ Error read_settings(const Machine &machine, Options &into) {
         return wrong(text::board::no_server);
     }
     Error error = read_server(server, into);
+    if (!error && into.is_plain && net::SerialLink::current() != nullptr) {
+        return wrong(text::links::usb_plaintext);
+    }
     return error ? std::move(error) : read_token(token, into);
 }
 

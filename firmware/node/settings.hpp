@@ -25,6 +25,7 @@ inline constexpr Setting settings[] = {
     {"BUDGET", "<size>", "budget"},
     {"DISABLE", "<techniques>", disable_setting},
     {"ADDRESS", "<ip>:<port>", "node_ip"},
+    {"LINK", "<usb>", "link"},
 };
 inline constexpr std::string_view wifi_password = "wifi_pass";
 
@@ -37,7 +38,8 @@ std::string name_of(const Machine &machine, const Options &options);
 
 WifiCredentials stored_wifi(const Machine &machine);
 bool is_valid(const WifiCredentials &wifi);
-// Stores both values or neither, and connects with them. An open network has no password.
+// Stores both values or neither, and connects with them. An open network has no password. A node on the USB
+// link leaves it at the next boot.
 Error keep_network(Machine &machine, const WifiCredentials &wifi);
 
 // Of a control plane's plaintext listener.

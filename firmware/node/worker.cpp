@@ -15,6 +15,7 @@
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
+#include "kube32/net/serial_link.hpp"
 #include "kube32/platform/system.hpp"
 
 #include <algorithm>
@@ -44,9 +45,16 @@ bool is_away(const Error &error) {
     return error.kind() == ErrorKind::io || error.kind() == ErrorKind::cut;
 }
 
+uint32_t link_sessions() {
+    const net::SerialLink *link = net::SerialLink::current();
+    return link != nullptr ? link->sessions() : 0;
+}
+
+// Ends early when a computer connects to the USB link.
 async::Task<void> pause(async::Loop &loop, uint64_t ms, const Machine &machine, const Commands &commands) {
     const uint64_t until = loop.now_ms() + ms;
-    while (loop.now_ms() < until && !is_over(machine, commands)) {
+    const uint32_t sessions = link_sessions();
+    while (loop.now_ms() < until && !is_over(machine, commands) && link_sessions() == sessions) {
         co_await loop.sleep(worker_look_ms);
     }
 }

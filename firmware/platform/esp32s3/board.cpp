@@ -11,6 +11,7 @@
 #include "flash_clock.hpp"
 #include "hardware.hpp"
 #include "heap.hpp"
+#include "link_ports.hpp"
 #include "native_code.hpp"
 #include "network.hpp"
 #include "random.hpp"
@@ -24,6 +25,7 @@
 #include "node/settings.hpp"
 #include "node/supervisor.hpp"
 #include "node/updates.hpp"
+#include "node/usb_link.hpp"
 #include "node/worker.hpp"
 
 #include "kube32/async/tasks.hpp"
@@ -58,6 +60,7 @@ constexpr const char *node_task = "k32_node";
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
+bool is_linked;               // for this boot: it uses the USB link, and never opens the network's driver
 bool is_control_plane;        // for this boot
 std::atomic<bool> has_tcp_ip; // the node's task may begin
 
@@ -91,17 +94,26 @@ kubelet::Facts status_facts() {
 
 node::Options options();
 
+node::NetworkDriver &chosen_driver() {
+    static node::LinkDriver link_driver;
+    return is_linked ? link_driver : network_driver();
+}
+
+std::string node_address() {
+    return is_linked ? std::string(usb_link::address) : own_address();
+}
+
 class Chip final : public node::Machine, node::Supervisor::System {
   public:
     Chip()
-        : network_(network_driver(), node::stored_wifi(*this), node::name_of(*this, options())),
+        : network_(chosen_driver(), node::stored_wifi(*this), node::name_of(*this, options())),
           supervisor_(*this, network_, safe_boot, last_reset()) {}
     node::Supervisor &supervisor() { return supervisor_; }
 
     std::string setting(std::string_view name) const override { return board::setting(name); }
     Error set(std::string_view name, std::string_view value) override { return set_setting(name, value); }
     node::Network *network() override { return &network_; }
-    std::string address(const net::Place &) const override { return own_address(); }
+    std::string address(const net::Place &) const override { return node_address(); }
     kubelet::Facts facts(std::string_view command) const override {
         return command == "STATUS"  ? status_facts()
                : command == "HEAP"  ? heap_facts()
@@ -135,8 +147,8 @@ class Chip final : public node::Machine, node::Supervisor::System {
         abort_for_task(node_task, "the node's task is stuck");
     }
     kubelet::Facts network_facts() const {
-        kubelet::Facts facts = link_facts(network_);
-        facts.emplace_back("address", own_address());
+        kubelet::Facts facts = is_linked ? kubelet::Facts() : link_facts(network_);
+        facts.emplace_back("address", node_address());
         return facts;
     }
 
@@ -212,6 +224,7 @@ void live(void *argument) {
     node::Commands commands(chip);
     commands.note_name(node::name_of(chip, options()));
     platform::print(commands.greeting());
+    const auto link = is_linked ? node::open_link(loop, chip) : nullptr;
     serve_console(loop, commands);
     AppSlots slots;
     node::Updates updates(chip, slots, commands);
@@ -225,6 +238,9 @@ void live(void *argument) {
     background.spawn(beat(loop, chip.supervisor(), commands));
     background.spawn(updates.judge(loop));
     loop.run(run_role(loop, std::move(told), chip, commands));
+    if (link != nullptr) {
+        link->close();
+    }
     vTaskDelay(pdMS_TO_TICKS(200)); // the console's last answer
     disable_in_next_boot(configured_switches());
     esp_restart();
@@ -252,6 +268,10 @@ void run() {
     seed_random();
     tell_heap("start");
     open_settings();
+    is_linked = node::parse_link(setting(node::link_setting)).has_value();
+    if (is_linked) {
+        prepare_uart_for_link();
+    }
     static Chip chip;
     std::string crash = take_crash();
     if constexpr (has_native_code) {

@@ -1,6 +1,7 @@
 // Lines from the ports to the node, and its answers back. What is printed goes to both ports.
 #include "console.hpp"
 
+#include "link_ports.hpp"
 #include "reset.hpp"
 #include "tasks.hpp"
 
@@ -79,7 +80,8 @@ void set_usb_line_endings(esp_line_endings_t) {}
 
 void connect_usb() {}
 
-int read_usb(char *, size_t, TickType_t) {
+int read_usb(char *, size_t, TickType_t ticks) {
+    vTaskDelay(ticks);
     return 0;
 }
 
@@ -93,6 +95,61 @@ void set_line_endings(esp_line_endings_t mode) {
     platform::flush();
     uart_vfs_dev_port_set_tx_line_endings(port, mode);
     set_usb_line_endings(mode);
+}
+
+// One port of a board on the USB link. Each has its own lines, because both can be in use at once.
+struct LinkedPort {
+    LinkedPort(node::Commands &commands, std::unique_ptr<net::LinkPort> its_port,
+               int (*its_read)(char *, size_t, TickType_t))
+        : port(std::move(its_port)), lines(commands, port.get()), read(its_read) {}
+
+    std::unique_ptr<net::LinkPort> port;
+    node::ConsoleLines lines;
+    int (*read)(char *into, size_t size, TickType_t ticks);
+};
+
+struct LinkedNode {
+    async::Loop &loop;
+    LinkedPort usb, uart;
+    SemaphoreHandle_t drained;
+};
+
+// The first byte of what has arrived. The node's task reads the rest itself, so that the link's speed does
+// not depend on how often its loop turns.
+class Arrived final : public async::Message {
+  public:
+    Arrived(LinkedPort &from, char first, SemaphoreHandle_t drained)
+        : from_(from), first_(first), drained_(drained) {}
+    void arrive() override {
+        std::array<char, 128> piece{first_};
+        int got = 1;
+        for (size_t total = 0; got > 0; total += size_t(got)) {
+            write_console(from_.lines.feed({piece.data(), size_t(got)}));
+            got = total < usb_link::window_bytes ? from_.read(piece.data(), piece.size(), 0) : 0;
+        }
+        xSemaphoreGive(drained_);
+    }
+
+  private:
+    LinkedPort &from_;
+    char first_;
+    SemaphoreHandle_t drained_;
+};
+
+void serve_link(void *argument) {
+    auto &node = *static_cast<LinkedNode *>(argument);
+    LinkedPort *last = &node.usb; // the port that spoke last is waited for, the other one only asked
+    while (true) {
+        char first = 0;
+        LinkedPort *other = last == &node.usb ? &node.uart : &node.usb;
+        if (other->read(&first, 1, 0) > 0) {
+            last = other;
+        } else if (last->read(&first, 1, wait) <= 0) {
+            continue;
+        }
+        node.loop.post(std::make_unique<Arrived>(*last, first, node.drained));
+        xSemaphoreTake(node.drained, portMAX_DELAY);
+    }
 }
 
 void serve(void *argument) {
@@ -131,6 +188,14 @@ void write_console(std::string_view data) {
 }
 
 void serve_console(async::Loop &loop, node::Commands &commands) {
+    if (net::SerialLink *link = net::SerialLink::current()) {
+        auto *linked = new LinkedNode{loop,
+                                      {commands, usb_link_port(*link), read_usb},
+                                      {commands, uart_link_port(*link), read_uart},
+                                      xSemaphoreCreateBinary()};
+        start_task({"k32_console", console_stack_bytes, 11, 0, false}, serve_link, linked);
+        return;
+    }
     auto *node = new Node{loop, node::ConsoleLines(commands), xSemaphoreCreateBinary()};
     start_task({"k32_console", console_stack_bytes, 11, 0, false}, serve, node);
 }

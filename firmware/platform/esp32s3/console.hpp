@@ -7,7 +7,8 @@ namespace kube32::board {
 
 // Readies the ports for whatever is printed.
 void open_console();
-// Answers commands from now on. Both last as long as the board runs.
+// Answers commands from now on, and carries the USB link if there is one. Both last as long as the board
+// runs.
 void serve_console(async::Loop &loop, node::Commands &commands);
 // Writes without turning LF into CR LF, which would damage Improv packets.
 void write_console(std::string_view data);

@@ -1,6 +1,7 @@
 // The loop on BSD sockets, which lwIP has too. A datagram socket to itself wakes it.
 #include "kube32/async/loop.hpp"
 
+#include "kube32/async/virtual_sockets.hpp"
 #include "kube32/platform/files.hpp"
 
 #include <arpa/inet.h>
@@ -18,6 +19,8 @@ namespace kube32::async {
 namespace {
 
 constexpr uint64_t longest_wait_ms = 60000;
+
+VirtualSockets *virtual_sockets = nullptr;
 
 // A socket that gets what is sent through it; -1 without one, and then messages arrive within a second.
 int loopback() {
@@ -39,6 +42,10 @@ int loopback() {
 }
 
 } // namespace
+
+void use_virtual_sockets(VirtualSockets *sockets) {
+    virtual_sockets = sockets;
+}
 
 Waiter::~Waiter() {
     leave();
@@ -156,18 +163,24 @@ void Loop::turn() {
     std::vector<pollfd> &polled = poll_->sockets;
     polled.clear();
     polled.push_back({wakes_, POLLIN, 0});
+    const uint64_t service_ms =
+        virtual_sockets != nullptr ? virtual_sockets->service(now_ms()) : longest_wait_ms;
     sockets_.each([&](Waiter &waiter) {
         const auto &ready = static_cast<Ready &>(waiter);
-        polled.push_back({ready.socket_, short(ready.to_write_ ? POLLOUT : POLLIN), 0});
+        if (!is_virtual(ready.socket_)) {
+            polled.push_back({ready.socket_, short(ready.to_write_ ? POLLOUT : POLLIN), 0});
+        } else if (virtual_sockets->is_ready(ready.socket_, ready.to_write_)) {
+            ready_.add(waiter);
+        }
     });
-    const int found = poll(polled.data(), nfds_t(polled.size()), wait_ms());
+    const int found = poll(polled.data(), nfds_t(polled.size()), std::min(wait_ms(), int(service_ms)));
     if (found < 0 && errno != EINTR) { // lwIP tells of none when one is stale: each finds out about its own
         ready_.take_all(sockets_);
     }
     if (found > 0) {
         size_t at = 1;
         sockets_.each([&](Waiter &waiter) {
-            if (polled[at++].revents != 0) {
+            if (!is_virtual(static_cast<Ready &>(waiter).socket_) && polled[at++].revents != 0) {
                 ready_.add(waiter);
             }
         });

@@ -12,6 +12,7 @@
 #include "kube32/hardware/board.hpp"
 #include "kube32/hardware/card.hpp"
 #include "kube32/json/text.hpp"
+#include "kube32/net/serial_link.hpp"
 
 #include <array>
 #include <cstdio>
@@ -240,6 +241,8 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
                                        {names::ann_cluster_pods, options.cluster_pods}}) {
         put_or_remove(text, noted, name, number != 0 ? decimal(number) : "");
     }
+    put_or_remove(text, noted, usb_link::annotation,
+                  net::SerialLink::current() != nullptr ? usb_link::kind : "");
     if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
         std::array<char, 32> mops{};
         const auto tenths = unsigned(now.mops * 10 + 0.5); // a chip's printf has no floating point

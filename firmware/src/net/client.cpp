@@ -1,6 +1,9 @@
 // Requests, and connections that serve several of them.
 #include "kube32/net/client.hpp"
 
+#include "socket_calls.hpp"
+
+#include "kube32/generated/names.hpp"
 #include "work_ticket.hpp"
 
 #include "kube32/base/memory.hpp"
@@ -87,6 +90,17 @@ void Client::close_spare_if_short() {
     }
 }
 
+namespace {
+
+// Only a TLS connection to a node of the cluster has such a server name.
+usb_link::Purpose purpose_of(const Place &place) {
+    const bool is_kubelet =
+        place.tls != nullptr && !place.is_outside && place.server_name.ends_with(names::node_server_suffix);
+    return is_kubelet ? usb_link::Purpose::kubelet : usb_link::Purpose::other;
+}
+
+} // namespace
+
 async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
     if (place_.pipe != nullptr) {
         auto piped = net::connect(loop_, *place_.pipe);
@@ -95,8 +109,8 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::connect() {
         }
         co_return std::make_unique<Response::Connection>(std::move(*piped), limits::api_header_bytes);
     }
-    auto dialed =
-        co_await async::within(loop_, place_.connect_ms, net::connect(loop_, place_.host, place_.port));
+    auto dialed = co_await async::within(loop_, place_.connect_ms,
+                                         connect_for(purpose_of(place_), loop_, place_.host, place_.port));
     if (!dialed) {
         co_return Error(ErrorKind::io, "connection timed out");
     }

@@ -2,6 +2,7 @@
 #include "kube32/net/resolver.hpp"
 
 #include "kube32/net/mdns.hpp"
+#include "kube32/net/serial_link.hpp"
 #include "kube32/platform/lookup.hpp"
 
 #include <arpa/inet.h>
@@ -23,6 +24,9 @@ async::Task<std::optional<uint32_t>> resolve(async::Loop &loop, std::string host
     uint32_t numeric = 0;
     if (inet_pton(AF_INET, host.c_str(), &numeric) == 1) {
         co_return numeric;
+    }
+    if (SerialLink::current() != nullptr) { // it has no name server
+        co_return std::nullopt;
     }
     if (host.ends_with(".local")) {
         const auto found = co_await mdns::look_up(loop, host);

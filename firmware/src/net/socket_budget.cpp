@@ -1,9 +1,9 @@
 // Which connection is closed for a new one.
 #include "kube32/net/socket_budget.hpp"
 
-#include "kube32/base/memory.hpp"
+#include "socket_calls.hpp"
 
-#include <sys/socket.h>
+#include "kube32/base/memory.hpp"
 
 namespace kube32::net {
 
@@ -35,7 +35,7 @@ bool SocketBudget::evict(Owner owner) {
         return false;
     }
     oldest->owner = Owner::evicted;
-    shutdown(oldest->socket, SHUT_RD);
+    socket_hang_up(oldest->socket);
     return true;
 }
 

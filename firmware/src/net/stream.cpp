@@ -1,11 +1,15 @@
-// TCP without blocking, on the sockets that Linux and lwIP share.
+// TCP without blocking, on the sockets that Linux and lwIP share, or on the USB link.
 #include "kube32/net/stream.hpp"
 
+#include "socket_calls.hpp"
+
 #include "kube32/base/memory.hpp"
+#include "kube32/base/words.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_links.hpp"
 #include "kube32/net/resolver.hpp"
-#include "kube32/platform/send_queue.hpp"
+#include "kube32/net/serial_link.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -85,20 +89,64 @@ Result<sockaddr_in> address_of(const std::string &host, uint16_t port) {
     return address;
 }
 
+LinkSockets &link_sockets() {
+    return SerialLink::current()->sockets();
+}
+
+async::Task<Result<Socket>> connect_over_link(usb_link::Purpose purpose, async::Loop &loop, std::string host,
+                                              uint16_t port) {
+    if (SerialLink::current()->is_up()) {
+        Socket made(link_sockets().connect(host, port, purpose));
+        if (!made) {
+            co_return not_connected(host, port, errno);
+        }
+        co_await loop.writable(made.number());
+        if (!link_sockets().is_broken(made.number())) {
+            co_return made;
+        }
+    }
+    if (SerialLink::current()->is_up()) {
+        co_return failed(host, port, text::links::usb_refused.text)
+            .with_cause(ErrorCause::connection_refused);
+    }
+    co_return failed(host, port, text::links::usb_down.text);
+}
+
+// -1 if nobody is waiting.
+int accept_caller(int listener) {
+    if (async::is_virtual(listener)) {
+        return link_sockets().accept(listener);
+    }
+    const int socket = ::accept(listener, nullptr, nullptr);
+    if (socket >= 0) {
+        prepare(socket);
+    }
+    return socket;
+}
+
 } // namespace
 
 Socket::~Socket() {
-    if (number_ >= 0) {
+    if (async::is_virtual(number_)) {
+        link_sockets().close(number_);
+    } else if (number_ >= 0) {
         ::close(number_);
     }
 }
 
 void Socket::reset_on_close() const {
+    if (async::is_virtual(number_)) {
+        link_sockets().reset_on_close(number_);
+        return;
+    }
     const linger none{1, 0};
     setsockopt(number_, SOL_SOCKET, SO_LINGER, &none, sizeof none);
 }
 
 bool Socket::was_reset() const {
+    if (async::is_virtual(number_)) {
+        return link_sockets().is_broken(number_);
+    }
     int error = 0;
     socklen_t size = sizeof error;
     getsockopt(number_, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -106,8 +154,7 @@ bool Socket::was_reset() const {
 }
 
 bool TcpStream::has_peer() {
-    char byte;
-    const ssize_t got = recv(socket_.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+    const ssize_t got = socket_peek(socket_.number());
     return got > 0 || (got < 0 && would_block());
 }
 
@@ -127,20 +174,21 @@ constexpr size_t segment_bytes = board::small_mtu - 40;
 // The clients of a NodePort come several at once, and their send queues must leave the node its reserve.
 bool queues_into_reserve(int socket) {
     return limits::tls_full_records == 0 && !memory::has_free(memory::Work::grows, send_queue_bytes) &&
-           platform::unacknowledged_bytes(socket) > segment_bytes;
+           socket_queued_bytes(socket) > segment_bytes;
 }
 
 } // namespace
 
 bool Stream::is_paced() {
-    return limits::tls_full_records == 0 && !memory::has_free(memory::Work::queues, send_queue_bytes);
+    return limits::tls_full_records == 0 && SerialLink::current() == nullptr &&
+           !memory::has_free(memory::Work::queues, send_queue_bytes);
 }
 
 // A peer delays the acknowledgment of a single segment, so one may remain.
 async::Task<bool> Stream::until_acknowledged(async::Loop &loop, int socket) const {
     constexpr uint32_t longest_poll_ms = 32;
     const uint64_t until_ms = loop.now_ms() + write_deadline_ms_;
-    for (uint32_t poll_ms = 2; is_paced() && platform::unacknowledged_bytes(socket) > segment_bytes;
+    for (uint32_t poll_ms = 2; is_paced() && socket_queued_bytes(socket) > segment_bytes;
          poll_ms = std::min(2 * poll_ms, longest_poll_ms)) {
         if (loop.now_ms() >= until_ms) {
             co_return false;
@@ -157,7 +205,7 @@ async::Task<void> TcpStream::readable() {
 async::Task<int32_t> TcpStream::read(MutableBytes into) {
     co_await loop_.fair_turn();
     while (true) {
-        const ssize_t got = recv(socket_.number(), into.data(), into.size(), MSG_DONTWAIT);
+        const ssize_t got = socket_receive(socket_.number(), into);
         if (got >= 0 || !would_block()) {
             co_return int32_t(got);
         }
@@ -180,7 +228,7 @@ async::Task<bool> TcpStream::write(Bytes data) {
             }
             piece = piece.first(std::min(piece.size(), paced_bytes));
         }
-        const ssize_t sent = send(socket_.number(), piece.data(), piece.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        const ssize_t sent = socket_send(socket_.number(), piece);
         if (sent > 0) {
             data = data.subspan(size_t(sent));
         } else if (!would_block()) {
@@ -196,15 +244,17 @@ async::Task<bool> TcpStream::write(Bytes data) {
 }
 
 bool TcpStream::is_quiet() {
-    char byte;
-    return recv(socket_.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && would_block();
+    return socket_peek(socket_.number()) < 0 && would_block();
 }
 
 void Socket::hang_up() const {
-    shutdown(number_, SHUT_RD);
+    socket_hang_up(number_);
 }
 
 std::string Socket::peer_address() const {
+    if (async::is_virtual(number_)) {
+        return std::string(usb_link::address);
+    }
     sockaddr_in address{};
     socklen_t size = sizeof address;
     char text[INET_ADDRSTRLEN] = "";
@@ -214,7 +264,9 @@ std::string Socket::peer_address() const {
     return text;
 }
 
-async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_t port) {
+namespace {
+
+async::Task<Result<Socket>> connect_over_tcp(async::Loop &loop, std::string host, uint16_t port) {
     const auto found = co_await resolve(loop, host);
     if (!found) {
         co_return failed(host, port, "no such host");
@@ -243,7 +295,24 @@ async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_
     co_return made;
 }
 
+} // namespace
+
+async::Task<Result<Socket>> connect_for(usb_link::Purpose purpose, async::Loop &loop, std::string host,
+                                        uint16_t port) {
+    return SerialLink::current() != nullptr ? connect_over_link(purpose, loop, std::move(host), port)
+                                            : connect_over_tcp(loop, std::move(host), port);
+}
+
+async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_t port) {
+    return connect_for(usb_link::Purpose::other, loop, std::move(host), port);
+}
+
 Error Listener::open(const std::string &host, uint16_t port) {
+    if (SerialLink::current() != nullptr) {
+        socket_ = Socket(link_sockets().listen(port));
+        port_ = socket_ ? port : 0;
+        return socket_ ? Error() : failed(host, port, std::strerror(errno));
+    }
     const auto address = address_of(host, port);
     if (!address) {
         return Error(address.error().kind(), std::string(address.error().text()));
@@ -270,9 +339,8 @@ async::Task<void> Listener::called() {
 
 async::Task<Socket> Listener::accept() {
     while (true) {
-        Socket made(::accept(socket_.number(), nullptr, nullptr));
+        Socket made(accept_caller(socket_.number()));
         if (made) {
-            prepare(made.number());
             co_return made;
         }
         if (would_block()) {

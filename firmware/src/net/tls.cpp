@@ -2,6 +2,7 @@
 #include "kube32/net/tls.hpp"
 
 #include "handshake_gate.hpp"
+#include "socket_calls.hpp"
 #include "tls_buffers.hpp"
 #include "tls_records.hpp"
 #include "work_ticket.hpp"
@@ -24,7 +25,6 @@
 #include <mbedtls/ssl.h>
 #include <mbedtls/version.h>
 #include <mbedtls/x509_crt.h>
-#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
@@ -224,8 +224,7 @@ struct Tls::Context {
         }
     }
     static int send(void *self, const unsigned char *data, size_t size) {
-        const ssize_t sent =
-            ::send(static_cast<Context *>(self)->socket.number(), data, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+        const ssize_t sent = socket_send(static_cast<Context *>(self)->socket.number(), {data, size});
         return result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
     }
     static int receive(void *self, unsigned char *into, size_t size) {
@@ -235,7 +234,7 @@ struct Tls::Context {
         }
         const bool is_header = context.records.body_left() == 0;
         const int delivered = context.records.read({into, size}, [&context](MutableBytes part) {
-            const ssize_t got = recv(context.socket.number(), part.data(), part.size(), MSG_DONTWAIT);
+            const ssize_t got = socket_receive(context.socket.number(), part);
             context.received += size_t(std::max<ssize_t>(got, 0));
             const int code = result(got, MBEDTLS_ERR_SSL_WANT_READ);
             // ESP-IDF logs any other code as an error, but it is normal for a peer to reset its connection.
@@ -252,9 +251,8 @@ struct Tls::Context {
     // Call it after each record. A client may give up while it waits for the handshake gate. Computing its
     // handshake would make the next one give up too, without end.
     bool is_abandoned_hello() {
-        char byte;
         return !std::exchange(has_record, true) && state->is_server && has_small_records() &&
-               recv(socket.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+               socket_peek(socket.number()) == 0;
     }
     static int result(ssize_t size, int wait) {
         const bool blocked = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR;
@@ -399,9 +397,7 @@ class Tls::Session final : public Stream {
     void reset_on_close() override { socket_.reset_on_close(); }
     bool was_reset() override { return socket_.was_reset(); }
     bool is_quiet() override {
-        char byte;
-        return mbedtls_ssl_get_bytes_avail(&ssl_) == 0 &&
-               recv(socket_.number(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
+        return mbedtls_ssl_get_bytes_avail(&ssl_) == 0 && socket_peek(socket_.number()) < 0 &&
                (errno == EAGAIN || errno == EWOULDBLOCK);
     }
 

@@ -603,6 +603,14 @@ class Links:
         """the heap is too fragmented to finish starting: saving the pods and restarting"""
     def heap_too_small(self) -> str:
         """the heap is still too short after restarting: remove a pod or a Device from this node"""
+    def usb_down(self) -> str:
+        """the USB link is down; run kube32-build link start"""
+    def usb_refused(self) -> str:
+        """the computer refused the connection; kube32-build link status shows why"""
+    def usb_setting(self) -> str:
+        """expected usb, or usb:<kubelet port>:<API port>:<Ingress port> with three different ports"""
+    def usb_plaintext(self) -> str:
+        """a node on the USB link needs TLS; run kube32-build setup --usb"""
 
 class Migration:
     def bind_deleting(self, *, pod: object) -> str:

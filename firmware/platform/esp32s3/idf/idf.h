@@ -527,6 +527,9 @@ enum uart_port_t { UART_NUM_0, UART_NUM_1, UART_NUM_2 };
 esp_err_t uart_driver_install(uart_port_t port, int receive_bytes, int send_bytes, int queue_size,
                               void **queue, int flags);
 int uart_read_bytes(uart_port_t port, void *into, uint32_t size, TickType_t ticks);
+int uart_write_bytes(uart_port_t port, const void *data, size_t size);
+esp_err_t uart_get_tx_buffer_free_size(uart_port_t port, size_t *size);
+esp_err_t uart_set_baudrate(uart_port_t port, uint32_t baud);
 
 // --- driver/uart_vfs.h
 enum esp_line_endings_t { ESP_LINE_ENDINGS_CRLF, ESP_LINE_ENDINGS_CR, ESP_LINE_ENDINGS_LF };
@@ -543,6 +546,7 @@ struct usb_serial_jtag_driver_config_t {
 };
 esp_err_t usb_serial_jtag_driver_install(usb_serial_jtag_driver_config_t *config);
 int usb_serial_jtag_read_bytes(void *into, uint32_t size, TickType_t ticks);
+int usb_serial_jtag_write_bytes(const void *data, size_t size, TickType_t ticks);
 
 // --- driver/usb_serial_jtag_vfs.h
 void usb_serial_jtag_vfs_set_tx_line_endings(esp_line_endings_t mode);

@@ -1,6 +1,8 @@
 // Sockets and terminals that lines of the console come from.
 #include "console.hpp"
 
+#include "terminal_port.hpp"
+
 #include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -122,14 +124,16 @@ async::Task<void> Console::accept() {
     }
 }
 
-// Serves one terminal to its end. One that nobody reads is cut off.
+// Serves one terminal to its end. One that nobody reads is cut off, unless the node is on the USB link.
 async::Task<void> Console::serve(int terminal, std::string greeting) {
     struct Closer {
         int number;
         ~Closer() { close(number); }
     };
     const Closer closer{terminal};
-    ConsoleLines lines(commands_);
+    net::SerialLink *link = net::SerialLink::current();
+    const auto port = link != nullptr ? std::make_unique<TerminalPort>(*link, terminal) : nullptr;
+    ConsoleLines lines(commands_, port.get());
     co_await async::within(loop_, limits::console_write_ms, send(terminal, std::move(greeting)));
     std::array<char, 256> piece;
     while (true) {
@@ -142,6 +146,11 @@ async::Task<void> Console::serve(int terminal, std::string greeting) {
             co_return;
         }
         const std::string answers = lines.feed({piece.data(), size_t(got)});
+        if (port != nullptr) {
+            port->print(answers);
+            co_await loop_.fair_turn();
+            continue;
+        }
         const auto sent = co_await async::within(loop_, limits::console_write_ms, send(terminal, answers));
         if (!sent || !*sent) {
             co_return;

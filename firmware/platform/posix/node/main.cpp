@@ -11,6 +11,7 @@
 #include "node/control_plane_boot.hpp"
 #include "node/settings.hpp"
 #include "node/updates.hpp"
+#include "node/usb_link.hpp"
 #include "node/worker.hpp"
 
 #include "kube32/async/tasks.hpp"
@@ -262,6 +263,9 @@ async::Task<void> live(async::Loop &loop, const node::CommandLine &line, Process
             : run_worker(loop, line, process, commands);
     const Error error = co_await life;
     code = error ? fail(error.text()) : 0;
+    if (net::SerialLink *link = net::SerialLink::current()) {
+        link->close();
+    }
 }
 
 } // namespace
@@ -314,6 +318,7 @@ int main(int count, char **words) {
         node::Updates updates(process, slots, commands, node::Trial(times));
         options.firmware = &updates;
         async::Loop loop;
+        const auto link = line.is_told_on_console ? node::open_link(loop, process) : nullptr;
         node::SimulatedHardware simulated;
         auto *const probes = process.chip != nullptr ? &process.chip->pins() : nullptr;
         if (const Error error = simulated.start(loop, line, process, commands, probes)) {

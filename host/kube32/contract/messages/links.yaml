@@ -4,3 +4,7 @@ full_power: "there is no link at the reduced transmit power: saving the pods and
 object_too_large: "the Pod object ({kib} KiB) does not fit in the node's free memory; shorten its annotations or its environment"
 heap_restart: "the heap is too fragmented to finish starting: saving the pods and restarting"
 heap_too_small: "the heap is still too short after restarting: remove a pod or a Device from this node"
+usb_down: "the USB link is down; run kube32-build link start"
+usb_refused: "the computer refused the connection; kube32-build link status shows why"
+usb_setting: "expected usb, or usb:<kubelet port>:<API port>:<Ingress port> with three different ports"
+usb_plaintext: "a node on the USB link needs TLS; run kube32-build setup --usb"
