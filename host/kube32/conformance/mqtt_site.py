@@ -159,6 +159,8 @@ def _boards(side: Side) -> list[str]:
 
 def _is_local(side: Side) -> bool:
     """Whether the control plane runs on this computer, so that it reaches the broker."""
+    if side.nodes[0].is_on_usb_link:
+        return False
     addresses = status_of(side.nodes[0].obj).get("addresses") or ()
     return any(one["type"] == "InternalIP" and is_loopback(one["address"]) for one in addresses)
 

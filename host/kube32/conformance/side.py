@@ -15,6 +15,7 @@ from kube32.conformance.errors import CannotRun
 from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
+from kube32.contract.data import load
 from kube32.formats import boards
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.footprint import ceilings
@@ -63,6 +64,11 @@ class Node:
         return not runtime.startswith("wasmtime")
 
     @property
+    def is_on_usb_link(self) -> bool:
+        """Its address is a loopback address although it is a board, and it reaches little of this computer."""
+        return bool(annotation(self.obj, load("link.yaml")["names"]["annotation"]))
+
+    @property
     def software(self) -> str:
         """The implementation and version that it runs, with the board and digest of its image if it reports them."""
         version = status_of(self.obj).get("nodeInfo", {}).get("kubeletVersion") or "of an unknown version"
@@ -74,6 +80,8 @@ class Node:
         ):
             if value := annotation(self.obj, key):
                 parts.append(f"{title} {value}")
+        if self.is_on_usb_link:
+            parts.append("over the USB link (Wi-Fi and TCP are not tested)")
         return ", ".join(parts)
 
     @property

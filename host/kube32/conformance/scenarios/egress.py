@@ -95,7 +95,8 @@ async def _await_routes(s: Session, pod: Agent) -> None:
 def _needs_this_computer(s: Session) -> None:
     """A chip in QEMU has its own loopback, and a firewall may stand between a board and this computer."""
     system = s.side.nodes[0].obj["status"]["nodeInfo"]["operatingSystem"]
-    if not is_loopback(outside.own_address(s)) or system not in ("linux", "darwin", "windows"):
+    is_process = system in ("linux", "darwin", "windows") and not s.side.nodes[0].is_on_usb_link
+    if not is_loopback(outside.own_address(s)) or not is_process:
         raise Skipped("needs a control plane that is a process on this computer")
 
 
