@@ -37,6 +37,7 @@ from kube32_build.device._decode_verb import decode
 from kube32_build.device.report_verb import report
 from kube32_build.device.restore_verb import restore
 from kube32_build.installer.command import installer
+from kube32_build.link._command import link
 from kube32_build.setup.command import setup
 from kube32_build.signing import SigningKey
 
@@ -52,6 +53,7 @@ _PATH = click.Path(path_type=Path)
             "boards",
             "update",
             "monitor",
+            "link",
             "kubeconfig",
             "restore",
             "report",
@@ -345,6 +347,7 @@ for verb in (
     *chip_verbs.VERBS,
     installer,
     *device_verbs.VERBS,
+    link,
     restore,
     report,
     decode,

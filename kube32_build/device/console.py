@@ -14,6 +14,8 @@ import serial
 from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, open_port
+from kube32_build.link import _control
+from kube32_build.link._frames import NAMES
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
@@ -47,6 +49,7 @@ class Console:
         self._port = port
         self._device = device
         self._pending = b""
+        self._has_beacon = False
         # By verb. An answer can begin during one `ask` and end during the next.
         self._partial: dict[str, dict[str, str]] = {}
 
@@ -69,6 +72,9 @@ class Console:
         if len(self._pending) > _LONGEST:
             lines, self._pending = [*lines, self._pending], b""
         texts = [shown(line) for line in lines if line]
+        if NAMES.beacon in texts:  # a board without its link repeats this every second
+            texts = [text for text in texts if text != NAMES.beacon] + [NAMES.beacon] * (not self._has_beacon)
+            self._has_beacon = True
         for text in texts:
             self.diagnosis.read(text)
         return texts
@@ -116,8 +122,8 @@ def shown(raw: bytes) -> str:
 
 @contextmanager
 def opened(port: Port, diagnosis: Diagnosis | None = None) -> Iterator[Console]:
-    """The console at a port; the board goes on as it was. Raises DeviceError."""
-    device = open_port(port)
+    """The console at a port; the board goes on as it was, and so does its USB link. Raises DeviceError."""
+    device = _control.console(port) or open_port(port)
     try:
         yield Console(port, device, diagnosis)
     finally:

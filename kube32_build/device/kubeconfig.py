@@ -19,6 +19,7 @@ from kube32_build.device import provisioning
 from kube32_build.device.console import Console, opened
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
+from kube32_build.link._provisioning import known
 
 _ATTEMPTS = 3
 
@@ -72,9 +73,11 @@ def install(port: Port, target: Path) -> Access:
     except KubeconfigError as error:
         raise DeviceError(str(error), Exit.INPUT) from None
     except (CliError, ApiError) as error:
+        remedy = "Check that this computer is on the board's network"
+        if known(port):
+            remedy = "Run kube32-build link start"
         raise DeviceError(
-            f"context {access.context} was saved in {target}, but a test request failed: {error}. "
-            "Check that this computer is on the board's network",
+            f"context {access.context} was saved in {target}, but a test request failed: {error}. {remedy}",
             Exit.NOT_SEEN,
         ) from None
     return access

@@ -7,7 +7,7 @@ again, by hand or after a lost connection, goes on where it stopped.
 import time
 import zlib
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import md5
@@ -22,6 +22,7 @@ from esptool.util import flash_size_bytes, strip_chip_name
 
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import ESPRESSIF, Port, open_port, whereabouts
+from kube32_build.link._control import borrowed
 
 SECTOR = 0x1000
 REGION = 0x40000
@@ -285,30 +286,26 @@ def _hush() -> None:
 def waits(port: Port) -> bool:
     """Whether the chip is in its loader. It stays as it is."""
     _hush()
-    try:
-        device = open_port(port)
-    except DeviceError:
-        return False
-    try:
+    with suppress(DeviceError, *_LOST), borrowed(port), closing(open_port(port)) as device:
         esptool.loader.ESPLoader(device).connect("no-reset", attempts=1, detecting=True)
         return True
-    except _LOST:
-        return False
-    finally:
-        device.close()
+    return False
 
 
 @contextmanager
 def connected(port: Port, recipe: str = "", patience_s: float = 10) -> Iterator[Loader]:
     """The loader of the chip at a port. `recipe` says how a person gets this board into it. Raises DeviceError."""
     _hush()
-    try:
-        loader = Loader(port, patience_s)
-    except _LOST as error:
-        how = f": {recipe}, then run this again" if recipe else "; enter it manually (see the board's manual)"
-        text = f"the board at {port.path} did not enter download mode{how}. Nothing was written"
-        raise DeviceError(text, Exit.BOARD) from error
-    try:
-        yield loader
-    finally:
-        loader.close()
+    with borrowed(port):
+        try:
+            loader = Loader(port, patience_s)
+        except _LOST as error:
+            how = (
+                f": {recipe}, then run this again"
+                if recipe
+                else "; enter it manually (see the board's manual)"
+            )
+            text = f"the board at {port.path} did not enter download mode{how}. Nothing was written"
+            raise DeviceError(text, Exit.BOARD) from error
+        with closing(loader):
+            yield loader

@@ -5,7 +5,7 @@ import os
 import stat
 import sys
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import cast
 
@@ -115,6 +115,15 @@ def whereabouts(port: Port) -> Port:
     return same[0] if len(same) == 1 else port
 
 
+def canonical(port: Port) -> Port:
+    """The port under a name that is the same for every command, even if it was given as /dev/serial/by-id/NAME."""
+    if sys.platform == "win32" or "://" in port.path:
+        return port
+    path = Path(port.path).absolute()
+    real = (one for one in all_ports() if one.path == str(path.resolve())) if path.is_symlink() else iter(())
+    return next(real, replace(port, path=str(path)))
+
+
 def _digits(text: str) -> str:
     """A MAC address without what people put between its digits."""
     return "".join(c for c in text.lower() if c in "0123456789abcdef")
@@ -181,7 +190,12 @@ def _cause(error: Exception) -> str:
 
 
 def look(port: Port) -> None:
-    """Raises DeviceError if somebody uses the port, or it may not be used, with words that tell what to do."""
+    """Raises DeviceError if somebody uses the port, or it may not be used, with words that tell what to do.
+
+    The process of the board's USB link shares the port, and so does not count.
+    """
+    from kube32_build.link._control import process_id  # it imports this module
+
     path = Path(port.path)
     if "://" in port.path or sys.platform == "win32":
         return
@@ -193,7 +207,7 @@ def look(port: Port) -> None:
         )
     if not os.access(path, os.R_OK | os.W_OK, effective_ids=os.access in os.supports_effective_ids):
         raise DeviceError(f"permission denied for {path}: {_remedy(path)}", Exit.PORT)
-    if users := _users(path):
+    if users := _users(path, process_id(port)):
         raise DeviceError(f"{path} is in use by {' and '.join(users)}; close it first", Exit.PORT)
 
 
@@ -222,12 +236,12 @@ def _remedy(path: Path) -> str:
     return f"it belongs to the group {group}. Run sudo usermod -aG {group} {user}, then log in again"
 
 
-def _users(path: Path) -> list[str]:
+def _users(path: Path, ignored: int = 0) -> list[str]:
     """Which other programs have a device open, where the system tells it."""
     device = path.resolve()
     found = []
     for process in Path("/proc").glob("[0-9]*"):
-        if process.name == str(os.getpid()):
+        if process.name in (str(os.getpid()), str(ignored)):
             continue
         try:
             if any(file.readlink() == device for file in (process / "fd").iterdir()):

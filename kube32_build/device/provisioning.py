@@ -2,6 +2,7 @@
 
 import re
 import time
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
@@ -11,9 +12,12 @@ from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.console import Answer, Console, opened, shown
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
+from kube32_build.link import _control, _provisioning
+from kube32_build.link._records import Record
 
 ANSWER_S = 5
 OLD_FIRMWARE = "this board's firmware has no control plane; update it with kube32-build flash BOARD"
+_NO_LINK = "this board's firmware has no USB link; update it with kube32-build flash BOARD"
 _BOARD_URL = re.compile(r"Boards reach it at (https://\S+)")
 _URL, _TOKEN, _NAME = (
     re.compile(rf"{what}") for what in (r"https?://\S+", r"--token[ =](\S+)", r"--name[ =](\S+)")
@@ -51,6 +55,8 @@ class Settings:
     """The port of a control plane's plaintext listener; 0 disables it."""
     change_role: bool = False
     """Whether a role change may delete pods or a cluster."""
+    usb: bool = False
+    """Whether the board changes to the USB link. `provision` chooses its ports, and stores them."""
 
     def commands(self) -> list[str]:
         """The console commands that store them.
@@ -103,6 +109,8 @@ def check(settings: Settings) -> None:
         raise _wrong("a control plane cannot join a cluster; give either --control-plane or a URL")
     if settings.url or settings.token:
         _check_cluster(settings.url, settings.token)
+    if settings.usb:
+        _check_link(settings)
     for command in settings.commands():
         if len(f"K32_CMD:{command}".encode()) > limits.console_line_bytes:
             raise _wrong(
@@ -121,6 +129,13 @@ def _check_wifi(network: str, password: str) -> None:
         raise _wrong(
             f"a Wi-Fi password must have {_LEAST_PASSWORD} to {_MOST_PASSWORD} bytes, or 64 hex digits"
         )
+
+
+def _check_link(settings: Settings) -> None:
+    if settings.plain:
+        raise _wrong("a control plane on the USB link has no plaintext listener; leave out --plain")
+    if settings.url:
+        _provisioning.server_of(settings.url)
 
 
 def _check_cluster(url: str, token: str) -> None:
@@ -157,24 +172,73 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
     """
     check(settings)
     with opened(port) as console:
-        store(console, settings)
+        link = _store_with_link(console, port, settings)
         began = time.monotonic()
         answer = None
         with suppress(DeviceError):  # the chip's own USB is gone before it answers
             answer = console.ask("REBOOT", ANSWER_S)
         if answer is not None and answer.refused:
             raise DeviceError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
-    return await_result(port, began, patience_s, settings)
+    if link is not None:
+        _control.start(link)
+    facts = await_result(port, began, patience_s, settings)
+    if link is not None and _reason(facts) == NAMES.console_ready:
+        _await_link(link, max(began + patience_s - time.monotonic(), ANSWER_S))
+    if settings.network and (former := _provisioning.known(port)):
+        _control.forget(former)
+    return facts
+
+
+def _await_link(link: Record, timeout_s: float) -> None:
+    """A control plane is ready without a computer, so its state does not show that the link works."""
+    facts = _control.await_up(link, timeout_s)
+    if link.main_port not in facts.get("listening", ()):
+        problem = facts.get("problem") or "see kube32-build link status"
+        raise DeviceError(f"the board is ready, but its USB link is not: {problem}", Exit.NOT_SEEN)
+
+
+def _store_with_link(console: Console, port: Port, settings: Settings) -> Record | None:
+    """Returns the saved record of the board's USB link, if it will use one."""
+    status = _await(console, ANSWER_S)
+    is_linked = _provisioning.is_linked(status)
+    names_role = bool(settings.url) or settings.control_plane
+    is_worker = status.get("role") != CONTROL_PLANE
+    if is_linked and settings.network and is_worker and not names_role:
+        raise _wrong(
+            "on Wi-Fi, this worker needs another address of its control plane: run kube32-build setup --wifi NETWORK"
+        )
+    stays_linked = is_linked and not settings.network and (names_role or _provisioning.known(port))
+    if not (settings.usb or stays_linked):
+        _store_checked(console, settings, status)
+        return None
+    _check_link(settings)
+    if not is_linked and not _knows(console, "LINK"):
+        raise DeviceError(_NO_LINK, Exit.BOARD)
+    network = _ask(console, "NET", ANSWER_S)
+    control_plane = settings.control_plane or not is_worker
+    link = _provisioning.planned(
+        port, network.facts if network else {}, settings.url, control_plane=control_plane
+    )
+    if not control_plane and not link.server:
+        raise _wrong("--usb needs --control-plane, or the URL and token of a cluster on this computer")
+    _store_checked(console, settings, status, [f"LINK:{link.setting}"])
+    link.save()
+    return link
 
 
 def store(console: Console, settings: Settings) -> None:
     """Stores the settings, which apply after a restart. Raises DeviceError."""
-    status = _await(console, ANSWER_S)
+    _store_checked(console, settings, _await(console, ANSWER_S))
+
+
+def _store_checked(
+    console: Console, settings: Settings, status: dict[str, str], further: Sequence[str] = ()
+) -> None:
     if (settings.url or settings.control_plane) and not settings.change_role:
         check_role(settings.control_plane, status)
     _check_firmware(console, settings)
     # The clock survives the restart, so the cluster's first objects have timestamps.
-    _store(console, settings.commands() + [f"TIME:{int(time.time())}"] * settings.control_plane)
+    _store(console, [*settings.commands(), *further] + [f"TIME:{int(time.time())}"] * settings.control_plane)
 
 
 def check_role(control_plane: bool, status: dict[str, str]) -> None:

@@ -44,6 +44,12 @@ PLAIN_PORT = 6480
 control_plane_option = click.option(
     "--control-plane", is_flag=True, help="Make the board the control plane of a new cluster. Needs PSRAM."
 )
+usb_option = click.option(
+    "--usb",
+    is_flag=True,
+    is_eager=True,
+    help="Connect the board through its USB cable and this computer, instead of Wi-Fi.",
+)
 kubeconfig_option = click.option(
     "--kubeconfig",
     "file",
@@ -297,6 +303,7 @@ def _explainer(
 @click.option(
     "--wifi", "network", default="", metavar="NETWORK", help="Wi-Fi SSID. Prompts for the password."
 )
+@usb_option
 @click.option(
     "--name",
     default="",
@@ -339,6 +346,7 @@ def provision(
     no_plain: bool = False,
     change_role: bool = False,
     file: Path | None = None,
+    usb: bool = False,
 ) -> None:
     """Configure a board's Wi-Fi and cluster over USB.
 
@@ -354,6 +362,8 @@ def provision(
         raise DeviceError("--plain, --no-plain and --kubeconfig need --control-plane", Exit.INPUT)
     if plain and no_plain:
         raise DeviceError("give either --plain or --no-plain", Exit.INPUT)
+    if usb and network:
+        raise DeviceError("give either --wifi or --usb", Exit.INPUT)
     if change_role and not (url or control_plane):
         raise DeviceError("--change-role needs --control-plane or the URL of a cluster to join", Exit.INPUT)
     target = contexts.target_file(file) if control_plane else None
@@ -370,8 +380,9 @@ def provision(
         control_plane=control_plane,
         plain=0 if no_plain else plain,
         change_role=change_role,
+        usb=usb,
     )
-    if not wanted.commands():
+    if not wanted.commands() and not usb:
         raise DeviceError("no settings were given; give a URL, --wifi or --name", Exit.INPUT)
     facts = provisioning.provision(port, wanted, wait)
     if as_json:

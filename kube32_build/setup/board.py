@@ -36,6 +36,7 @@ class Options:
     sha256: str = ""
     signing_key: SigningKey | None = None
     release: bool | None = None
+    usb: bool = False
 
 
 class BoardSetup(ABC):
@@ -46,7 +47,7 @@ class BoardSetup(ABC):
         self._options = options
         self._known = known
         self._screen = screen
-        self._settings = provisioning.Settings(network=options.wifi, name=options.name)
+        self._settings = provisioning.Settings(network=options.wifi, name=options.name, usb=options.usb)
         self._lacks_psram = False
         self._board = options.board
         self._image: firmware.Firmware | None = None
@@ -57,7 +58,7 @@ class BoardSetup(ABC):
         """Checks and asks before the build. Returns what to do between the build and flashing."""
 
     def _check_arguments(self) -> None:
-        if not self._options.wifi:
+        if not self._options.wifi and not self._options.usb:
             raise DeviceError("--wifi is empty: give the name of the network", Exit.INPUT)
         provisioning.check(self._settings)
         if self._options.release and (self._options.source or self._options.signing_key):
@@ -93,6 +94,8 @@ class BoardSetup(ABC):
             self._screen.say(f"The release has no image for {board.id}, so it will be built.")
 
     def _ask_password(self) -> None:
+        if self._options.usb:
+            return
         self._settings = replace(self._settings, password=wifi_password(self._options.wifi))
         provisioning.check(self._settings)
 

@@ -17,6 +17,8 @@ from kube32.client.api import ApiError
 from kube32.client.kubeconfig import KubeconfigError, NoCurrentContext, load_kubeconfig
 from kube32.formats.hosts import is_loopback
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.link._frames import NAMES
+from kube32_build.link._provisioning import server_of
 
 T = TypeVar("T")
 _ANY_NAME = "board"  # a join request needs a node name, but an invitation is not tied to it
@@ -59,9 +61,9 @@ class Change:
 class CurrentCluster:
     """The cluster of a kubeconfig context. Every method raises DeviceError."""
 
-    def __init__(self, kubeconfig: Path | None, context: str, address: str) -> None:
+    def __init__(self, kubeconfig: Path | None, context: str, address: str, *, usb: bool = False) -> None:
         self._target = Target(kubeconfig, context, "")
-        self.address = address
+        self.address = NAMES.address if usb else address
         try:
             access = load_kubeconfig(kubeconfig, context=context or None)
         except KubeconfigError as error:
@@ -71,6 +73,8 @@ class CurrentCluster:
             self._local: _Local | None = local
             self.is_up = False
         else:
+            if usb:
+                server_of(access.server)
             self._local = _find_local(access.context, access.server)
             self.is_up = self._local is None or self._local.runs
 

@@ -13,20 +13,33 @@ from kube32_build.device.verbs import (
     json_option,
     psram_option,
     sha256_option,
+    usb_option,
     with_port,
 )
 
 _PATH = click.Path(path_type=Path)
 
 
+def _wifi_or_usb(context: click.Context, _: click.Parameter, wifi: str | None) -> str:
+    """Checked before a port is chosen. --usb is eager, so it is known here."""
+    if context.resilient_parsing:  # for shell completion
+        return wifi or ""
+    if wifi is None and not context.params.get("usb"):
+        raise click.UsageError("Missing option '--wifi' or '--usb'.", context)
+    if wifi is not None and context.params.get("usb"):
+        raise click.UsageError("Give either '--wifi' or '--usb'.", context)
+    return wifi or ""
+
+
 @click.command()
 @click.argument("board", type=chosen.BoardName(), metavar="[BOARD]", required=False)
 @click.option(
     "--wifi",
-    required=True,
     metavar="SSID",
+    callback=_wifi_or_usb,
     help="Wi-Fi SSID (2.4 GHz). Prompts for the password unless KUBE32_WIFI_PASSWORD is set.",
 )
+@usb_option
 @click.option("--name", default="", metavar="NAME", help="Node name (default: the board's current name).")
 @control_plane_option
 @click.option(
@@ -102,12 +115,14 @@ def setup(
         raise DeviceError(
             "--context, --address and --yes apply to a worker, not to --control-plane", Exit.INPUT
         )
+    if options["usb"] and (address or options["plain"]):
+        raise DeviceError("--address and --plain apply to Wi-Fi, not to --usb", Exit.INPUT)
     with failing.told():
         if control_plane:
             status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(
                 target_file(kubeconfig)
             )
         else:
-            cluster = CurrentCluster(kubeconfig, context, address)
+            cluster = CurrentCluster(kubeconfig, context, address, usb=options["usb"])
             status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
     print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.")

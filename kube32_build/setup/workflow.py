@@ -11,6 +11,7 @@ from kube32_build.boards import Board
 from kube32_build.device import flashing, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, whereabouts
+from kube32_build.link._provisioning import is_linked
 from kube32_build.setup import questions
 from kube32_build.setup.board import BoardSetup, Options, has_joined, has_pods
 from kube32_build.setup.cluster import Change, CurrentCluster
@@ -44,20 +45,21 @@ class Setup(BoardSetup):
         is_member = self._cluster.is_up and self._is_member(status)
         # A plaintext node stays one until it is removed from the cluster.
         self._plain = is_member and status["tls"] == "off"
+        if self._options.usb and status.get("tls") == "off" and (is_member or has_pods(status)):
+            raise DeviceError(
+                f"node {status['node']} has joined without TLS, which the USB link needs: first run "
+                f"kubectl drain {status['node']} and kubectl delete node {status['node']}",
+                Exit.BOARD,
+            )
         if not self._keeps_firmware(status, is_member):
             return self._join(self._flash(status.get("node", "")))
         name = status["node"]
         self._screen.say(f"Keeping firmware {status['version']}. To replace it: kube32-build update {name}")
         same_name = self._options.name in ("", name)
-        if (
-            is_member
-            and same_name
-            and status.get("network") == self._options.wifi
-            and not self._cluster.address
-        ):
+        if is_member and same_name and self._has_same_connection(status):
             self._screen.say("The board is already set up.")
             return status
-        self._plain = status["tls"] == "off"
+        self._plain = status.get("tls") == "off"
         self._apply(self._ask())
         if has_pods(status) and not (same_name and self._cluster.node(name)):
             raise DeviceError(
@@ -79,13 +81,19 @@ class Setup(BoardSetup):
         node = self._cluster.node(status["node"]) if has_joined(status) else None
         return node is not None and node.answers and status.get("address", node.address) == node.address
 
+    def _has_same_connection(self, status: dict[str, str]) -> bool:
+        if self._options.usb or is_linked(status):
+            return self._options.usb and is_linked(status)
+        return status.get("network") == self._options.wifi and not self._cluster.address
+
     def _keeps_firmware(self, status: dict[str, str], is_member: bool) -> bool:
         """Flashing resets the chip without saving its pods."""
         if has_pods(status):
             return True
         options = self._options
         requested = options.board or options.source or options.signing_key or options.release
-        return is_member and not requested and not is_older(status["version"], __version__)
+        is_set_up = is_member or is_linked(status)  # the link may be stopped
+        return is_set_up and not requested and not is_older(status["version"], __version__)
 
     def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
         if self._cluster.is_up:
@@ -133,7 +141,9 @@ class Setup(BoardSetup):
             status = provisioning.provision(whereabouts(self._port), settings, self._options.wait_s)
         if not provisioning.succeeded(settings, status):
             hint = ""
-            if status.get("networkState", "up") == "up":
+            if self._options.usb:
+                hint = ". kube32-build link status shows the state of its link"
+            elif status.get("networkState", "up") == "up":
                 hint = (
                     ". Check that the board can reach that address and that no firewall blocks it; "
                     "--address sets another address"

@@ -1,0 +1,189 @@
+"""One opened port: the greeting, the baud rate, and the sessions that begin and end on it.
+
+No frame is sent before the board has shown that it is on the link, so any other board only sees its console.
+"""
+
+import asyncio
+import logging
+import secrets
+import struct
+import time
+from collections.abc import Callable
+from typing import Protocol
+
+from kube32_build.link._frames import LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+from kube32_build.link._records import Record
+from kube32_build.link._session import Session
+from kube32_build.link._streams import Streams
+
+_HELLO = struct.Struct("<BII")
+_WELCOME = struct.Struct("<BI")
+_TIME = struct.Struct("<I")
+_BEACON = NAMES.beacon.encode()
+_BAUD_RATES = (LIMITS.fastest_baud, 460800, 230400, LIMITS.console_baud)
+_SHORT_PAYLOAD_BYTES = 96  # for a bridge that drops bytes, which also gets one frame at a time
+_GREET_S = 0.5
+_HUNT_AFTER_S = 2.0
+_HUNT_S = 1.2 * LIMITS.beacon_ms / 1000
+_CLOCK_S = 3600
+_UNCONFIRMED_S = 10
+# The rate is lowered if frames are missing this often among so many.
+_BAD_REPEATS, _SAMPLE_FRAMES = 40, 200
+
+log = logging.getLogger(__name__)
+
+
+class Output(Protocol):
+    """The sending side of a port."""
+
+    def write(self, data: bytes) -> None:
+        """Never blocks."""
+
+    def set_baud_rate(self, baud: int) -> None:
+        """Applies to what is written afterwards."""
+
+
+class Line:
+    """`show` gets the console's lines. `tick` must be called every `poll_ms`."""
+
+    def __init__(
+        self,
+        output: Output,
+        record: Callable[[], Record],
+        show: Callable[[bytes], None],
+        clock: Callable[[], float] = time.monotonic,
+    ) -> None:
+        self.session: Session | None = None
+        self.streams: Streams | None = None
+        self.baud = 0
+        """Of the session; 0 if the port has no rate."""
+        self.problem = ""
+        self._output, self._record, self._show, self._clock = output, record, show, clock
+        self._is_careful = record().port.drops_bytes
+        self._rates = list(_BAUD_RATES[self._is_careful :])
+        self._rate: int = LIMITS.console_baud
+        self._decoder = Decoder()
+        self._number = secrets.randbits(16)
+        self._greeted_at = self._began_at = self._heard_at = self._clock_at = -_GREET_S
+        self._sample = (0, 0)
+        self._is_woken = False
+
+    def receive(self, data: bytes) -> None:
+        """Takes what the port has read."""
+        for item in self._decoder.feed(data):
+            if isinstance(item, Frame):
+                self._take_frame(item)
+            else:
+                self._take_text(item)
+        self._send()
+
+    def tick(self) -> None:
+        """Does what is due by time."""
+        if (session := self.session) is None:
+            return
+        now = self._clock()
+        silent_s = now - self._heard_at
+        if not session.is_confirmed and now - self._began_at > _UNCONFIRMED_S and self._lower_rate():
+            return
+        if silent_s * 1000 >= LIMITS.silence_ms:
+            self.end("the board is silent")
+            return
+        if self.baud and silent_s >= _HUNT_AFTER_S:  # a board that was reset has the console's rate again
+            is_low = (silent_s - _HUNT_AFTER_S) // _HUNT_S % 2 == 0
+            self._set_rate(LIMITS.console_baud if is_low else self.baud)
+        if now - self._clock_at >= _CLOCK_S:
+            self._push_time(session)
+        if session.frames - self._sample[0] >= _SAMPLE_FRAMES:
+            is_bad = session.repeats - self._sample[1] >= _BAD_REPEATS
+            self._sample = (session.frames, session.repeats)
+            if is_bad and self._lower_rate():
+                return
+        self._send()
+
+    def end(self, cause: str, *, tells_board: bool = False) -> None:
+        """Ends the session, if there is one."""
+        if self.session is None or self.streams is None:
+            return
+        if tells_board:
+            self._set_rate(self.baud or self._rate)
+            self.session.say_bye()
+        self.streams.close()
+        self.session = self.streams = None
+        self._number = (self._number + 1) % (1 << 16)
+        self._set_rate(LIMITS.console_baud)
+        self._output.write(
+            b"\n"
+        )  # a board that has left the link holds the last frames as an unfinished line
+        log.info("the link is down: %s", cause)
+
+    def _take_text(self, line: bytes) -> None:
+        is_hunting = self.baud not in (0, self._rate)
+        if line == _BEACON or line.startswith(b"K32_BOOT") or (is_hunting and line.startswith(b"K32_")):
+            self.end("the board has restarted or ended the session")
+        if line == _BEACON:
+            self._greet()
+        else:
+            self._show(line)
+
+    def _take_frame(self, frame: Frame) -> None:
+        if self.session is None or self.streams is None:
+            if frame.type == TYPE.welcome and frame.session == self._number:
+                self._begin(frame.payload)
+            elif frame.type != TYPE.bye:
+                self._greet()
+        elif frame.session == self._number:
+            self._heard_at = self._clock()
+            self._set_rate(self.baud or self._rate)
+            if frame.type == TYPE.bye:
+                self.end("the board is restarting")
+            elif self.session.receive(frame):
+                self.streams.handle(frame)
+
+    def _greet(self) -> None:
+        if self._clock() - self._greeted_at >= _GREET_S:
+            self._greeted_at = self._clock()
+            hello = _HELLO.pack(VERSION, self._rates[0], int(time.time()))
+            self._output.write(Frame(TYPE.hello, self._number, payload=hello).encode())
+
+    def _begin(self, welcome: bytes) -> None:
+        version, baud = _WELCOME.unpack_from(welcome.ljust(_WELCOME.size, b"\0"))
+        if version != VERSION or baud not in (0, *_BAUD_RATES):
+            self.problem = f"the board has version {version} of the link, not {VERSION}; update kube32-build"
+            return
+        self.baud, self.problem, self._sample = baud, "", (0, 0)
+        self._set_rate(baud or self._rate)
+        self._began_at = self._heard_at = self._clock()
+        self.session = Session(
+            self._number, self._output.write, 0 if self._is_careful else LIMITS.window_bytes
+        )
+        payload_bytes = _SHORT_PAYLOAD_BYTES if self._is_careful else LIMITS.payload_bytes
+        self.streams = Streams(self.session, payload_bytes, self._record, self._wake)
+        self._push_time(self.session)
+        log.info("the link is up%s", f" at {baud} baud" if baud else "")
+
+    def _push_time(self, session: Session) -> None:
+        session.push(TYPE.time, payload=_TIME.pack(int(time.time())))
+        self._clock_at = self._clock()
+
+    def _lower_rate(self) -> bool:
+        if not self.baud or len(self._rates) == 1:
+            return False
+        self.end(f"too many errors at {self._rates.pop(0)} baud", tells_board=True)
+        return True
+
+    def _set_rate(self, rate: int) -> None:
+        if rate != self._rate:
+            self._rate = rate
+            self._output.set_baud_rate(rate)
+
+    def _wake(self) -> None:
+        if not self._is_woken:
+            self._is_woken = True
+            asyncio.get_running_loop().call_soon(self._send)
+
+    def _send(self) -> None:
+        self._is_woken = False
+        if self.session is not None and self.streams is not None and self.baud in (0, self._rate):
+            now = self._clock()
+            self.streams.send(now)
+            self.session.send_signals(now)

@@ -1,0 +1,139 @@
+"""What this computer knows of each linked board, and so what that board may reach. Only the user can read it."""
+
+import hashlib
+import json
+import os
+import socket
+from collections.abc import Iterable, Iterator
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from kube32.formats.disk import write_atomic
+from kube32.formats.hosts import is_loopback
+from kube32.formats.text_files import TextError, read_bounded
+from kube32.sim.options import StartError, default_data_dir, parse_listen
+from kube32.system import files, sockets
+from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.ports import Port
+from kube32_build.link._frames import DEFAULT_PORTS, NAMES, PURPOSE
+
+_FILE = "link.json"
+_MOST_BYTES = 1 << 16
+_PORTS_TRIED = 400
+_FACTORY_SERIAL = "0001"  # of every CP2102, so a second board may yet share it
+
+
+@dataclass(frozen=True, slots=True)
+class Record:
+    """One linked board."""
+
+    port: Port
+    numbers: tuple[int, ...]
+    """The ports of its kubelet, API server and Ingress."""
+    server: str = ""
+    """HOST:PORT of a worker's control plane. Empty for a control plane."""
+    allow: tuple[str, ...] = ()
+    """Each HOST:PORT that a control plane may reach besides its kubelets."""
+
+    @property
+    def setting(self) -> str:
+        """The value of the board's setting LINK."""
+        return ":".join([NAMES.kind, *map(str, self.numbers)])
+
+    @property
+    def main_port(self) -> int:
+        """A worker's kubelet, or a control plane's API server."""
+        return self.numbers[0 if self.server else 1]
+
+    @property
+    def folder(self) -> Path:
+        """Where its files are."""
+        return folder_of(self.port)
+
+    def destination(self, host: str, port: int, purpose: int) -> tuple[str, int] | None:
+        """Where a connection from the board goes, or None. Whatever a worker asks for, it gets its control plane."""
+        if self.server:
+            return address(self.server)
+        if purpose == PURPOSE.kubelet and is_loopback(host):
+            return host, port
+        return (host, port) if (host.lower(), port) in map(address, self.allow) else None
+
+    def published(self, listening: Iterable[int]) -> set[int]:
+        """Which of the board's ports this computer opens: of a worker only the kubelet's."""
+        return {port for port in listening if port and (not self.server or port == self.main_port)}
+
+    def save(self) -> None:
+        """A running link follows it from its next connection on. Raises DeviceError."""
+        try:
+            files.make_private_folder(self.folder)
+            write_atomic(self.folder / _FILE, json.dumps(asdict(self)).encode())
+        except OSError as error:
+            raise DeviceError(f"{self.folder}: cannot be written: {error.strerror}", Exit.INPUT) from None
+
+
+def address(text: str, flag: str = "--allow") -> tuple[str, int]:
+    """Parses HOST:PORT. Raises DeviceError."""
+    try:
+        host, port = parse_listen(text, flag, "127.0.0.1:1883")
+    except StartError as error:
+        raise DeviceError(str(error), Exit.INPUT) from None
+    if not port or text.startswith(":"):
+        raise DeviceError(f"{flag} {text}: give a host and a port, such as 127.0.0.1:1883", Exit.INPUT)
+    return host.lower(), port
+
+
+def is_identifiable(port: Port) -> bool:
+    """Whether the board can be recognized under another path."""
+    return port.serial not in ("", _FACTORY_SERIAL) and not port.shares_serial
+
+
+def folder_of(port: Port) -> Path:
+    """The folder of the board at this port, whether or not it exists."""
+    key = f"{port.vendor}:{port.serial}" if is_identifiable(port) else port.path
+    return default_data_dir(".links") / hashlib.sha256(os.fsencode(key)).hexdigest()[:16]
+
+
+def read(folder: Path) -> Record | None:
+    """None if there is none. Raises DeviceError if it is damaged."""
+    file = folder / _FILE
+    if not file.exists():
+        return None
+    try:
+        stored = json.loads(read_bounded(file, _MOST_BYTES))
+        kubelet, api, ingress = map(int, stored["numbers"])
+        found = Record(
+            Port(**stored["port"]), (kubelet, api, ingress), stored["server"], tuple(stored["allow"])
+        )
+        for text in (*found.allow, *[found.server] * (found.server != "")):
+            address(text)
+        if found.folder.name != folder.name:
+            raise ValueError
+    except (OSError, TextError, DeviceError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise DeviceError(
+            f"{file} is damaged; delete it, and run kube32-build link start --port PORT", Exit.INPUT
+        ) from None
+    return found
+
+
+def all_records() -> Iterator[Record]:
+    """Raises DeviceError."""
+    for file in sorted(default_data_dir(".links").glob(f"*/{_FILE}")):
+        if found := read(file.parent):
+            yield found
+
+
+def free_numbers() -> tuple[int, ...]:
+    """Ports that no program or other link has. They lie below the range that the system assigns to clients."""
+    taken = {number for record in all_records() for number in record.numbers}
+    return tuple(_free_port(DEFAULT_PORTS[name], taken) for name in ("kubelet", "api", "ingress"))
+
+
+def _free_port(first: int, taken: set[int]) -> int:
+    for port in range(first, first + _PORTS_TRIED):
+        with suppress(OSError), socket.socket() as probe:
+            sockets.check_no_overlap(NAMES.address, port)
+            sockets.bind_as_server(probe, (NAMES.address, port))
+            if port not in taken:
+                return port
+    raise DeviceError(f"no port from {first} to {first + _PORTS_TRIED - 1} is free on loopback", Exit.INPUT)

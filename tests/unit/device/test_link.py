@@ -1,0 +1,202 @@
+"""The computer's end of the USB link: its codec, its greeting and baud rates, and what a board may reach."""
+
+import json
+import random
+import struct
+from pathlib import Path
+
+import pytest
+from kube32_build.device.errors import DeviceError
+from kube32_build.device.ports import WCH, Port
+from kube32_build.link import _records
+from kube32_build.link._frames import LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
+from kube32_build.link._line import Line
+from kube32_build.link._records import Record
+from kube32_build.link._session import Session
+
+VECTORS = Path(__file__).parents[2] / "contract" / "link_frames.txt"
+BEACON = f"{NAMES.beacon}\r\n".encode()
+NUMBERS = (17000, 16443, 18080)
+
+
+def vectors():
+    for row in VECTORS.read_text().splitlines():
+        if not row.startswith("#"):
+            *header, payload, encoded = row.split()
+            yield Frame(*map(int, header), bytes.fromhex(payload.strip("-"))), bytes.fromhex(encoded)
+
+
+def test_the_codec_agrees_with_the_vectors_that_the_firmware_is_tested_with():
+    for frame, encoded in vectors():
+        assert frame.encode() == encoded
+        assert not set(encoded) & set(b"KI\r\n\xc0")
+        decoder = Decoder()
+        found = [item for byte in b"log " + encoded + b"line\r\n" for item in decoder.feed(bytes([byte]))]
+        assert found == [frame, b"log line"]
+
+
+def test_no_damaged_frame_is_accepted_and_the_next_one_is():
+    frame, encoded = list(vectors())[4]
+    for at in range(len(encoded)):
+        for damaged in (
+            encoded[at + 1 :],
+            encoded[:at],
+            encoded[:at] + bytes([encoded[at] ^ 4]) + encoded[at + 1 :],
+        ):
+            assert [one for one in Decoder().feed(damaged + encoded) if isinstance(one, Frame)] == [frame]
+
+
+def test_frames_arrive_once_and_in_order_although_a_third_is_lost():
+    noise, wires, got = random.Random(1), ([], []), []
+    ends = [Session(1, wire.append, LIMITS.window_bytes) for wire in wires]
+    sent = [noise.randbytes(noise.randrange(LIMITS.payload_bytes)) for _ in range(600)]
+    for payload in sent:
+        ends[0].push(TYPE.data, 1, payload)
+    for step in range(3000):
+        for end, wire, other in zip(ends, wires, reversed(ends), strict=True):
+            end.send_queued(step)
+            assert sum(map(len, wire)) <= LIMITS.window_bytes
+            end.send_signals(step)
+            for frame in Decoder().feed(b"".join(one for one in wire if noise.random() > 1 / 3)):
+                got += [frame.payload] * other.receive(frame)
+            wire.clear()
+    assert got == sent
+
+
+class Bench:
+    """A line with a fake clock, whose board is played by the test."""
+
+    def __init__(self, port):
+        self.now, self.rate, self.frames, self.lines = 100.0, LIMITS.console_baud, [], []
+        self.line = Line(self, lambda: Record(port, NUMBERS), self.lines.append, lambda: self.now)
+
+    def write(self, data):
+        self.frames += [(self.rate, one) for one in Decoder().feed(data)]
+
+    def set_baud_rate(self, baud):
+        self.rate = baud
+
+    def greet(self):
+        """Returns the rate that the computer asked for."""
+        self.line.receive(BEACON)
+        rate, hello = self.frames[-1]
+        assert (rate, hello.type) == (LIMITS.console_baud, TYPE.hello)
+        self.line.receive(Frame(TYPE.welcome, hello.session, payload=hello.payload[:5]).encode())
+        return struct.unpack_from("<I", hello.payload, 1)[0]
+
+    def wait(self, seconds):
+        rates = set()
+        for _ in range(int(seconds * 10)):
+            self.now += 0.1
+            self.line.tick()
+            rates.add(self.rate)
+        return rates
+
+
+def test_a_board_that_is_not_on_the_link_gets_no_frame():
+    bench = Bench(Port("uart"))
+    bench.line.receive(b"K32_BOOT:node=tiny\r\nk32node: " + BEACON)
+    bench.wait(30)
+    assert not bench.frames and len(bench.lines) == 2
+
+
+def test_a_reset_board_is_found_at_the_console_rate():
+    bench = Bench(Port("uart"))
+    assert bench.greet() == bench.rate == LIMITS.fastest_baud
+    assert bench.wait(1.8) == {LIMITS.fastest_baud}
+    assert bench.wait(3) == {LIMITS.fastest_baud, LIMITS.console_baud}
+    assert {rate for rate, frame in bench.frames[1:]} == {LIMITS.fastest_baud}
+    assert bench.rate == LIMITS.console_baud and bench.greet() == LIMITS.fastest_baud
+
+
+def test_a_rate_that_does_not_work_is_lowered():
+    bench = Bench(Port("uart"))
+    for rate in (921600, 460800, 230400, 115200, 115200):
+        assert bench.greet() == rate
+        bench.wait(LIMITS.silence_ms / 1000 + 1)
+        assert bench.line.session is None
+
+
+def test_a_ch340_starts_slower_and_gets_one_frame_at_a_time():
+    bench = Bench(Port("uart", WCH))
+    assert bench.greet() == 460800
+    bench.line.session.push(TYPE.reset, 1)
+    bench.wait(1)
+    assert [frame.type for _, frame in bench.frames if frame.is_sequenced] == [TYPE.time]
+
+
+def test_another_version_of_the_link_is_named():
+    bench = Bench(Port("uart"))
+    bench.line.receive(BEACON)
+    welcome = struct.pack("<BI", VERSION + 1, 0)
+    bench.line.receive(Frame(TYPE.welcome, bench.frames[0][1].session, payload=welcome).encode())
+    assert bench.line.session is None and f"version {VERSION + 1}" in bench.line.problem
+
+
+def test_a_second_board_gets_other_ports_even_if_the_first_is_unplugged(tmp_path, monkeypatch):
+    monkeypatch.setenv("KUBE32_HOME", str(tmp_path))
+    first = Record(Port("uart"), _records.free_numbers())
+    first.save()
+    assert len({*first.numbers, *_records.free_numbers()}) == 6
+
+
+def test_a_board_is_recognized_by_its_serial_number_unless_that_is_the_factory_one():
+    for serial, is_same in (("F4:12:FA:0A:0B:0C", True), ("0001", False), ("", False)):
+        first, second = (_records.folder_of(Port(path, 1, serial)) for path in ("first", "second"))
+        assert (first == second) == is_same
+
+
+def test_what_each_role_may_reach():
+    worker = Record(Port("uart"), NUMBERS, "127.0.0.1:6443")
+    for purpose in vars(PURPOSE).values():
+        assert worker.destination("127.0.0.1", 22, purpose) == ("127.0.0.1", 6443)
+    assert worker.published([30080, *NUMBERS]) == {17000}
+    plane = Record(Port("uart"), NUMBERS, allow=("Broker.example:1883",))
+    assert plane.destination("127.0.0.1", 17001, PURPOSE.kubelet) == ("127.0.0.1", 17001)
+    assert plane.destination("broker.example", 1883, PURPOSE.other) == ("broker.example", 1883)
+    assert plane.destination("192.0.2.1", 17001, PURPOSE.kubelet) is None
+    assert plane.destination("127.0.0.1", 17001, PURPOSE.other) is None
+    assert plane.destination("broker.example", 22, PURPOSE.other) is None
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"numbers": [1]},
+        {"numbers": None},
+        {"server": 5},
+        {"server": None},
+        {"allow": ["x"]},
+        {"port": {"path": "other"}},
+    ],
+)
+def test_a_damaged_record_is_named(tmp_path, monkeypatch, change):
+    monkeypatch.setenv("KUBE32_HOME", str(tmp_path))
+    record = Record(Port("uart"), NUMBERS, "127.0.0.1:6443")
+    record.save()
+    assert list(_records.all_records()) == [record]
+    file = record.folder / "link.json"
+    file.write_text(json.dumps(json.loads(file.read_text()) | change))
+    with pytest.raises(DeviceError, match=r"link\.json is damaged"):
+        _records.read(record.folder)
+
+
+@pytest.mark.parametrize(
+    ("words", "cause"),
+    [
+        (("setup",), "'--wifi' or '--usb'"),
+        (("setup", "--wifi", "Home", "--usb"), "either"),
+        (("setup", "--usb", "--plain"), "apply to Wi-Fi"),
+        (("provision", "--usb", "--wifi", "Home"), "either"),
+        (
+            ("provision", "--usb", "https://192.0.2.1:6443", "--token", "a.b"),
+            "cannot reach a board on this computer",
+        ),
+        (("provision", "--usb", "http://127.0.0.1:6480", "--token", "a.b"), "needs TLS"),
+        (("provision", "--usb", "--control-plane", "--plain"), "no plaintext listener"),
+        (("link", "start", "--allow", "1883"), "give HOST:PORT"),
+    ],
+)
+def test_wrong_options_are_refused_before_the_port_is_opened(run, words, cause):
+    ended = run(*words, "--port", "socket://unused.invalid:1")
+    assert ended.code == 2 and cause in ended.err
