@@ -7,7 +7,7 @@
 
 #include "kube32/generated/speed.hpp"
 
-#include <doctest/doctest.h>
+#include "testing.hpp"
 
 #include <functional>
 
