@@ -139,16 +139,17 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 7338
+  base: 7428
   formats: 39536
   json: 13056
-  storage: 88337
-  wasm: 142654
+  storage: 88652
+  wasm: 170145
 static_ram:
-  base: 2188
+  base: 2196
+  wasm: 17
 functions:
   base/delta kube32::apply_delta: 740
-  base/memory kube32::memory::has_room_for: 504
+  base/memory kube32::memory::has_room_for: 564
   base/node_log kube32::node_log::add: 363
   base/node_log kube32::node_log::kept: 2064
   base/pod_pool kube32::ScratchAllocator::resize: 290
@@ -218,13 +219,14 @@ functions:
   storage/entry kube32::Entry::same_content: 526
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
-  storage/flash_files kube32::FlashFiles::FlashFiles: 676
-  storage/flash_files kube32::FlashFiles::below: 389
+  storage/flash_files kube32::FlashFiles::FlashFiles: 684
+  storage/flash_files kube32::FlashFiles::below: 388
   storage/flash_files kube32::FlashFiles::entries: 479
+  storage/flash_files kube32::FlashFiles::evict: 332
   storage/flash_files kube32::FlashFiles::flush: 378
   storage/flash_files kube32::FlashFiles::hold: 383
   storage/flash_files kube32::FlashFiles::is_named: 286
-  storage/flash_files kube32::FlashFiles::keep: 422
+  storage/flash_files kube32::FlashFiles::keep: 418
   storage/flash_files kube32::FlashFiles::largest_gap: 298
   storage/flash_files kube32::FlashFiles::move: 280
   storage/flash_files kube32::FlashFiles::note: 293
@@ -289,15 +291,15 @@ functions:
   storage/recovery std::deque::deque: 1116
   storage/ring_room kube32::RingRoom::RingRoom: 856
   storage/store kube32::RadixTree::take: 384
-  storage/store kube32::RadixTree::walk: 473
+  storage/store kube32::RadixTree::walk: 469
   storage/store kube32::Store::Store: 526
-  storage/store kube32::Store::check_room: 331
+  storage/store kube32::Store::check_room: 327
   storage/store kube32::Store::draft: 342
-  storage/store kube32::Store::load: 678
+  storage/store kube32::Store::load: 798
   storage/store kube32::Store::put_extended: 675
   storage/store kube32::Store::remove: 509
   storage/store kube32::Store::replace: 741
-  storage/store kube32::Store::rescue: 282
+  storage/store kube32::Store::rescue: 278
   storage/store kube32::Store::take_out: 428
   storage/store kube32::Store::~Store: 602
   storage/store std::vector::_M_realloc_insert: 314
@@ -320,7 +322,7 @@ functions:
   wasm/abi/pod kube32::wasm::Pod::handle: 382
   wasm/abi/pod kube32::wasm::put_request: 410
   wasm/abi/table kube32::wasm::AbiImports::find: 803
-  wasm/abi/table kube32::wasm::check_exports: 511
+  wasm/abi/table kube32::wasm::check_exports: 515
   wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
   wasm/abi/wasi kube32::wasm::HostCall::transfer: 583
   wasm/abi/wasi kube32::wasm::HostCall::wasi_poll_oneoff: 342
@@ -331,34 +333,66 @@ functions:
   wasm/file_tree kube32::wasm::follow_rename: 283
   wasm/files kube32::wasm::FileTable::open: 375
   wasm/files kube32::wasm::FileTable::resolve: 604
-  wasm/instance kube32::wasm::Instance::call: 303
-  wasm/instance kube32::wasm::Instance::ended: 356
+  wasm/instance kube32::wasm::Instance::call: 307
+  wasm/instance kube32::wasm::Instance::ended: 360
   wasm/instance kube32::wasm::Instance::initialise: 288
-  wasm/instance kube32::wasm::Instance::make: 796
+  wasm/instance kube32::wasm::Instance::make: 832
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
   wasm/interpreter kube32::wasm::interpret: 57609
   wasm/loader kube32::wasm::Loader::Loader: 328
-  wasm/loader kube32::wasm::Loader::finish: 588
+  wasm/loader kube32::wasm::Loader::finish: 636
   wasm/loader kube32::wasm::Loader::next_section: 496
   wasm/loader kube32::wasm::Loader::preamble: 705
-  wasm/loader kube32::wasm::Loader::section: 326
+  wasm/loader kube32::wasm::Loader::section: 323
   wasm/loader kube32::wasm::Module::~Module: 294
   wasm/loader_code kube32::wasm::Loader::body: 659
   wasm/loader_code kube32::wasm::Loader::data: 583
-  wasm/loader_code kube32::wasm::Loader::elements: 619
+  wasm/loader_code kube32::wasm::Loader::elements: 659
   wasm/loader_code kube32::wasm::Loader::pass_on_code: 288
-  wasm/loader_types kube32::wasm::Loader::constant: 552
+  wasm/loader_types kube32::wasm::Loader::constant: 548
   wasm/loader_types kube32::wasm::Loader::exports: 728
   wasm/loader_types kube32::wasm::Loader::globals: 290
   wasm/loader_types kube32::wasm::Loader::imports: 928
   wasm/loader_types kube32::wasm::Loader::tables: 514
-  wasm/loader_types kube32::wasm::Loader::types: 403
-  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 352
+  wasm/loader_types kube32::wasm::Loader::types: 411
+  wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 396
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
   wasm/memory_volume kube32::wasm::MemoryVolume::rename: 292
   wasm/memory_volume std::vector::_M_realloc_insert: 531
+  wasm/native/analysis kube32::wasm::native::Analysis::find_labels: 290
+  wasm/native/analysis kube32::wasm::native::Analysis::sweep_backwards: 328
+  wasm/native/decoder kube32::wasm::native::Decoder::control: 502
+  wasm/native/decoder kube32::wasm::native::Decoder::fused_access: 512
+  wasm/native/decoder kube32::wasm::native::Decoder::fused_arithmetic: 474
+  wasm/native/decoder kube32::wasm::native::Decoder::row: 328
+  wasm/native/decoder kube32::wasm::native::Decoder::transfer: 433
+  wasm/native/generator kube32::wasm::native::Generator::Generator: 468
+  wasm/native/generator kube32::wasm::native::Generator::branch: 306
+  wasm/native/generator kube32::wasm::native::Generator::run: 356
+  wasm/native/generator kube32::wasm::native::Generator::step: 319
+  wasm/native/generator_memory kube32::wasm::native::Generator::check: 346
+  wasm/native/generator_memory kube32::wasm::native::Generator::checked_place: 366
+  wasm/native/generator_memory kube32::wasm::native::Generator::load: 266
+  wasm/native/generator_memory kube32::wasm::native::Links::thunk: 261
+  wasm/native/generator_numeric kube32::wasm::native::Generator::binary: 395
+  wasm/native/generator_numeric kube32::wasm::native::Generator::call_arithmetic: 380
+  wasm/native/generator_numeric kube32::wasm::native::Generator::compare_wide: 391
+  wasm/native/generator_numeric kube32::wasm::native::Generator::multiply_wide: 266
+  wasm/native/generator_numeric kube32::wasm::native::Generator::shift_wide: 374
+  wasm/native/generator_numeric kube32::wasm::native::Generator::unary: 492
+  wasm/native/generator_numeric kube32::wasm::native::Generator::wide: 314
+  wasm/native/generator_numeric kube32::wasm::native::Generator::with_constant: 286
+  wasm/native/generator_values kube32::wasm::native::Generator::load_constant: 272
+  wasm/native/generator_values kube32::wasm::native::Generator::select: 314
+  wasm/native/routines kube32::wasm::native::Routines::emit_boundary: 584
+  wasm/native/routines kube32::wasm::native::Routines::emit_exact: 354
+  wasm/native/routines kube32::wasm::native::Routines::emit_indirect: 284
+  wasm/native/runtime kube32::wasm::native::compute: 272
+  wasm/native/runtime kube32::wasm::native::serve: 499
+  wasm/native/transfer kube32::wasm::native::transfer_to_bytecode: 314
+  wasm/native/transfer kube32::wasm::native::transfer_to_native: 386
   wasm/places kube32::wasm::places_of: 1347
   wasm/sequences kube32::wasm::Emitter::assign_handlers: 354
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 792
