@@ -1,6 +1,5 @@
 #include "handshake_gate.hpp"
 
-#include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
 
 #include <algorithm>
@@ -34,14 +33,6 @@ bool HandshakeGate::admits(const Socket &socket) {
     return true;
 }
 
-// Later, a short heap may be the node's normal state, and it has to stay reachable.
-bool HandshakeGate::lacks_heap_at_boot(bool is_further) const {
-    constexpr uint64_t boot_ms = 60000;
-    // A further session has to leave the memory for the requests of the others.
-    const memory::Work work = is_further ? memory::Work::queues : memory::Work::keeps;
-    return loop_.now_ms() - opened_ms_ < boot_ms && !memory::has_free(work, limits::tls_handshake_bytes);
-}
-
 HandshakeGate::Pass::~Pass() {
     gate_.passes_ -= is_counted_;
     if (taken_) {
@@ -51,8 +42,7 @@ HandshakeGate::Pass::~Pass() {
 
 async::Task<bool> HandshakeGate::Pass::take(const Socket &socket, bool is_inbound) {
     const bool is_untrusted = is_inbound && !gate_.is_trusted(socket);
-    const bool must_not_queue = is_untrusted || (is_inbound && gate_.lacks_heap_at_boot(false));
-    if (must_not_queue && gate_.passes_ != 0) {
+    if (is_untrusted && gate_.passes_ != 0) {
         co_return false;
     }
     if (gate_.untrusted_ != nullptr) {

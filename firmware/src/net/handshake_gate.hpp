@@ -14,15 +14,12 @@ namespace kube32::net {
 
 class HandshakeGate {
   public:
-    explicit HandshakeGate(async::Loop &loop) : loop_(loop), turn_(loop), opened_ms_(loop.now_ms()) {}
+    explicit HandshakeGate(async::Loop &loop) : loop_(loop), turn_(loop) {}
     // The gate that a node's client and server share.
     static std::shared_ptr<HandshakeGate> shared(async::Loop &loop);
 
     // Whether to keep a connection that was just accepted.
     bool admits(const Socket &socket);
-    // Whether an inbound handshake has to give way to the work of a boot. Its client tries again.
-    // `is_further`: the control plane already has a connection.
-    bool lacks_heap_at_boot(bool is_further) const;
     // Records the address of an authenticated control plane. It may call from another than it listens on.
     void trust(const Socket &socket, bool is_inbound) { trusted_[is_inbound] = socket.peer_address(); }
 
@@ -46,7 +43,6 @@ class HandshakeGate {
 
     async::Loop &loop_;
     async::Turn turn_;
-    const uint64_t opened_ms_; // at the node's first handshake
     std::array<std::string, 2> trusted_;
     const Socket *untrusted_ = nullptr; // of the handshake in progress
     uint32_t passes_ = 0;               // in progress or waiting

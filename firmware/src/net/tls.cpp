@@ -168,7 +168,6 @@ struct Tls::State {
     std::shared_ptr<HandshakeGate> gate;              // with small records
     std::array<std::optional<async::Turn>, 2> greets; // whose handshake it is
     size_t greeted = 0;
-    size_t established = 0; // sessions that have completed their handshake
 };
 
 // What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
@@ -275,7 +274,6 @@ class Tls::Session final : public Stream {
   public:
     Session(async::Loop &loop, std::shared_ptr<Context> context)
         : loop_(loop), context_(std::move(context)) {}
-    ~Session() override { context_->state->established -= size_t(is_established_); }
 
     // The handshake. `turns`: who computes for one.
     async::Task<Error> greet(const Tls &tls, async::Turn &turns, std::string server_name) {
@@ -302,9 +300,6 @@ class Tls::Session final : public Stream {
             ticket.release();
             co_await loop_.sleep(heap_poll_ms);
         }
-        if (pass && state.is_server && state.gate->lacks_heap_at_boot(state.established != 0)) {
-            co_return Error(ErrorKind::io, "TLS: the node is starting").with_cause(ErrorCause::tls);
-        }
         int code = context_->set_up();
         if (code == 0 && !server_name.empty()) {
             code = mbedtls_ssl_set_hostname(&ssl_, server_name.c_str());
@@ -319,8 +314,6 @@ class Tls::Session final : public Stream {
             code = context_->step_result;
             if (code == 0) {
                 remember_peer();
-                is_established_ = true;
-                state.established++;
                 if (!state.is_server) {
                     memory::note_success(memory::Need::connection);
                 }
@@ -431,7 +424,6 @@ class Tls::Session final : public Stream {
     Socket &socket_ = context_->socket;
     mbedtls_ssl_context &ssl_ = context_->ssl;
     std::optional<PeerCertificate> peer_;
-    bool is_established_ = false;
 };
 
 Tls::Tls() : state_(std::make_shared<State>()) {}
