@@ -176,7 +176,8 @@ TEST_CASE("scratch arrays keep their content between the heap and the pod pool, 
     }
 }
 
-TEST_CASE("a shrinking pool forgets pods that have left, also while others come and go") {
+TEST_CASE("a shrinking pool forgets pods that have left, also while others come and go" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
     constexpr size_t pool_bytes = 512 << 10;
     constexpr size_t small_bytes = 16 << 10;
     constexpr uint64_t step_ms = 10'000;
