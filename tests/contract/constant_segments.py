@@ -14,6 +14,21 @@ LOADS = [
     *(f"i32.load{width}" for width in _NARROW),
     *(f"i64.load{width}" for width in (*_NARROW, "32_s", "32_u")),
 ]
+END = ADDRESS + len(CONTENT)
+MEMORY = 32  # less than the segment, which must not count against the limit
+POINTERS = [
+    0,
+    1,
+    9,
+    10,
+    MEMORY,
+    ADDRESS - 0x10000,
+    ADDRESS - 300,
+    ADDRESS - 1,
+    ADDRESS,
+    *range(END - 8, END + 2),
+    0xFFFFFFFF,
+]
 
 
 def marker(content=b"\1"):

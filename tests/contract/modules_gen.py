@@ -462,3 +462,11 @@ class _Module:
         index = self._type_index(function.params, self.functions[kind].results if kind != callee else results)
         code += at + b"\x11" + u32(index) + u32(table)
         return code + b"\x1a" * len(self.types[index][1])
+
+
+MEMORIES = (65536, 3 * 65536, 40_000)
+
+
+def command(export: str) -> str:
+    """The call as k32core takes it."""
+    return " ".join(["call", export, *(f"i32:{argument:08x}" for argument in arguments(export))])

@@ -9,7 +9,10 @@ from kube32.wasm import Trap
 from tests.contract.constant_segments import (
     ADDRESS,
     CONTENT,
+    END,
     LOADS,
+    MEMORY,
+    POINTERS,
     load_bodies,
     marker,
     module,
@@ -19,21 +22,6 @@ from tests.contract.constant_segments import (
 from tests.contract.firmware import emulated, script, word
 from tests.contract.pods import Node, capture
 
-END = ADDRESS + len(CONTENT)
-MEMORY = 32  # less than the segment, which must not count against the limit
-POINTERS = [
-    0,
-    1,
-    9,
-    10,
-    MEMORY,
-    ADDRESS - 0x10000,
-    ADDRESS - 300,
-    ADDRESS - 1,
-    ADDRESS,
-    *range(END - 8, END + 2),
-    0xFFFFFFFF,
-]
 OUTSIDE = "trap out of bounds memory access"
 
 

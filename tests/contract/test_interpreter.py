@@ -13,13 +13,12 @@ from kube32.contract import LIMITS
 from kube32.formats.k32s import decode
 from kube32.wasm import Instance, Trap
 from tests.contract.firmware import emulated, script, word
-from tests.contract.modules_gen import ABI, arguments, generate
+from tests.contract.modules_gen import ABI, MEMORIES, arguments, command, generate
 from tests.contract.pods import Node, capture
 
 COUNT = max(200, int(os.environ.get("KUBE32_FUZZ_EXAMPLES", "0")) // 10)
 SEED = int(os.environ.get("KUBE32_MODULES_SEED", "0"))
 AT_ONCE = 50
-MEMORIES = (65536, 3 * 65536, 40_000)
 ROUNDS = 3
 # How deep a stack is and how long a call may take differ; what a call did before it ended so does too.
 UNEQUAL = ("call stack exhausted", "ran longer than")
@@ -39,11 +38,6 @@ def said(pod: Instance, export: str) -> str:
     except Trap as trap:
         return f"trap {trap.message}"
     return "values" if result is None else f"values i32:{result & 0xFFFFFFFF:08x}"
-
-
-def command(export: str) -> str:
-    """The call as k32core takes it."""
-    return " ".join(["call", export, *(f"i32:{argument:08x}" for argument in arguments(export))])
 
 
 def snapshot(pod: Instance) -> str:

@@ -8,6 +8,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+import pytest
 from kube32_build.build import ROOT
 
 CONVERTED = ROOT / "build" / "wasm-spec"
@@ -46,3 +47,15 @@ def commands(name: str) -> list[dict[str, Any]]:
         if "filename" in command:
             command["filename"] = str(CONVERTED / command["filename"])
     return found
+
+
+def skips() -> list[pytest.MarkDecorator]:
+    """The marks of a test that needs the suite."""
+    return [
+        pytest.mark.skipif(
+            not names(), reason="no WebAssembly spec suite: set KUBE32_WASM_TESTSUITE to its folder"
+        ),
+        pytest.mark.skipif(
+            bool(names()) and converter() is None, reason="no wast2json: install Debian's wabt"
+        ),
+    ]

@@ -16,15 +16,7 @@ from tests.wasm_spec import suite
 from tests.wasm_spec.judge import Script, Verdict
 
 NAMES = suite.names()
-
-pytestmark = [
-    pytest.mark.skipif(
-        not NAMES, reason="no WebAssembly spec suite: set KUBE32_WASM_TESTSUITE to its folder"
-    ),
-    pytest.mark.skipif(
-        bool(NAMES) and suite.converter() is None, reason="no wast2json: install Debian's wabt"
-    ),
-]
+pytestmark = suite.skips()
 
 
 @cache

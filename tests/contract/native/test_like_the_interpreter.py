@@ -8,12 +8,10 @@ from wasmtime import wat2wasm
 
 from kube32.python import archive, runtime
 from tests.contract import constant_segments
-from tests.contract.differential.test_trap_offsets import BODIES
+from tests.contract.differential.trap_bodies import BODIES
 from tests.contract.firmware import word
-from tests.contract.modules_gen import ABI, generate
+from tests.contract.modules_gen import ABI, MEMORIES, command, generate
 from tests.contract.native.engines import ALTERNATING, BYTECODE, NATIVE, differences, run
-from tests.contract.test_constant_segments import POINTERS
-from tests.contract.test_interpreter import MEMORIES, command
 
 OUTSIDE = "trap out of bounds memory access"
 
@@ -119,7 +117,7 @@ def test_exactly_the_constant_segment_can_be_read(load, agreed, tmp_path):
         # A checksum of what the body has stored replaces a snapshot after each call.
         summed = f"{body} (i32.load (i32.const 0)) (i32.load (i32.const 4)) i32.add i32.add"
         lines.append(load(constant_segments.module(summed), "pod memory=1024"))
-        lines += [call("k32_tick", pointer) for pointer in (*POINTERS, 1020, 1021)]
+        lines += [call("k32_tick", pointer) for pointer in (*constant_segments.POINTERS, 1020, 1021)]
     answers, entries = agreed(lines)
     assert entries == len(lines) - len(bodies)
     assert len(set(answers)) > 30
