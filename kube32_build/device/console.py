@@ -122,7 +122,7 @@ def shown(raw: bytes) -> str:
 
 @contextmanager
 def opened(port: Port, diagnosis: Diagnosis | None = None) -> Iterator[Console]:
-    """The console at a port; the board goes on as it was, and so does its USB link. Raises DeviceError."""
+    """The console at a port. Opening it disturbs neither the board nor its USB link. Raises DeviceError."""
     device = _control.console(port) or open_port(port)
     try:
         yield Console(port, device, diagnosis)

@@ -46,7 +46,7 @@ class Frame:
         return bool(self.type >= TYPE.open)
 
     def encode(self) -> bytes:
-        """What goes on the wire."""
+        """The encoded bytes to send."""
         body = _HEADER.pack(self.type, self.session, self.round, self.sequence, self.ack, self.stream)
         body += self.payload
         body += _CRC.pack(zlib.crc32(body))
