@@ -19,6 +19,7 @@ namespace kube32::kubelet {
 namespace {
 
 constexpr uint64_t slice_ns = 2000000;
+constexpr size_t most_steps_before_code = 12; // one for each section
 constexpr size_t firmware_digits = 16;
 constexpr uint32_t first_write_pause_ms = 5000;
 constexpr uint32_t most_write_pause_ms = 3600000;
@@ -77,12 +78,16 @@ async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink
     wasm::MemorySource source(into.file.content(), true);
     wasm::ModuleReader reader(source, options, into.module);
     uint64_t begun_ns = platform::monotonic_ns();
+    size_t steps = 0;
     for (bool has_more = true; has_more;) {
         has_more = reader.step();
+        steps++;
         if (!memory::has_free(memory::Work::keeps, 0)) {
             co_return Error(ErrorKind::memory, words(text::statuses::no_memory_now));
         }
-        if (has_more && platform::monotonic_ns() - begun_ns > slice_ns) {
+        // Until the tables are allocated, other work would split the gap that was reserved for them.
+        const bool is_allocating = into.module.functions.empty() && steps < most_steps_before_code;
+        if (has_more && !is_allocating && platform::monotonic_ns() - begun_ns > slice_ns) {
             if constexpr (wasm::native::is_available) {
                 native_code::postpone();
             }

@@ -240,12 +240,28 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
     co_return module;
 }
 
+// Only a stored module has a known size, and only a board without PSRAM lacks large gaps.
+void Modules::reserve_if_large(const std::string &digest, LoadReservation &reservation) const {
+    constexpr uint64_t large_module_bytes = 65536;
+    const bool has_small_heap = limits::tls_full_records == 0;
+    if (!has_small_heap) {
+        return;
+    }
+    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
+        if (before_first(entry.name, '.') == digest && entry.bytes >= large_module_bytes) {
+            reservation.try_hold(load_bytes(size_t(entry.bytes)));
+        }
+    }
+}
+
 // A digest that is empty is filled in.
 async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &digest, Obstacle &obstacle,
                                        [[maybe_unused]] hardware::Card *card) {
     if (ModulePtr module = find(digest)) { // a frozen pod must not wait for another module's translation
         co_return module;
     }
+    LoadReservation reservation(has_reservation_);
+    reserve_if_large(digest, reservation);
     const async::Turn::Taken turn = co_await turn_.take();
     if constexpr (board::has_node_storage) {
         if (card != nullptr && image.starts_with(names::image_stored)) {
@@ -262,7 +278,7 @@ async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &di
     }
     ModulePtr module = find(digest);
     if (module == nullptr) {
-        module = co_await load(image, digest, obstacle);
+        module = co_await load(image, digest, obstacle, reservation);
     }
     co_return module;
 }
@@ -318,7 +334,8 @@ async::Task<void> Modules::keep_loaded(ModulePtr module) {
     } while (module.use_count() == 1 && loop_.now_ms() < until_ms);
 }
 
-async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obstacle &obstacle) {
+async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obstacle &obstacle,
+                                     LoadReservation &reservation) {
     if constexpr (wasm::native::is_available) {
         native_code::postpone();
     }
@@ -337,8 +354,11 @@ async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obs
         }
         loaded->file = platform::KeptFile(file_of(digest));
     }
-    co_await net::WorkTicket::until_affordable(loop_, load_bytes(loaded->file.content().size()),
-                                               load_budget_wait_ms);
+    if (!reservation.is_granted()) {
+        co_await net::WorkTicket::until_affordable(loop_, load_bytes(loaded->file.content().size()),
+                                                   load_budget_wait_ms);
+    }
+    reservation.free_block();
     const Error error = co_await translate(*loaded, digest);
     if (error.kind() == ErrorKind::memory) {
         obstacle = {Obstacle::Kind::memory, std::string(error.text()), false, {}};

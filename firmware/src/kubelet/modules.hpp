@@ -4,6 +4,7 @@
 
 #include "code_cache.hpp"
 #include "image_names.hpp"
+#include "load_reservation.hpp"
 #include "obstacle.hpp"
 #include "program.hpp"
 
@@ -47,7 +48,9 @@ class Modules {
     async::Task<ModulePtr> obtain(const std::string &image, std::string &digest, Obstacle &obstacle,
                                   hardware::Card *card);
     async::Task<void> keep_loaded(ModulePtr module);
-    async::Task<ModulePtr> load(std::string image, std::string &digest, Obstacle &obstacle);
+    async::Task<ModulePtr> load(std::string image, std::string &digest, Obstacle &obstacle,
+                                LoadReservation &reservation);
+    void reserve_if_large(const std::string &digest, LoadReservation &reservation) const;
     async::Task<bool> fetch(std::string image, const std::string &folder, std::string &digest,
                             Obstacle &obstacle);
     async::Task<bool> receive(net::Response &response, const std::string &folder, std::string &digest,
@@ -67,6 +70,7 @@ class Modules {
     client::Api &api_;
     const std::string folder_;
     const bool is_shared_;
+    bool has_reservation_ = false;
     CodeCache code_;
     async::Turn turn_;      // one module is fetched and translated at a time
     async::Waiters loaded_; // each leaves when it is destroyed
