@@ -7,6 +7,7 @@
 #include "kube32/base/array.hpp"
 #include "kube32/base/assert.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/base/shrinking_pool.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/mutex.hpp"
@@ -388,6 +389,24 @@ void *take_briefly(size_t bytes) {
         }
     }
     return take_anywhere(bytes);
+}
+
+void *RequestFrame::operator new(size_t bytes) {
+    const bool has_small_pool = pool.begin != nullptr && limits::tls_full_records == 0;
+    if (has_small_pool && !has_free(Work::grows, limits::tls_handshake_bytes)) {
+        if (void *block = take_from_slack(bytes)) {
+            return block;
+        }
+    }
+    return ::operator new(bytes);
+}
+
+void RequestFrame::operator delete(void *block) {
+    if (pool.contains(block)) {
+        give_back(block);
+    } else {
+        ::operator delete(block);
+    }
 }
 
 bool has_block_anywhere(size_t bytes) {

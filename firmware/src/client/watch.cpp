@@ -259,7 +259,13 @@ bool Watch::take(std::string line) {
         fallback.append(line);
     }
     std::string type;
-    const ObjectPtr object = unwrap(line, type) ? Object::read(std::move(line), Object::Owner::pod) : nullptr;
+    // After a boot, each listed pod soon gets a longer status. In the pool, its first object would leave a
+    // gap between other records that no later version fits.
+    const bool is_list = version_.empty();
+    const bool stays_in_heap =
+        is_list && memory::has_free(memory::Work::grows, limits::tls_handshake_bytes + line.size());
+    const auto owner = stays_in_heap ? Object::Owner::node : Object::Owner::pod;
+    const ObjectPtr object = unwrap(line, type) ? Object::read(std::move(line), owner) : nullptr;
     if (object == nullptr || type == "ERROR") {
         return take_summary(fallback);
     }

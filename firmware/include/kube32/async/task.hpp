@@ -5,13 +5,19 @@
 // task that is running at that moment must not be destroyed.
 #pragma once
 
+#include "kube32/base/request_frame.hpp"
+
 #include <coroutine>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 namespace kube32::async {
 
 template <class T = void> class Task;
+
+// Whether every task with this result ends with one request. Specialize it beside the type.
+template <class T> inline constexpr bool is_response = false;
 
 namespace detail {
 
@@ -40,7 +46,10 @@ class PromiseBase {
     bool begins_ = false;
 };
 
-template <class T> class Promise : public PromiseBase {
+struct HeapFrame {};
+template <class T> using FrameOf = std::conditional_t<is_response<T>, memory::RequestFrame, HeapFrame>;
+
+template <class T> class Promise : public PromiseBase, public FrameOf<T> {
   public:
     Task<T> get_return_object();
     template <class Value> void return_value(Value &&value) { value_.emplace(std::forward<Value>(value)); }

@@ -63,6 +63,12 @@ struct Answer {
     std::string_view explained() const;
 };
 
+} // namespace kube32::client
+
+template <> inline constexpr bool kube32::async::is_response<kube32::client::Answer> = true;
+
+namespace kube32::client {
+
 // "/api/v1/namespaces/NS/pods/NAME"; `group` is "v1" or "apps/v1". Without a namespace that of the whole
 // cluster.
 std::string path_of(std::string_view group, std::string_view space, std::string_view plural,

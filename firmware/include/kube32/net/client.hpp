@@ -107,3 +107,5 @@ class Client {
 };
 
 } // namespace kube32::net
+
+template <> inline constexpr bool kube32::async::is_response<kube32::Result<kube32::net::Response>> = true;

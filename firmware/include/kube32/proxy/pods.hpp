@@ -83,3 +83,5 @@ bool is_for_clients(std::string_view name);
 bool has_no_body(uint32_t status);
 
 } // namespace kube32::proxy
+
+template <> inline constexpr bool kube32::async::is_response<kube32::proxy::PodAnswer> = true;
