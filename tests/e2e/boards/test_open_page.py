@@ -16,6 +16,7 @@ import pytest
 
 from kube32.contract import text
 from kube32.formats.objects import is_true
+from kube32.python import runtime
 from tests.e2e.support.bad_link import cluster_on_a_small_link, losing
 from tests.e2e.support.cardputer import provision
 from tests.e2e.support.desk import CORE
@@ -45,6 +46,12 @@ def show(key):
 route("/")(lambda request: [len(HELP)])
 HELP = %r
 """
+
+
+@pytest.fixture(autouse=True)
+def built_runtime():
+    """Its build downloads MicroPython, which fails inside the test's network namespace."""
+    runtime.runtime()
 
 
 def deploy_full_project(house):
@@ -90,7 +97,7 @@ def has_returned(house, phone):
 
 def cut_power_repeatedly(tmp_path, monkeypatch, check, *, has_loss):
     """Calls `check` with the board each time that it has returned. With `has_loss`, every second boot loses 10%."""
-    with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
+    with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator", margin_bytes=0) as cluster:
         cluster.control_plane("control", "--hardware", "devkit")
         house, board = House(cluster), FullBoard(cluster)
         provision(cluster, board.name)

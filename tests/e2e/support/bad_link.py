@@ -11,15 +11,15 @@ from tests.conftest import SimCluster
 from tests.e2e.support.cardputer import cardputer
 from tests.kairon.network.namespaces import ip, namespace
 
-CARD_BYTES = 8192
+MARGIN_BYTES = 8192
 
 
 @contextmanager
-def cluster_on_a_small_link(folder, monkeypatch, control_plane_kind):
-    """It has no node yet. A microSD card takes its share of each Cardputer's heap."""
+def cluster_on_a_small_link(folder, monkeypatch, control_plane_kind, *, margin_bytes=MARGIN_BYTES):
+    """It has no node yet. Each Cardputer's heap lacks `margin_bytes` beyond the share of its microSD card."""
     cardputer()
     monkeypatch.setattr(warm, "MAINS", {})  # its server is outside the namespace
-    monkeypatch.setenv("KUBE32_CARD_HEAP_BYTES", str(CARD_BYTES))
+    monkeypatch.setenv("KUBE32_CARD_HEAP_BYTES", str(margin_bytes))
     with namespace(), closing(SimCluster(folder, control_plane_kind=control_plane_kind)) as cluster:
         ip(f"link set lo mtu {SMALL_MTU} gso_max_segs 1")
         ip("route change local 127.0.0.1 dev lo table local proto kernel scope host rto_min 600ms")  # as lwIP

@@ -32,7 +32,7 @@ class FolderCard final : hardware::CardSlot, hardware::SlowCalls {
         finished();
     }
 
-    // KUBE32_CARD_HEAP_BYTES takes what the driver and FatFs would take of a chip's heap.
+    // KUBE32_CARD_HEAP_BYTES takes more of the heap, beyond what `insert_card` counts for the driver.
     static size_t driver_heap_bytes() {
         const char *setting = std::getenv("KUBE32_CARD_HEAP_BYTES");
         return setting != nullptr ? std::strtoul(setting, nullptr, 10) : 0;
