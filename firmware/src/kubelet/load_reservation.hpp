@@ -22,9 +22,9 @@ class LoadReservation {
         }
     }
 
-    // It holds nothing if the heap is already short.
+    // It holds nothing if the block would come from the heap's reserve.
     void try_hold(size_t bytes) {
-        if (is_taken_ || !memory::has_room(memory::Work::queues, bytes)) {
+        if (is_taken_ || !memory::has_room(memory::Work::grows, bytes)) {
             return;
         }
         is_owner_ = block_.reserve(bytes);
