@@ -11,9 +11,9 @@ from kube32 import mqtt, on
 mqtt.publish("a/known", 1)
 on("known")(print)
 for n in input():
-    mqtt.publish("a/{}".format(n), 1)  # warning: annotation kube32.io/mqtt-publish
-    mqtt.publish("b/%s" % n, 1)  # warning: annotation kube32.io/mqtt-publish
-    on(n)(print)  # warning: list it in the pod's annotation
+    mqtt.publish("a/{}".format(n), 1)  # note: annotation kube32.io/mqtt-publish
+    mqtt.publish("b/%s" % n, 1)  # note: annotation kube32.io/mqtt-publish
+    on(n)(print)  # note: list it in the pod's annotation
 """
 DRIVER = """\
 from kube32 import Device, driver
@@ -24,7 +24,13 @@ driver.readings(value="")(dict)
 
 
 def test_each_computed_topic_is_named_beside_a_literal_one(tmp_path):
-    assert_marked(tmp_path / "app", {"main.py": PROGRAM})
+    assert_marked(tmp_path / "app", {"main.py": PROGRAM}, "--strict")
+
+
+def test_a_computed_topic_without_any_grant_fails_a_strict_check(tmp_path):
+    code = "from kube32 import mqtt, on\non('a')(print)\nmqtt.publish(input(), 1)  # warning: mqtt-publish"
+    assert_marked(tmp_path / "app", {"main.py": code})
+    assert run("check", tmp_path / "app", "--strict").exit_code == 1
 
 
 def test_topics_that_the_user_lists_end_the_warning(tmp_path):
@@ -41,6 +47,7 @@ def test_a_drivers_computed_input_is_named_beside_a_literal_one(tmp_path, inputs
     devices = f"devices: {{air: {{driver: sht4x}}, own: {{driver: own.py{inputs}}}}}"
     found = findings(write(tmp_path, {"devices.yaml": devices, "own.py": DRIVER}))
     assert [each["line"] for each in found if "inputs: [NAME]" in each["message"]] == lines
+    assert run("check", tmp_path, "--strict").exit_code == 0
 
 
 def test_computed_hosts_devices_and_files_get_a_note(tmp_path):
@@ -94,10 +101,10 @@ from machine import Pin
 def motor(step, enable=255):
     Pin(step, Pin.OUT)
     if enable != 255:
-        Pin(enable, Pin.OUT).on()  # warning: no chip has GPIO 255
+        Pin(enable, Pin.OUT).on()  # note: no chip has GPIO 255
 motor(4)
 """
-    assert_marked(tmp_path / "app", {"main.py": code}, "--board", "devkit")
+    assert_marked(tmp_path / "app", {"main.py": code}, "--board", "devkit", "--strict")
     printed = run("deploy", tmp_path / "app", "--dry-run").stdout
     assert "esp32.io/gpio-4" in printed and "gpio-255" not in printed
 

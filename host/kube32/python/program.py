@@ -178,7 +178,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     data_files = None if settings.has_unread_files else settings.files
     needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=data_files)
     warnings += [
-        f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails"
+        _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls

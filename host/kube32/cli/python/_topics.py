@@ -3,6 +3,7 @@
 from kube32.cli import manifests
 from kube32.contract import NAMES
 from kube32.formats import topics
+from kube32.formats._findings import Note
 from kube32.formats.objects import Obj, spec_of
 from kube32.python.needs import Needs
 
@@ -40,16 +41,21 @@ def lists_in(obj: Obj) -> frozenset[str]:
 
 
 def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[str]:
-    """Names each call with a computed topic, unless the user has listed topics, in the manifest or by an option."""
+    """Names each call with a computed topic, unless the user has listed topics, in the manifest or by an option.
+
+    Beside a granted topic it is only a note, because the call may compute that one.
+    """
     if obj["kind"] == "Device":
         calls = [] if _INPUTS in own_lists else needs.unknown_topics
         return [
-            f"{place}: cannot resolve the Device of {text}; list it in inputs: [NAME]"
+            Note(f"{place}: cannot resolve the Device of {text}; list it in inputs: [NAME]")
             for place, text in calls
         ]
     known = {NAMES.ann_topics: needs.topics, NAMES.ann_mqtt_publish: needs.mqtt_topics}
-    return [
-        f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
-        for (place, _), key in needs.unknown_topics.items()
-        if key not in own_lists and known[key].issuperset(_listed(_annotations_of(obj), key))
-    ]
+    found = []
+    for (place, _), key in needs.unknown_topics.items():
+        granted = _listed(_annotations_of(obj), key)
+        if key not in own_lists and known[key].issuperset(granted):
+            message = f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
+            found.append(Note(message) if granted else message)
+    return found
