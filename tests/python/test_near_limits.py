@@ -190,6 +190,10 @@ def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
         (warning,), status = outcome(704)
         assert status == 507 and "deployment/app (720Ki)" in warning
 
+        # The runtime stays installed, so a later project needs no flash for a second copy.
+        site.remove("app")
+        assert outcome(640) == ([], 400)
+
 
 @pytest.mark.nightly
 @pytest.mark.timeout(900 + 30 * CASES)

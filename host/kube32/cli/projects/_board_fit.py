@@ -15,7 +15,7 @@ from kube32.cli.projects import _objects, _page_content, _program, _secrets, _si
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._sites import Site
 from kube32.cli.projects._wanted import Wanted
-from kube32.cli.projects.inventory import Inventory
+from kube32.cli.projects.inventory import Inventory, _if_allowed
 from kube32.cli.projects.plan import Plan, Step
 from kube32.contract import NAMES, hardware
 from kube32.controllers.load import Load
@@ -25,7 +25,7 @@ from kube32.formats._capacity import fit, needs, resources
 from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
 from kube32.formats.legacy import runs_legacy_abi
-from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of, status_of
 from kube32.sdk.projects import MANIFEST
 
 
@@ -167,7 +167,12 @@ async def sites_of(cluster: Cluster, plan: Plan, wanted: Wanted) -> list[Site]:
             is_known = not (plan.inventory.is_down(name) or capacity._is_bare_pod(plan))
             budget = await capacity._budget(cluster, plan, name) if is_known else {}
             found.append(_sites.of_node(plan, name, budget, arriving, gone))
-    return [_completed(plan, wanted, site) for site in found]
+    sites = [_completed(plan, wanted, site) for site in found]
+    for site in sites:
+        if resources.FLASH in site.offers and not site.board:
+            installed = await _installed_modules(cluster, wanted)
+            site.offers[resources.FLASH] += _stored_module_bytes(plan, site, installed)
+    return sites
 
 
 def _completed(plan: Plan, wanted: Wanted, site: Site) -> Site:
@@ -186,22 +191,36 @@ def _completed(plan: Plan, wanted: Wanted, site: Site) -> Site:
         has_limit = program.main["kind"] == "Device" or bool(_program.limit_of(program, program.main))
         name = needs.PYTHON_RUNTIME if program.script else program.file.name
         others.append((title, [*needs.of_module(program.info, name, has_memory_limit=has_limit)]))
-    site = replace(site, others=others)
-    if resources.FLASH in site.offers and not site.board:
-        site.offers[resources.FLASH] += _stored_module_bytes(plan, site)
-    return site
+    return replace(site, others=others)
 
 
-def _stored_module_bytes(plan: Plan, site: Site) -> int:
-    """The flash of the needed modules that a node already has. It does not report that as free."""
+async def _installed_modules(cluster: Cluster, wanted: Wanted) -> dict[str, int]:
+    """The sizes of the project's modules that the cluster already has, by their names in the capacity model."""
+    names = {}
+    if (program := wanted.program) and not program.script:
+        names[program.info.digest] = program.file.name
+    if wanted.python_programs:
+        from kube32.python import runtime  # slow to import
+
+        names[runtime.runtime().digest] = needs.PYTHON_RUNTIME
+    modules = await _if_allowed(cluster, "Module") if names else None
+    statuses = map(status_of, modules or ())
+    return {names[each["sha256"]]: each["sizeBytes"] for each in statuses if each.get("sha256") in names}
+
+
+def _stored_module_bytes(plan: Plan, site: Site, installed: dict[str, int]) -> int:
+    """The flash of the needed modules that a node already has. It does not report that as free.
+
+    A module that no pod runs holds only its `installed` size, because its translated code counts as free.
+    """
     pods = [pod for pod in plan.inventory.pods.values() if node_of(pod) == site.node]
     stored = {need.shared for pod in pods for need in needs.needs(pod, 0)}
     if any(annotation(pod, NAMES.ann_python_code) for pod in pods):
         stored.add(needs.PYTHON_RUNTIME)
     if plan.program and plan.main and site.node in plan.main.homes:
         stored.add(plan.program.file.name)
-    found = fit.usage({resources.FLASH: 0}, site.users)
-    return sum(size for usage in found for name, size in usage.users.items() if name in stored)
+    users = [user for usage in fit.usage({resources.FLASH: 0}, site.users) for user in usage.users.items()]
+    return sum(size if name in stored else installed.get(name, 0) for name, size in users)
 
 
 def _is_simulated(node: Obj) -> bool:
