@@ -14,11 +14,12 @@ from typing import Any, cast
 import serial
 from serial.urlhandler import protocol_socket
 
+from kube32.formats import _local_kubelets
 from kube32.system import files, processes
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, canonical
 from kube32_build.link._frames import NAMES
-from kube32_build.link._records import Record, folder_of
+from kube32_build.link._records import Record, folder_of, folders
 
 LOCK, RUNNING, LOG = "lock", "running.json", "log.txt"
 _ERRORS = "errors.txt"
@@ -170,5 +171,7 @@ def forget(record: Record) -> None:
     """For a board that has left the link. Raises DeviceError."""
     stop(record)
     files.remove_tree(record.folder)
+    if not folders():
+        _local_kubelets.remove_unused()
     with suppress(OSError):  # unless another board is linked
         record.folder.parent.rmdir()

@@ -9,18 +9,20 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
+from kube32.contract import CONSTANTS
+from kube32.formats import _local_kubelets
 from kube32.formats.disk import write_atomic
-from kube32.formats.hosts import is_loopback
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.sim.options import StartError, default_data_dir, parse_listen
 from kube32.system import files, sockets
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
-from kube32_build.link._frames import DEFAULT_PORTS, NAMES, PURPOSE
+from kube32_build.link._frames import DEFAULT_PORTS, NAMES
 
 _FILE = "link.json"
 _MOST_BYTES = 1 << 16
 _PORTS_TRIED = 400
+_NODE_PORTS = range(CONSTANTS.node_port_min, CONSTANTS.node_port_max + 1)
 _FACTORY_SERIAL = "0001"  # of every CP2102, so a second board may yet share it
 
 
@@ -51,22 +53,18 @@ class Record:
         """Where its files are."""
         return folder_of(self.port)
 
-    def destination(self, host: str, port: int, purpose: int) -> tuple[str, int] | None:
-        """Where a connection from the board goes, or None. Whatever a worker asks for, it gets its control plane."""
-        if self.server:
-            return address(self.server)
-        if purpose == PURPOSE.kubelet and is_loopback(host):
-            return host, port
-        return (host, port) if (host.lower(), port) in map(address, self.allow) else None
-
     def published(self, listening: Iterable[int]) -> set[int]:
         """Which of the board's ports this computer opens: of a worker only the kubelet's."""
-        return {port for port in listening if port and (not self.server or port == self.main_port)}
+        if self.server:
+            return {self.main_port}.intersection(listening)
+        return {port for port in listening if port in self.numbers or port in _NODE_PORTS}
 
     def save(self) -> None:
         """A running link follows it from its next connection on. Raises DeviceError."""
         try:
             files.make_private_folder(self.folder)
+            if not self.server:
+                files.make_private_folder(_local_kubelets.folder())
             write_atomic(self.folder / _FILE, json.dumps(asdict(self)).encode())
         except OSError as error:
             raise DeviceError(f"{self.folder}: cannot be written: {error.strerror}", Exit.INPUT) from None
@@ -116,10 +114,15 @@ def read(folder: Path) -> Record | None:
     return found
 
 
+def folders() -> list[Path]:
+    """Those of all linked boards."""
+    return [file.parent for file in sorted(default_data_dir(".links").glob(f"*/{_FILE}"))]
+
+
 def all_records() -> Iterator[Record]:
     """Raises DeviceError."""
-    for file in sorted(default_data_dir(".links").glob(f"*/{_FILE}")):
-        if found := read(file.parent):
+    for folder in folders():
+        if found := read(folder):
             yield found
 
 

@@ -10,6 +10,7 @@ from functools import partial
 from typing import cast
 
 from kube32.system import sockets
+from kube32_build.link._access import destination
 from kube32_build.link._frames import LIMITS, NAMES, TYPE, Frame
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
@@ -178,12 +179,12 @@ class Streams:
     async def _connect(self, request: Frame) -> None:
         port, purpose = _OPEN.unpack_from(request.payload)
         host = request.payload[_OPEN.size :].decode("ascii", "replace")
-        target = self._record().destination(host, port, purpose)
         try:
-            if target is None:
-                raise OSError("it is not allowed; see --allow of kube32-build link start")
             if len(self) > LIMITS.streams:
                 raise OSError(f"the link already has {LIMITS.streams} streams")
+            target = await destination(self._record(), host, port, purpose)
+            if target is None:
+                raise OSError("it is not allowed; see --allow of kube32-build link start")
             host, port = target
             stream = partial(_Stream, self, partial(self._accept, request.stream))
             async with asyncio.timeout(_CONNECT_S):

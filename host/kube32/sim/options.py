@@ -9,6 +9,7 @@ from ipaddress import IPv4Network
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, Limits
+from kube32.formats._home import home
 from kube32.formats.names import is_dns_subdomain
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.system.files import make_private_folder
@@ -166,8 +167,7 @@ def check_nodes(count: int, name: str, kubelet_port: int, joined: Limits | None 
 
 def default_data_dir(name: str) -> Path:
     """NAME in $KUBE32_HOME, by default in ~/.kube32."""
-    chosen = os.environ.get("KUBE32_HOME")
-    return (Path(chosen).expanduser().absolute() if chosen else Path.home() / ".kube32") / name
+    return home() / name
 
 
 def parse_listen(value: str, flag: str = "--listen", example: str = "127.0.0.1:6443") -> tuple[str, int]:

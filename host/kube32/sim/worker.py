@@ -6,6 +6,7 @@ import os
 import socket
 import sys
 from collections.abc import Awaitable, Callable
+from contextlib import ExitStack
 from functools import partial
 from typing import TypeVar
 from urllib.parse import urlsplit
@@ -14,6 +15,7 @@ from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import NAMES, Limits, limits_for, text
+from kube32.formats import _local_kubelets
 from kube32.kubelet.node import resumable
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim import credentials, joining, trust
@@ -52,6 +54,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
         _make_node(access, control_plane, seat, offer, options, engine, issued) for seat, offer in offers
     ]
     tasks, stop = Tasks(), StopSignal(can_skip=True)
+    registrations = ExitStack()
 
     async def connect() -> None:
         if is_offline:
@@ -59,6 +62,8 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
             for node in nodes:
                 node.way[0].credentials = issued[node.name]
         await start_all(nodes)
+        for node in nodes:
+            registrations.enter_context(_local_kubelets.registered(access.server, node.kubelet_port))
         tasks.spawn(_follow, options, nodes, control_plane)
 
     try:
@@ -76,6 +81,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
                 await stop.skippable(leave(nodes, limits))
         await hand_in(nodes)
     finally:
+        registrations.close()
         await tasks.close()
         await stop_all(nodes)
     return 130 if stop.skipped.is_set() else 0

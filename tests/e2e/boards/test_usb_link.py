@@ -4,6 +4,7 @@ Covers kube32_build/link, firmware/src/net and firmware/node.
 """
 
 import json
+import re
 import socket
 import ssl
 from contextlib import ExitStack, closing, suppress
@@ -169,6 +170,22 @@ def test_a_control_plane_and_a_second_board_need_only_their_cables(desk, bystand
             for _ in range(10_000):
                 watch.send(bytes(1000))
         assert desk.count() == 3
+
+    # It reaches the kubelet of a simulated worker, but not a service that a Node merely names as its kubelet.
+    url, invitation = re.search(r"join (\S+) --token (\S+)", cluster.cli("node", "invite")).groups()
+    laptop = cluster.start("laptop", "--worker", "--join", url, "--token", invitation)
+    capacity = "/api/v1/nodes/laptop/proxy/capacity"
+    cluster.until("its kubelet responds", lambda: cluster.http("GET", capacity)[0] == 200)
+    laptop.stop()
+    with socket.create_server(("127.0.0.1", own_port())) as service:
+        service.setblocking(False)
+        claimed = service.getsockname()[1]
+        status = json.dumps({"status": {"daemonEndpoints": {"kubeletEndpoint": {"Port": claimed}}}})
+        cluster.kubectl("patch", "node", "laptop", "--subresource=status", "--type=merge", "-p", status)
+        assert cluster.http("GET", capacity)[0] >= 500
+        assert not was_called(service)
+        assert f"{claimed}': it is not allowed" in Path(desk.link(plane)["log"]).read_text()
+    cluster.kubectl("delete", "node", "laptop")
 
     # It reaches other ports of this computer only if the user allows them.
     broker = f"127.0.0.1:{bystander.getsockname()[1]}"

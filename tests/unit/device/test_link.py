@@ -1,5 +1,6 @@
 """The computer's end of the USB link: its codec, its greeting and baud rates, and what a board may reach."""
 
+import asyncio
 import json
 import random
 import struct
@@ -8,15 +9,19 @@ from pathlib import Path
 import pytest
 from kube32_build.device.errors import DeviceError
 from kube32_build.device.ports import WCH, Port
-from kube32_build.link import _records
+from kube32_build.link import _control, _records
+from kube32_build.link._access import destination
 from kube32_build.link._frames import LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
 from kube32_build.link._line import Line
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 
+from kube32.formats import _local_kubelets
+
 VECTORS = Path(__file__).parents[2] / "contract" / "link_frames.txt"
 BEACON = f"{NAMES.beacon}\r\n".encode()
 NUMBERS = (17000, 16443, 18080)
+SERVER = "https://127.0.0.1:16443"
 
 
 def vectors():
@@ -146,17 +151,58 @@ def test_a_board_is_recognized_by_its_serial_number_unless_that_is_the_factory_o
         assert (first == second) == is_same
 
 
-def test_what_each_role_may_reach():
+@pytest.fixture
+def plane(tmp_path, monkeypatch):
+    monkeypatch.setenv("KUBE32_HOME", str(tmp_path))
+    record = Record(Port("plane"), NUMBERS, allow=("Broker.example:1883",))
+    record.save()
+    return record
+
+
+def reached(record, port, host="127.0.0.1", purpose=PURPOSE.kubelet):
+    return asyncio.run(destination(record, host, port, purpose))
+
+
+def test_what_each_role_may_reach(plane):
     worker = Record(Port("uart"), NUMBERS, "127.0.0.1:6443")
     for purpose in vars(PURPOSE).values():
-        assert worker.destination("127.0.0.1", 22, purpose) == ("127.0.0.1", 6443)
-    assert worker.published([30080, *NUMBERS]) == {17000}
-    plane = Record(Port("uart"), NUMBERS, allow=("Broker.example:1883",))
-    assert plane.destination("127.0.0.1", 17001, PURPOSE.kubelet) == ("127.0.0.1", 17001)
-    assert plane.destination("broker.example", 1883, PURPOSE.other) == ("broker.example", 1883)
-    assert plane.destination("192.0.2.1", 17001, PURPOSE.kubelet) is None
-    assert plane.destination("127.0.0.1", 17001, PURPOSE.other) is None
-    assert plane.destination("broker.example", 22, PURPOSE.other) is None
+        assert reached(worker, 22, purpose=purpose) == ("127.0.0.1", 6443)
+        assert reached(plane, 1883, "broker.example", purpose) == ("broker.example", 1883)
+        assert not reached(plane, 22, "broker.example", purpose)
+        assert not reached(plane, 22, purpose=purpose)
+
+
+def test_which_ports_each_role_may_open(plane):
+    claimed = [0, 5432, 29999, 30000, 32767, 32768, *NUMBERS]
+    assert plane.published(claimed) == {30000, 32767, *NUMBERS}
+    assert Record(Port("uart"), NUMBERS, "127.0.0.1:6443").published(claimed) == {17000}
+
+
+def test_a_control_plane_reaches_only_its_own_kubelets_while_they_run(plane):
+    with _local_kubelets.registered(SERVER, 17001):
+        assert reached(plane, 17001) == ("127.0.0.1", 17001)
+        assert not reached(plane, 17002)
+        assert not reached(plane, 17001, "127.0.0.2")
+        assert not reached(plane, 17001, purpose=PURPOSE.other)
+        (file,) = _local_kubelets.folder().iterdir()
+    assert not file.exists()
+    file.touch()  # as a killed worker leaves it
+    assert not reached(plane, 17001)
+    for other in ("https://127.0.0.1:6443", "https://192.0.2.1:16443"):
+        with _local_kubelets.registered(other, 17001):
+            assert not reached(plane, 17001)
+
+
+def test_a_worker_writes_nothing_once_the_last_link_is_forgotten(plane, tmp_path):
+    (_local_kubelets.folder() / "16443-17002").touch()
+    _control.forget(plane)
+    with _local_kubelets.registered(SERVER, 17001):
+        assert not list(tmp_path.iterdir())
+
+
+def test_the_port_of_an_unplugged_worker_is_refused(plane):
+    Record(Port("second"), (17001, 16444, 18081), "127.0.0.1:16443").save()
+    assert not reached(plane, 17001)
 
 
 @pytest.mark.parametrize(
