@@ -66,3 +66,23 @@ def test_each_form_of_a_driver_has_the_zone_and_the_data_files(tmp_path):
     for form in (wanted.entries[0].program, wanted.entries[0].program.compact):
         app = App(wanted, tmp_path, code=form.packed(), env=env, memory=38 << 10).run(100)
         assert (app.log, app.json("GET /")["readings"]) == (["01:00 1 8", "A"], {"a": 1})
+
+
+@pytest.mark.parametrize("name", ["", "America/St_Johns", "Europe/Berlin", "Asia/Kathmandu"])
+def test_strftime_prints_the_offset_and_the_abbreviation(tmp_path, name):
+    seconds, pattern = [1798761600, 1814400000, 2500000000], "%H:%M%z %Z %%z"
+    main = f"import time\nfor each in {seconds}: print(time.strftime({pattern!r}, time.localtime(each)))"
+    app = App(project(tmp_path / "app", main, name and f"timezone: {name}"), tmp_path)
+    zone = newest_zone(name or "UTC")
+    assert app.log == [datetime.fromtimestamp(each, zone).strftime(pattern) for each in seconds]
+
+
+def test_the_current_time_has_its_own_offset_in_an_hour_that_repeats(tmp_path):
+    main = """
+        import time
+        for each in (1824942600 - 3600, 1824942600, 1824942600 + 3600):
+            time.time = lambda: each
+            print(time.strftime('%H:%M %z', time.localtime(each)))
+    """
+    app = App(project(tmp_path / "app", main, "timezone: Europe/Berlin"), tmp_path)
+    assert app.log == ["01:30 +0200", "02:30 +0200", "02:30 +0100"]

@@ -31,11 +31,16 @@ def read(folder: Path) -> Settings:
     files = files_of(folder)
     for problem in files.problems():
         _findings.report(CliError(problem))
-    table = parsed(files, "timezone", lambda node: zones._hex_table_of(reader._zone(node)))
+    zone = parsed(files, "timezone", reader._zone)
     data = parsed(files, "files", partial(_files, folder))
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
-        table or "", files.value("storage", None), data or {}, files.value("callbacks"), is_unread
+        zones._hex_table_of(zone) if zone else "",
+        files.value("storage", None),
+        data or {},
+        files.value("callbacks"),
+        is_unread,
+        zones._names_of(zone) if zone else {},
     )
 
 

@@ -6,6 +6,7 @@ from kube32.contract import ABI
 from kube32.python import _library, archive, runtime
 
 FILESYSTEM, LOCAL_TIME = "_filesystem.py", "_local_time.py"
+STRFTIME, _ZONE_TEXT = "_strftime.py", "_zone_text.py"
 LOCAL_TIME_WORDS = frozenset({"localtime", "mktime", "strftime"})
 _ENABLED = "# deploy may enable: "
 _OS = "os/__init__.py"
@@ -24,6 +25,13 @@ def _plain(*paths: str) -> dict[str, bytes]:
 def for_zone(table: str) -> dict[str, bytes]:
     """The module `time` with local time, and its parts."""
     return _variant("time.py") | _variant(LOCAL_TIME, _TABLE=table) | _plain("_calendar.py", "_strftime.py")
+
+
+def for_zone_directives(names: Mapping[int, str]) -> dict[str, bytes]:
+    """A `strftime` with %z and %Z. `names` is as in Settings."""
+    return (
+        _variant(STRFTIME) | _variant(_ZONE_TEXT, _NAMES=dict(names or {0: "UTC"})) | _plain("_calendar.py")
+    )
 
 
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
@@ -46,5 +54,11 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
     """Estimates what the added modules take beside the usual library: twice their code."""
-    loaded = [FILESYSTEM, LOCAL_TIME, "_data_file.py", *["_folders.py", "_volume.py"] * (_OS in library)]
+    loaded = [
+        FILESYSTEM,
+        LOCAL_TIME,
+        _ZONE_TEXT,
+        "_data_file.py",
+        *["_folders.py", "_volume.py"] * (_OS in library),
+    ]
     return sum(2 * len(added.get(path, b"")) for path in loaded)

@@ -15,3 +15,5 @@ class Settings:
     """Either "wait" or "interrupt", or "" if the file does not choose."""
     has_unread_files: bool = False
     """Whether a mistake in devices.yaml hides the list of data files."""
+    zone_names: dict[int, str] = field(default_factory=dict)
+    """The time zone's abbreviations, by their offsets in minutes. It is empty for UTC."""

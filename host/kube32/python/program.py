@@ -218,6 +218,9 @@ def _optional_modules(program: Program, references: dict[str, References]) -> di
     added: dict[str, bytes] = {}
     if settings.zone_table and (is_app or words & _optional.LOCAL_TIME_WORDS):
         added |= _optional.for_zone(settings.zone_table)
+    has_zone_directive = any("%z" in text.lower() for file in references.values() for text in file.strings)
+    if has_zone_directive and _optional.STRFTIME in program.library:
+        added |= _optional.for_zone_directives(settings.zone_names)
     may_read_data = settings.files and (is_app or program.needs.opens)
     has_root_folder = is_app and (settings.storage or "chdir" in words)
     if may_read_data or has_root_folder:

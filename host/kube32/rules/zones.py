@@ -41,3 +41,14 @@ def _hex_table_of(zone: ZoneInfo) -> str:
     """The same table for displays and Python: two digits for an offset, and four for a time."""
     first, changes = table_of(zone)
     return f"{first & 0xFF:02x}" + "".join(f"{gap:04x}{offset & 0xFF:02x}" for gap, offset in changes)
+
+
+def _names_of(zone: ZoneInfo) -> dict[int, str]:
+    """The latest abbreviation of each offset in the table, by its minutes."""
+    first, changes = table_of(zone)
+    names, quarter = {}, 0
+    for gap, offset in [(0, first), *changes]:
+        quarter += gap
+        moment = datetime.fromtimestamp((ZONE_START_MINUTE + 15 * quarter) * 60, zone)
+        names[15 * offset] = moment.tzname() or ""
+    return names

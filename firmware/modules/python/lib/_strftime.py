@@ -1,5 +1,7 @@
 """time.strftime, in English. An unknown directive is kept."""
 
+# deploy may enable: from _zone_text import zone_text
+
 _DAYS = "Monday Tuesday Wednesday Thursday Friday Saturday Sunday"
 _MONTHS = "January February March April May June July August September October November December"
 
@@ -16,6 +18,7 @@ def _field(code: str, fields: tuple[int, ...]) -> str:
         return "%02d" % (fields[0] % 100 if code == "y" else fields[3] % 12 or 12)
     if code in "jw":
         return "%03d" % fields[7] if code == "j" else str((fields[6] + 1) % 7)
+    # deploy may enable: if code in "zZ": return zone_text(code, fields)
     half = "AM" if fields[3] < 12 else "PM"
     return {"p": half, "P": half, "%": "%"}.get(code, "%" + code)
 
