@@ -130,3 +130,17 @@ def test_a_boot_file_that_0_5_left_out_runs_only_if_it_is_needed(build, imports,
     built = build(main, boot=f"{imports}\nfrom machine import Pin\nled = Pin(4, Pin.OUT)")
     assert built.needs.outputs == ({4} if runs else set())
     assert ['with "import boot"' in warning for warning in built.warnings] == [True] * (not runs)
+
+
+@pytest.mark.parametrize(
+    ("use", "others", "printed"),
+    [
+        ("chip.flash_size()", {}, "absent"),
+        ("chip.osdebug(None, chip.LOG_NONE)", {}, "None"),
+        ("hasattr(chip, 'flash_size') and chip.flash_size()", {}, "False"),
+        ("0 and chip.flash_size()", {"other": "import esp"}, "0"),
+    ],
+)
+def test_a_guarded_import_of_esp_fails_if_the_program_needs_more_than_its_stub(build, use, others, printed):
+    main = f"import other\ntry:\n import esp as chip\n print({use})\nexcept ImportError:\n print('absent')"
+    assert log_of(build(main, **{"other": ""} | others)) == [printed]

@@ -15,6 +15,7 @@ from kube32.python import (
     _compaction,
     _declared,
     _description,
+    _esp_stub,
     _failing,
     _library,
     _memory,
@@ -173,6 +174,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
         ]
     library = _library.modules_for(references)
+    if _esp_stub.PATH in library and _esp_stub.is_unwanted(trees.values()):
+        del library[_esp_stub.PATH]
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values())
     data_files = None if settings.has_unread_files else settings.files
