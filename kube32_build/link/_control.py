@@ -158,10 +158,11 @@ def await_up(record: Record, timeout_s: float) -> dict[str, Any]:
 
 
 def stop(record: Record) -> None:
-    """Returns once the port is free. Raises DeviceError."""
+    """Returns once the port and the link's files are free. Raises DeviceError."""
+    pid = process_id(record.port)
     status(record.port, "stop")
     deadline = time.monotonic() + _TIMEOUT_S
-    while _is_locked(record.folder):
+    while _is_locked(record.folder) or (pid and processes.blocks_its_files(pid)):
         if time.monotonic() > deadline:
             raise DeviceError(f"the link of {record.port.path} did not stop", Exit.PORT)
         time.sleep(_POLL_S)
