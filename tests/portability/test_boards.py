@@ -1,15 +1,17 @@
 """The journey's work with boards.
 
-Covers host/kube32/system.
+Covers host/kube32/system and kube32_build/link.
 """
 
+import json
 import re
 from contextlib import ExitStack
 
 import pytest
 
+from tests.patience import PATIENCE_S
 from tests.portability import journey
-from tests.portability.journey import free_port, readable_by_others, up
+from tests.portability.journey import Api, eventually, free_port, readable_by_others, up
 from tests.unit.device import images
 from tests.unit.device.chip import Chip, Mode
 from tests.unit.device.wires import connected
@@ -55,6 +57,40 @@ def test_conformance_against_a_board(user, firmware, tmp_path):
         chosen = ("kubectl/namespaces", "migration/files-and-configuration", "migration/rollback")
         options = [f"--only={name}" for name in chosen]
         user.types("kube32-cli", "--kubeconfig", kubeconfig, "conformance", "--strict", *options)
+
+
+def test_a_control_plane_needs_only_its_usb_cable(user, firmware, tmp_path):
+    if not firmware:
+        pytest.skip("the board's end of the link is k32node, which needs Linux")
+    from tests.e2e.support.linked_board import linked_board
+
+    built = images.write(user.home / "linked", app_bytes=6000, components="control-plane")
+    with linked_board(firmware, tmp_path / "board", psram_mb=2) as board, ExitStack() as stack:
+
+        def build(*words):
+            return user.types("kube32-build", *words, "--port", board.port)
+
+        options = ("--from", built, "--name", "tiny", "--wait", str(PATIENCE_S))
+        assert "Node tiny is Ready" in build("setup", "devkit", "--usb", "--control-plane", *options)
+        stack.callback(build, "link", "stop", "--forget")
+        stack.callback(user.removes_clusters)
+        assert not readable_by_others(user, *user.home.glob(".kube32/.links/*/running.json"))
+        assert "link=usb" in build("monitor", "STATUS")
+
+        # The worker and the board connect to each other, although the cable damages bytes.
+        api, board.bytes_per_fault = Api(user.kubeconfig), 4000
+        invitation = re.search(r"join \S+ --token \S+", user.types("kube32-cli", "node", "invite"))[0]
+        user.types("kube32-sim", *invitation.split(), "--name", "laptop")
+        of_worker = "/api/v1/nodes/laptop/proxy/capacity"
+        eventually(lambda: api.send(of_worker))
+        board.bytes_per_fault = 0
+
+        # The link returns after a disconnection, and after flash has borrowed the port.
+        board.disconnect()
+        eventually(lambda: api.send(of_worker))
+        assert "tiny runs version" in build("flash", "devkit", "--from", built)
+        eventually(lambda: api.send(of_worker))
+        assert json.loads(build("link", "status", "--json"))[0]["state"] == "up"
 
 
 def test_what_needs_linux_says_so_in_one_line(user):
