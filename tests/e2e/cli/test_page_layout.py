@@ -181,6 +181,13 @@ async def test_the_owner_arranges_and_operates_a_greenhouse(house, tmp_path, cli
             await log_in(page, phone)
             await operate(page, house)
             await page.reads('[data-series="relays.pump"] figcaption', MARKUP)
+            await page.click(f"{PUMP} button")
+            await page.reads("dialog[open]", "on?")
+            file.with_name("secrets.yaml").write_text("PAGE_PASSWORD: another password")
+            house.cluster.cli("deploy", folder)
+            await page.until("!document.querySelector('#login').hidden")
+            assert await page.run("document.querySelectorAll('dialog[open]').length") == 0
+            assert not house.is_high("control", PUMP_PIN)
             return
         with shown(house.cluster) as address:
             await page.open(address, 1280, 2400)

@@ -72,6 +72,7 @@ function drawStatus() {
   $("#projects").hidden = needsLogin || !updatedAt;
   $("#logout").hidden = $("#projects").hidden || isPublic;
   $("#login").hidden = !needsLogin;
+  if (needsLogin) $("dialog[open]")?.close();
 }
 
 async function poll() {
