@@ -47,8 +47,8 @@ def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_p
         program = old.k32node if is_board else old.sim
         cluster.start("control", *options, *["--control-plane"] * is_board, keeps=True, program=program)
         phone = Phone(cluster.run(str(old.cli), "deploy", folder)).wait(cluster).log_in()
-        import_a_day(house, phone)
         series = phone.history().legend["series"]
+        import_a_day(house, phone, len(series))
         house.act("relays", action="set", pump=True, lamp=True)
         house.turns("control", PUMP, True)
 

@@ -41,16 +41,14 @@ def heating(house, page="true", rules=None, password=PASSWORD):
     return folder
 
 
-def import_a_day(house, phone):
-    """Gives a new pod a history with one gap."""
+def import_a_day(house, phone, series_count=1):
+    """Gives the first series of a new pod a history with one gap."""
     (pod,) = house.items(f"{CORE}/pods?labelSelector=app.kubernetes.io/component%3Dproject-page").values()
     day = tuple(math.nan if step in GAP else OLD_VALUE for step in range(STEPS))
     history = phone.history()
     history = replace(history, means=[day] * len(history.means))
-    assert (
-        phone.ask("import", history.imports_for(history.legend["series"])[0], pod["metadata"]["uid"])[0]
-        == 200
-    )
+    for body in history.imports_for(history.legend["series"])[:series_count]:
+        assert phone.ask("import", body, pod["metadata"]["uid"])[0] == 200
 
 
 class Phone:
