@@ -52,16 +52,17 @@ def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_p
         house.act("relays", action="set", pump=True, lamp=True)
         house.turns("control", PUMP, True)
 
-        def check():
+        def check(in_order):
             house.turns("control", LAMP, True)
             assert house.readings("relays") == {"pump": False, "lamp": True}
             assert not house.is_high("control", PUMP)
             history = phone.wait(cluster).history()
-            assert history.legend["series"] == series
+            assert history.legend["series"] == in_order
             assert [means[0] for means in history.means] == [OLD_VALUE] * len(series)
 
         assert cluster.processes["control"].stop() == 0
         cluster.start("control", *options, keeps=True)
-        check()
+        check(series)
         cluster.cli("deploy", folder)
-        check()
+        chip, lamp, pump = series
+        check([chip, pump, lamp])  # a new page follows the order of the driver's source
