@@ -262,7 +262,11 @@ if(KUBE32_FUZZ)
   endforeach()
   sources_of(VALUES src/api/json)
   target_sources(fuzz_x509 PRIVATE src/api/identity/x509.cpp ${VALUES})
-  target_sources(fuzz_native PRIVATE ${NATIVE_CHECKER})
+  # Its own copy of the op table makes the translator emit the bytecode of a chip. The compiler declines this
+  # machine's fused 64-bit branches.
+  target_sources(fuzz_native PRIVATE ${NATIVE_CHECKER} src/wasm/ops.cpp)
+  target_compile_definitions(fuzz_native PRIVATE K32_FAR=1)
+  set_property(SOURCE src/wasm/ops.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
   target_sources(fuzz_mqtt PRIVATE src/mqtt/filters.cpp src/mqtt/packets.cpp)
   target_compile_definitions(fuzz_kubelet PRIVATE ${EXAMPLES})
   foreach(name fuzz_api fuzz_kubelet)
