@@ -105,6 +105,14 @@ def test_a_module_that_cannot_be_compiled_is_interpreted(load, agreed):
     assert agreed([load(module), call("f", 0)]) == (["ok", "values i32:00000001"], 0)
 
 
+@pytest.mark.parametrize(("count", "entries"), [(1024, 1), (1025, 0)])
+def test_a_function_with_too_many_literals_is_interpreted(count, entries, load, agreed):
+    literals = [100_000 + number * 7919 % count for number in range(count)]
+    body = " ".join(f"i32.const {literal} i32.add i32.const 3 i32.rotl" for literal in literals)
+    module = f'(module (func (export "f") (param i32) (result i32) local.get 0 {body}))'
+    assert agreed([load(module), call("f", 1)])[1] == entries
+
+
 def test_exactly_the_constant_segment_can_be_read(load, agreed, tmp_path):
     bodies = [body for kind in constant_segments.LOADS for body in constant_segments.load_bodies(kind)]
     bodies += [

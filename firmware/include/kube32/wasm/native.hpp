@@ -79,6 +79,18 @@ class Code {
 inline constexpr uint32_t activity_mark = 0x4B33324E; // "K32N"
 void keep_activity_in(volatile uint32_t &word);
 
+// Sets that word while the compiler works, because its crash would also recur in every boot.
+class Activity {
+  public:
+    Activity();
+    ~Activity();
+    Activity(const Activity &) = delete;
+    Activity &operator=(const Activity &) = delete;
+
+  private:
+    const uint32_t before_;
+};
+
 // How often a call has begun or resumed in native code.
 uint32_t entries();
 // For tests: at most so many loop heads and calls precede the first poll of each run. 0 is no limit.

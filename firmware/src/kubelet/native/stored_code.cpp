@@ -20,6 +20,7 @@ size_t padded_bytes(const wasm::native::Layout &layout) {
 } // namespace
 
 void StoredCode::step(uint64_t spared_bytes) {
+    const wasm::native::Activity marked;
     if (!memory::has_free(memory::Work::prefers, 0)) {
         end(Phase::interrupted);
     } else if (phase_ == Phase::waiting) {

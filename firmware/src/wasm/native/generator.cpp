@@ -10,6 +10,8 @@ namespace {
 
 // A larger frame needs constants that an addition cannot take.
 constexpr uint32_t most_frame_slots = 8000;
+// A longer function would hardly fit in `most_function_bytes`, and its analysis would hold up the node.
+constexpr uint32_t most_units = 1 << 16;
 // The cases of a table are counted by one instruction.
 constexpr uint32_t most_cases = 2047;
 // The most code between an instruction and the place of the next: a move and the head of a loop.
@@ -30,7 +32,7 @@ Generator::Generator(const Module &module, Links &links)
 
 Generator::Outcome Generator::lay_out(uint32_t function, SiteListener *listener) {
     decoder_.open(function);
-    if (decoder_.frame_slots() > most_frame_slots) {
+    if (decoder_.frame_slots() > most_frame_slots || decoder_.units() > most_units) {
         return Outcome::unsupported;
     }
     if (const Outcome outcome = analysis_.run(decoder_); outcome != Outcome::done) {

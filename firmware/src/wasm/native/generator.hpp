@@ -5,9 +5,20 @@
 #include "analysis.hpp"
 #include "routines.hpp"
 
+#include <algorithm>
 #include <span>
 
 namespace kube32::wasm::native {
+
+// False without memory.
+template <class T> bool insert_at(Array<T> &array, size_t index, T value) {
+    if (!array.push(value)) {
+        return false;
+    }
+    std::copy_backward(array.begin() + index, array.end() - 1, array.end());
+    array[index] = value;
+    return true;
+}
 
 // A return address in generated code, and where the interpreter would be instead.
 struct Site {
@@ -158,7 +169,7 @@ class Generator {
     Analysis analysis_;
     Assembler out_;
     SiteListener *listener_ = nullptr;
-    Array<uint32_t> literals_;
+    Array<uint32_t> literals_; // ascending
     bool lacks_memory_ = false;
     std::array<Register, tracked_slots> register_of_{}; // a0 unless the slot is pinned
 

@@ -21,11 +21,9 @@ uint32_t Links::thunk(AccessKind kind, uint32_t offset) {
     const auto at = size_t(std::lower_bound(thunks.begin(), thunks.end(), key, is_before) - thunks.begin());
     if (at == thunks.size() || thunks[at].key != key) {
         const Thunk added{key, uint16_t(thunks.size())};
-        if (offset >= thunk_offsets || thunks.size() == most_thunks || !thunks.push(added)) {
+        if (offset >= thunk_offsets || thunks.size() == most_thunks || !insert_at(thunks, at, added)) {
             return 0;
         }
-        std::copy_backward(thunks.begin() + at, thunks.end() - 1, thunks.end());
-        thunks[at] = added;
     }
     return first_thunk + thunks[at].index * thunk_bytes;
 }

@@ -11,6 +11,8 @@ namespace {
 constexpr uint32_t word_bytes = sizeof(uint32_t);
 // A load or store of a word reaches this far from its base.
 constexpr uint32_t word_reach = 1024;
+// Each new literal moves the larger ones, so their number bounds the time that a function takes.
+constexpr size_t most_literals = 1024;
 
 } // namespace
 
@@ -44,11 +46,12 @@ void Generator::load_constant(Register to, int32_t value) {
         out_.move_constant(to, value);
         return;
     }
+    const auto literal = uint32_t(value);
     const auto index =
-        size_t(std::find(literals_.begin(), literals_.end(), uint32_t(value)) - literals_.begin());
-    if (index == literals_.size()) {
-        out_.require(pass_ == Pass::long_branches);
-        lacks_memory_ = lacks_memory_ || !literals_.push(uint32_t(value));
+        size_t(std::lower_bound(literals_.begin(), literals_.end(), literal) - literals_.begin());
+    if (index == literals_.size() || literals_[index] != literal) {
+        out_.require(pass_ == Pass::long_branches && literals_.size() < most_literals);
+        lacks_memory_ = lacks_memory_ || !insert_at(literals_, index, literal);
     }
     out_.load_literal(to, pool_ + uint32_t(index) * word_bytes);
 }

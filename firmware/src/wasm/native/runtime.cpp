@@ -296,6 +296,14 @@ void keep_activity_in(volatile uint32_t &word) {
     activity = &word;
 }
 
+Activity::Activity() : before_(*activity) {
+    *activity = activity_mark;
+}
+
+Activity::~Activity() {
+    *activity = before_;
+}
+
 uint32_t entries() {
     return entry_count;
 }

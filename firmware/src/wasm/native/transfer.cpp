@@ -36,13 +36,17 @@ class Activations final : public SiteListener {
     Array<Activation> all;
 
   private:
+    bool add(uint32_t function, uint32_t position);
+    const uint32_t *first_at(uint32_t function, uint32_t position) const;
     void found(const Site &site) override;
-    bool matches(const Site &site, const Activation &activation) const;
+    bool can_stop_at(const Site &site, uint32_t depth) const;
 
     const Code &code_;
     Links links_;
     Generator generator_;
     const bool is_native_;
+    // Indexes of `all`, by function and position. A pod can have thousands of both activations and sites.
+    Array<uint32_t> sorted_;
     uint32_t function_ = 0; // that is being laid out
 };
 
@@ -50,34 +54,43 @@ uint32_t Activations::entry_of(uint32_t function) const {
     return uint32_t(code_.address) + entries_of(code_)[code_.module.imports.size() + function].offset;
 }
 
-bool Activations::add_native(uint32_t address) {
+// The first element of `sorted_` that is not before this position.
+const uint32_t *Activations::first_at(uint32_t function, uint32_t position) const {
+    return std::partition_point(sorted_.begin(), sorted_.end(), [&](uint32_t depth) {
+        const Activation &other = all[depth];
+        return other.function != function ? other.function < function : other.position < position;
+    });
+}
+
+bool Activations::add(uint32_t function, uint32_t position) {
     Activation added{};
-    added.function = function_at(code_, address);
-    added.position = address - entry_of(added.function);
-    return all.push(added);
+    added.function = function;
+    added.position = position;
+    const auto index = size_t(first_at(function, position + 1) - sorted_.begin());
+    return all.push(added) && insert_at(sorted_, index, uint32_t(all.size() - 1));
+}
+
+bool Activations::add_native(uint32_t address) {
+    const uint32_t function = function_at(code_, address);
+    return add(function, address - entry_of(function));
 }
 
 bool Activations::add_bytecode(const Unit *pc) {
     const auto &starts = code_.module.functions;
     const Unit *const *start = std::upper_bound(starts.begin(), starts.end(), pc - 1) - 1;
-    Activation added{};
-    added.function = uint32_t(start - starts.begin());
-    added.position = uint32_t(pc - *start);
-    return all.push(added);
+    return add(uint32_t(start - starts.begin()), uint32_t(pc - *start));
 }
 
 // Bytecode stops after a call, and its innermost function also at a poll. Where both apply, either will do.
-bool Activations::matches(const Site &site, const Activation &activation) const {
-    if (is_native_) {
-        return site.place == activation.position;
-    }
-    const bool can_stop = site.kind == Site::call || (site.kind == Site::poll && &activation == all.begin());
-    return can_stop && site.next == activation.position;
+bool Activations::can_stop_at(const Site &site, uint32_t depth) const {
+    return is_native_ || site.kind == Site::call || (site.kind == Site::poll && depth == 0);
 }
 
 void Activations::found(const Site &site) {
-    for (Activation &activation : all) {
-        if (activation.function == function_ && !activation.is_found && matches(site, activation)) {
+    const uint32_t position = is_native_ ? site.place : site.next;
+    for (const uint32_t depth : std::span(first_at(function_, position), first_at(function_, position + 1))) {
+        Activation &activation = all[depth];
+        if (!activation.is_found && can_stop_at(site, depth)) {
             activation.site = site;
             activation.pinned = generator_.analysis().pinned();
             activation.is_leaf = generator_.analysis().is_leaf();
@@ -128,6 +141,7 @@ uint32_t function_at(const Code &code, uint32_t address) {
 }
 
 bool transfer_to_bytecode(State &state) {
+    const Activity marked;
     Execution &x = state.x;
     const uint32_t outside = uint32_t(state.code.address) + state.code.layout.entered;
     if (state.registers[SPARE] == outside) { // the outermost function found no stack
@@ -170,6 +184,7 @@ bool transfer_to_bytecode(State &state) {
 }
 
 bool transfer_to_native(State &state) {
+    const Activity marked;
     const Execution &x = state.x;
     const Module &module = state.code.module;
     const std::unique_ptr<Activations> stack(new (std::nothrow) Activations(state.code, false));
