@@ -250,3 +250,37 @@ TEST_CASE("a lent file counts as free, and is erased only after its borrower has
     CHECK(board.files->read("/modules/b.wasm") == large);
     CHECK(!board.files->exists("/code/native/a"));
 }
+
+TEST_CASE("a file for lending does not split the free space, and outlasts a file of unknown size") {
+    Board board(16);
+    const Content code = content(5 * 4096, 1);
+    const size_t lent = board.files->begin_lent(code.size());
+    REQUIRE(!board.files->append(lent, code));
+    REQUIRE(!board.files->keep(lent, "/code/native/a"));
+
+    REQUIRE(!board.files->write("/modules/b.wasm", content(4096, 2)));
+    CHECK(board.files->free_bytes() == 15 * 4096);
+    const size_t saved = board.files->begin();
+    REQUIRE(!board.files->append(saved, content(10 * 4096, 3)));
+    REQUIRE(!board.files->keep(saved, "/pods/7/x.k32s"));
+    CHECK(board.files->read("/code/native/a") == code);
+}
+
+TEST_CASE("a file for lending gives way while it is written") {
+    Board board(8);
+    const Content part = content(2 * 4096, 1);
+    const Content large = content(6 * 4096, 2);
+    const size_t lent = board.files->begin_lent(2 * part.size());
+    REQUIRE(!board.files->append(lent, part));
+    CHECK(board.files->free_bytes() == 8 * 4096);
+    REQUIRE(!board.files->write("/modules/b.wasm", large));
+    SUBCASE("before its next piece") {
+        CHECK(board.files->append(lent, part).kind() == ErrorKind::full);
+    }
+    SUBCASE("after its last piece") {}
+
+    CHECK(board.files->keep(lent, "/code/native/a").kind() == ErrorKind::full);
+    CHECK(!board.files->exists("/code/native/a"));
+    CHECK(board.files->free_bytes() == 2 * 4096);
+    CHECK(board.files->read("/modules/b.wasm") == large);
+}

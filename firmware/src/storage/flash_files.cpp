@@ -128,9 +128,8 @@ void FlashFiles::release(Bytes content) {
 void FlashFiles::lend(Bytes content, FileBorrower &borrower) {
     for (Held &held : held_) {
         if (this->content(held.place).data() == content.data() && held.is_cached && held.holders == 1) {
-            held.is_lent = true;
             borrower_ = &borrower;
-            mark(held.place, Use::cached);
+            mark(held.place, Use::lent);
         }
     }
 }
@@ -233,7 +232,7 @@ FlashFiles::Gap FlashFiles::largest_gap(Use obstacle) const {
         }
     }
     const bool is_wanted = std::any_of(drafts_.begin(), drafts_.end(), [&](const Draft &draft) {
-        return draft.is_open && draft.place.bytes != 0 &&
+        return draft.is_open && !draft.is_lent && draft.place.bytes != 0 &&
                draft.place.first + sectors_of(draft.place.bytes) == best.first;
     });
     const uint32_t left_free = is_wanted ? best.sectors / 2 : 0;
@@ -258,17 +257,33 @@ std::vector<uint64_t> FlashFiles::gaps() const {
     return found;
 }
 
-// Deletes the cached file in this sector. Its record goes before any of its sectors is erased.
-Error FlashFiles::evict(uint32_t sector) {
-    if constexpr (board::has_native_code) {
-        const auto is_lent_there = [&](const Held &held) {
-            return held.is_lent && sector - held.place.first < sectors_of(held.place.bytes);
-        };
-        const uint8_t *address = content({sector, 0}).data();
-        if (std::ranges::any_of(held_, is_lent_there) && !borrower_->give_back(address)) {
-            return {}; // the sector stays in use
+// Beyond the last sector if a lent file fits nowhere, or was displaced.
+uint32_t FlashFiles::first_sector_for(const Draft &draft) const {
+    const uint32_t needed = sectors_of(draft.expected_bytes);
+    const Gap unused = largest_gap(Use::cached);
+    const bool fits = needed != 0 && needed <= unused.sectors;
+    if (board::has_native_code && draft.is_lent) {
+        const Gap gap = fits ? unused : largest_gap(Use::lent);
+        const bool has_place = needed <= gap.sectors && !draft.is_displaced;
+        return has_place ? gap.first + gap.sectors - needed : uint32_t(sectors_.size());
+    }
+    return fits ? unused.first : largest_gap(Use::taken).first;
+}
+
+// Takes a lent sector from its draft or its borrower. It stays lent if the borrower refuses.
+void FlashFiles::reclaim(uint32_t sector) {
+    for (Draft &draft : drafts_) {
+        if (sector - draft.place.first < sectors_of(draft.place.bytes)) {
+            mark(std::exchange(draft.place, Place()), Use::dirty);
+            draft.is_displaced = true;
+            return;
         }
     }
+    borrower_->give_back(content({sector, 0}).data());
+}
+
+// Deletes the cached file in this sector. Its record goes before any of its sectors is erased.
+Error FlashFiles::evict(uint32_t sector) {
     for (const Found &file : below(cache_folder)) {
         const auto record = log_.read(key_of(file.path));
         const auto place = record ? place_of(*record) : std::nullopt;
@@ -288,6 +303,12 @@ size_t FlashFiles::begin(uint64_t expected_bytes) {
     drafts_[number] = Draft();
     drafts_[number].is_open = true;
     drafts_[number].expected_bytes = expected_bytes;
+    return number;
+}
+
+size_t FlashFiles::begin_lent(uint64_t bytes) {
+    const size_t number = begin(bytes);
+    drafts_[number].is_lent = true;
     return number;
 }
 
@@ -312,12 +333,13 @@ Error FlashFiles::flush(Draft &draft) {
     Place &place = draft.place;
     const uint32_t size = space_.geometry().sector_bytes;
     if (place.bytes == 0) {
-        const Gap unused = largest_gap(Use::cached);
-        const bool fits = draft.expected_bytes != 0 && sectors_of(draft.expected_bytes) <= unused.sectors;
-        place.first = fits ? unused.first : largest_gap(Use::taken).first;
+        place.first = first_sector_for(draft);
     }
     const uint32_t sector = place.first + place.bytes / size;
     if (place.bytes % size == 0) {
+        if (board::has_native_code && sector < sectors_.size() && sectors_[sector] == Use::lent) {
+            reclaim(sector);
+        }
         if (sector < sectors_.size() && sectors_[sector] == Use::cached) {
             if (Error error = evict(sector)) {
                 return error;
@@ -330,7 +352,7 @@ Error FlashFiles::flush(Draft &draft) {
         if (error) {
             return error;
         }
-        sectors_[sector] = Use::taken;
+        sectors_[sector] = draft.is_lent ? Use::lent : Use::taken;
         has_stored_ = true;
     }
     const MutableBytes buffer = space_.buffer().first(draft.rest.size());
@@ -345,11 +367,11 @@ Error FlashFiles::flush(Draft &draft) {
 Error FlashFiles::keep(size_t number, std::string_view path) {
     Draft &draft = drafts_[number];
     std::string record;
-    if (draft.place.bytes == 0) {
+    if (draft.place.bytes == 0 && !draft.is_displaced) {
         record.push_back(k32l::file_type_content);
         record += draft.rest;
     } else {
-        Error error = draft.rest.empty() ? Error() : flush(draft);
+        Error error = draft.rest.empty() && !draft.is_displaced ? Error() : flush(draft);
         error = error ? std::move(error) : space_.sync();
         if (error) {
             drop(number);

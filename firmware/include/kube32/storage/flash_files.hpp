@@ -21,6 +21,8 @@ inline constexpr std::string_view file_key_prefix = "/files/";
 
 // For files that can be made again: translated code.
 inline constexpr std::string_view cache_folder = "/code";
+// The part of the cache whose files are lent.
+inline constexpr std::string_view native_code_folder = "/code/native";
 // For small files that change often. They stay in the log, which spreads the wear over its sectors.
 inline constexpr std::string_view state_folder = "/state";
 
@@ -69,6 +71,9 @@ class FlashFiles {
     // A file that comes piece by piece: `begin` gives it a number, `keep` or `drop` ends that. If
     // `expected_bytes` fit between the other files, it displaces no cached one; 0 means unknown.
     size_t begin(uint64_t expected_bytes = 0);
+    // For a file that will be lent. It goes to the end of a gap, so that it does not split the free space.
+    // Its sectors count as free, and writing fails once another file has taken one.
+    size_t begin_lent(uint64_t bytes);
     Error append(size_t draft, Bytes piece);
     Error keep(size_t draft, std::string_view path);
     void drop(size_t draft);
@@ -111,6 +116,8 @@ class FlashFiles {
     };
     struct Draft {
         bool is_open = false;
+        bool is_lent = false;
+        bool is_displaced = false;
         uint64_t expected_bytes = 0;
         std::string rest; // what is not on the flash yet
         Place place;
@@ -120,9 +127,8 @@ class FlashFiles {
         uint32_t holders;
         bool is_gone; // nobody else needs its sectors any more
         bool is_cached;
-        bool is_lent = false;
     };
-    enum class Use : uint8_t { dirty, erased, cached, taken };
+    enum class Use : uint8_t { dirty, erased, cached, lent, taken };
     struct Gap {
         uint32_t first = 0;
         uint32_t sectors = 0;
@@ -133,6 +139,8 @@ class FlashFiles {
     uint32_t sectors_of(uint64_t bytes) const;
     Gap largest_gap(Use obstacle) const;
     void mark(const Place &place, Use use);
+    uint32_t first_sector_for(const Draft &draft) const;
+    void reclaim(uint32_t sector);
     Error evict(uint32_t sector);
     Bytes content(const Place &place) const;
     void free_sectors(const Place &place);

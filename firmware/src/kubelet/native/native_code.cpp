@@ -118,12 +118,15 @@ void Cache::postpone() {
     }
 }
 
+// A module that was loaded twice has two entries with one file.
 bool Cache::give_back(const uint8_t *address) {
     for (Entry &entry : entries_) {
         const Bytes file = entry.code.file();
         if (address >= file.data() && address < file.data() + file.size()) {
             entry.attempts = most_attempts; // the flash is needed
-            return entry.code.give_way();
+            if (!entry.code.give_way()) {
+                return false;
+            }
         }
     }
     return true;

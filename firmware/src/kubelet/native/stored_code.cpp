@@ -95,7 +95,7 @@ void StoredCode::begin_measuring() {
     compiler_.emplace(module_);
 }
 
-// A file that is being written cannot give way, so as much flash again must stay free.
+// As much flash again must stay free, or the file would soon be displaced, and written again in every boot.
 void StoredCode::measure(uint64_t spared_bytes) {
     const Status status = compiler_->measure();
     if (status == Status::working) {
