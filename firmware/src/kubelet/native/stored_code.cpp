@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 
 namespace kube32::kubelet::native_code {
 
@@ -15,6 +16,11 @@ namespace {
 // A shorter file would be a record of the journal, where it cannot be executed.
 size_t padded_bytes(const wasm::native::Layout &layout) {
     return std::max<size_t>(layout.bytes, k32l::file_inline_bytes + 1);
+}
+
+uint64_t total_free_bytes() {
+    const auto gaps = platform::free_file_gaps();
+    return gaps ? std::accumulate(gaps->begin(), gaps->end(), uint64_t(0)) : 0;
 }
 
 } // namespace
@@ -106,8 +112,8 @@ void StoredCode::measure(uint64_t spared_bytes) {
         return;
     }
     const uint64_t bytes = padded_bytes(compiler_->layout());
-    if (platform::free_file_bytes() < 2 * bytes + spared_bytes) {
-        end(Phase::interrupted);
+    if (total_free_bytes() < 2 * bytes + spared_bytes) {
+        end(Phase::failed);
         return;
     }
     draft_.emplace(path_ + ".part", bytes);
