@@ -284,3 +284,15 @@ TEST_CASE("a file for lending gives way while it is written") {
     CHECK(board.files->free_bytes() == 2 * 4096);
     CHECK(board.files->read("/modules/b.wasm") == large);
 }
+
+TEST_CASE("a file that begins during one of known size does not split the free space") {
+    Board board(32);
+    const Content code = content(4 * 4096, 1);
+    const size_t draft = board.files->begin(code.size());
+    REQUIRE(!board.files->append(draft, Bytes(code).first(4096)));
+    REQUIRE(!board.files->write("/modules/b.wasm", content(4096, 2)));
+    REQUIRE(!board.files->append(draft, Bytes(code).subspan(4096)));
+    REQUIRE(!board.files->keep(draft, "/code/a"));
+    CHECK(board.files->read("/code/a") == code);
+    CHECK(board.files->free_bytes() == 27 * 4096);
+}

@@ -222,7 +222,7 @@ void FlashFiles::free_sectors(const Place &place) {
 }
 
 // The largest run of sectors whose use comes before `obstacle`. Where a file that is still written would grow
-// into it: its second half.
+// into it: its second half, or all that this file does not need.
 FlashFiles::Gap FlashFiles::largest_gap(Use obstacle) const {
     Gap best;
     for (uint32_t at = 0, length = 0; at < sectors_.size(); at++) {
@@ -231,11 +231,19 @@ FlashFiles::Gap FlashFiles::largest_gap(Use obstacle) const {
             best = {at + 1 - length, length};
         }
     }
-    const bool is_wanted = std::any_of(drafts_.begin(), drafts_.end(), [&](const Draft &draft) {
+    const auto growing = std::find_if(drafts_.begin(), drafts_.end(), [&](const Draft &draft) {
         return draft.is_open && !draft.is_lent && draft.place.bytes != 0 &&
                draft.place.first + sectors_of(draft.place.bytes) == best.first;
     });
-    const uint32_t left_free = is_wanted ? best.sectors / 2 : 0;
+    if (growing == drafts_.end()) {
+        return best;
+    }
+    uint32_t left_free = best.sectors / 2;
+    // A file in the middle of the free space may leave no gap for a large file of native code.
+    if (board::has_native_code && growing->expected_bytes >= growing->place.bytes) {
+        const uint32_t remaining = sectors_of(growing->expected_bytes) - sectors_of(growing->place.bytes);
+        left_free = std::min(left_free, remaining);
+    }
     return {best.first + left_free, best.sectors - left_free};
 }
 
