@@ -92,6 +92,44 @@ TEST_CASE("two files that come at the same time do not meet") {
     CHECK(!board.files->write("/large", content(90'000, 3))); // the room of the other is free again
 }
 
+TEST_CASE("a file of known size keeps its space while another is written") {
+    Board board(16);
+    SUBCASE("in unused flash") {}
+    SUBCASE("over the code of an older firmware") {
+        REQUIRE(!board.files->write("/code/old", content(16 * 4096, 3)));
+    }
+    const Content code = content(12 * 4096, 1);
+    const Content routes = content(2000, 2);
+    const size_t draft = board.files->begin(code.size());
+    REQUIRE(!board.files->append(draft, Bytes(code).first(4096)));
+    REQUIRE(!board.files->write("/routes.json", routes));
+    REQUIRE(!board.files->append(draft, Bytes(code).subspan(4096)));
+    REQUIRE(!board.files->keep(draft, "/code/new"));
+    CHECK(board.files->read("/code/new") == code);
+    CHECK(board.files->read("/routes.json") == routes);
+}
+
+TEST_CASE("a file that is written during one of known size does not split the free space") {
+    for (const size_t written : {4096u, 2 * 4096u}) {
+        Board board(16);
+        const Content module = content(2 * 4096, 1);
+        const size_t draft = board.files->begin(module.size());
+        REQUIRE(!board.files->append(draft, Bytes(module).first(written)));
+        REQUIRE(!board.files->write("/routes.json", content(2000, 2)));
+        REQUIRE(!board.files->append(draft, Bytes(module).subspan(written)));
+        REQUIRE(!board.files->keep(draft, "/modules/a.wasm"));
+        CHECK(board.files->free_bytes() == 13 * 4096);
+    }
+}
+
+TEST_CASE("a file that expects all the free space does not keep another out") {
+    Board board(16);
+    const size_t draft = board.files->begin(16 * 4096);
+    REQUIRE(!board.files->append(draft, content(4096, 1)));
+    CHECK(!board.files->write("/routes.json", content(2000, 2)));
+    CHECK(!board.files->append(draft, content(5 * 4096, 1)));
+}
+
 TEST_CASE("who reads a file in place keeps it, though it was removed") {
     Board board(8);
     REQUIRE(!board.files->write("/a", content(16'384, 1)));

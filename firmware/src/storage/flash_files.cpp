@@ -221,18 +221,28 @@ void FlashFiles::free_sectors(const Place &place) {
     mark(place, Use::dirty);
 }
 
+// Whether a file that is being written expects to reach this sector.
+bool FlashFiles::is_claimed(uint32_t sector) const {
+    return std::ranges::any_of(drafts_, [&](const Draft &draft) {
+        return draft.is_growing() && sector - draft.place.first < sectors_of(draft.expected_bytes);
+    });
+}
+
 // The largest run of sectors whose use comes before `obstacle`. Where a file that is still written would grow
 // into it: its second half, or all that this file does not need.
-FlashFiles::Gap FlashFiles::largest_gap(Use obstacle) const {
+FlashFiles::Gap FlashFiles::largest_gap(Use obstacle, Claims claims) const {
+    const bool respects_claims = claims == Claims::respected;
     Gap best;
     for (uint32_t at = 0, length = 0; at < sectors_.size(); at++) {
-        length = sectors_[at] >= obstacle ? 0 : length + 1;
+        const bool is_blocked = sectors_[at] >= obstacle || (respects_claims && is_claimed(at));
+        length = is_blocked ? 0 : length + 1;
         if (length > best.sectors) {
             best = {at + 1 - length, length};
         }
     }
     const auto growing = std::find_if(drafts_.begin(), drafts_.end(), [&](const Draft &draft) {
-        return draft.is_open && !draft.is_lent && draft.place.bytes != 0 &&
+        const bool has_its_space = respects_claims && draft.place.bytes <= draft.expected_bytes;
+        return draft.is_growing() && !has_its_space &&
                draft.place.first + sectors_of(draft.place.bytes) == best.first;
     });
     if (growing == drafts_.end()) {
@@ -275,6 +285,13 @@ uint32_t FlashFiles::first_sector_for(const Draft &draft) const {
         const bool has_place = needed <= gap.sectors && !draft.is_displaced;
         return has_place ? gap.first + gap.sectors - needed : uint32_t(sectors_.size());
     }
+    for (const Use obstacle : {Use::cached, Use::taken}) {
+        const Gap unclaimed = largest_gap(obstacle, Claims::respected);
+        if (needed != 0 && needed <= unclaimed.sectors) {
+            return unclaimed.first;
+        }
+    }
+    // A claim may be an overestimate, so it keeps no file out.
     return fits ? unused.first : largest_gap(Use::taken).first;
 }
 

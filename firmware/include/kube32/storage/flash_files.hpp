@@ -69,7 +69,8 @@ class FlashFiles {
     std::vector<uint64_t> gaps() const;
 
     // A file that comes piece by piece: `begin` gives it a number, `keep` or `drop` ends that. If
-    // `expected_bytes` fit between the other files, it displaces no cached one; 0 means unknown.
+    // `expected_bytes` fit between the other files, it displaces no cached one; 0 means unknown. Other
+    // files of known size stay out of that space if they fit elsewhere.
     size_t begin(uint64_t expected_bytes = 0);
     // For a file that will be lent. It goes to the end of a gap, so that it does not split the free space.
     // Its sectors count as free, and writing fails once another file has taken one.
@@ -121,6 +122,8 @@ class FlashFiles {
         uint64_t expected_bytes = 0;
         std::string rest; // what is not on the flash yet
         Place place;
+
+        bool is_growing() const { return is_open && !is_lent && place.bytes != 0; }
     };
     struct Held {
         Place place;
@@ -129,6 +132,7 @@ class FlashFiles {
         bool is_cached;
     };
     enum class Use : uint8_t { dirty, erased, cached, lent, taken };
+    enum class Claims : uint8_t { ignored, respected };
     struct Gap {
         uint32_t first = 0;
         uint32_t sectors = 0;
@@ -137,7 +141,8 @@ class FlashFiles {
     FlashFiles(FlashLog *own, SharedLog *shared, Flash &space);
     std::optional<Place> place_of(std::string_view record) const;
     uint32_t sectors_of(uint64_t bytes) const;
-    Gap largest_gap(Use obstacle) const;
+    bool is_claimed(uint32_t sector) const;
+    Gap largest_gap(Use obstacle, Claims claims = Claims::ignored) const;
     void mark(const Place &place, Use use);
     uint32_t first_sector_for(const Draft &draft) const;
     void reclaim(uint32_t sector);
