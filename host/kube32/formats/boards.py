@@ -7,6 +7,7 @@ import os
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from stat import S_ISREG
+from typing import Any
 
 from kube32.contract import CONSTANTS, limits_for, paths
 from kube32.formats import _flash_storage
@@ -196,6 +197,14 @@ def layouts(own: Path | None = None) -> dict[str, Layout]:
     return {layout.name: layout for name in names(own) for layout in board(name, own).hardware}
 
 
+def _suits_native_code(found: dict[str, Any]) -> bool:
+    """The default of native_code. An image with the compiler might not fit in a custom or small OTA slot."""
+    if found["chip"] != "esp32s3" or not found.get("large_instruction_cache"):
+        return False
+    has_standard_slots = found["flash_bytes"] >= FULL_FLASH_BYTES and not found["partitions"]
+    return bool(has_standard_slots and found.get("psram_bytes"))
+
+
 def read(path: Path) -> Board:
     """The board that a file describes, with what it inherits. Raises BoardError."""
     if not BOARD_ID.fullmatch(path.stem):
@@ -220,7 +229,8 @@ def read(path: Path) -> Board:
     found["hardware"] = _hardware(path, fields)
     found["partitions"] = _partitions(path, fields)
     drivers = [name for layout in found["hardware"] for name in layout.components]
-    compiler = [NATIVE_CODE] if found.get("native_code") else []
+    found.setdefault("native_code", _suits_native_code(found))
+    compiler = [NATIVE_CODE] if found["native_code"] else []
     if found["chip"] == "esp32" and NATIVE_CODE in (*listed, *compiler):
         culprit = fields["native_code" if compiler else "components"]
         raise culprit.error("native code is supported only for the chip esp32s3", path)

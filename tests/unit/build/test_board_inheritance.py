@@ -40,6 +40,24 @@ def test_fields_are_inherited_and_maps_are_merged_by_key(write):
     assert (attic.psram_mode, attic.components) == ("octal", parent.components)
 
 
+@pytest.mark.parametrize(
+    ("text", "is_on"),
+    [
+        ("extends: devkit", True),
+        ("extends: xiao-s3", True),
+        ("extends: cardputer", False),
+        ("extends: devkit\nnative_code: false", False),
+        ("extends: devkit\nlarge_instruction_cache: false", False),
+        ("extends: devkit\npsram_bytes: 0\ncomponents: []", False),
+        ("extends: devkit\nflash_bytes: 4194304\ncomponents: []", False),
+        ("extends: devkit\npartitions: own.csv", False),
+    ],
+)
+def test_native_code_is_the_default_with_a_large_cache_and_the_standard_slots(text, is_on, write, tmp_path):
+    (tmp_path / "own.csv").write_bytes(boards.board("devkit").partition_table.read_bytes())
+    assert ("native-code" in write(attic=text).components) == is_on
+
+
 def test_inherited_hardware_takes_the_name_of_the_new_board(write):
     attic = write(attic="extends: cardputer")
     assert [(one.name, one.label) for one in attic.hardware] == [("attic", "attic"), ("attic-adv", "attic")]
