@@ -26,6 +26,7 @@ errors:
   K32_ERR_LOOP:        {value: -40,  text: "call loop detected"}
   K32_ERR_TLS:         {value: -71,  text: "TLS failed"}
   K32_ERR_NOTSUP:      {value: -95,  text: "not supported in this cluster"}
+  K32_ERR_CONNRESET:   {value: -104, text: "the connection was reset"}
   K32_ERR_TIMEOUT:     {value: -110, text: "timed out"}
   K32_ERR_CONNREFUSED: {value: -111, text: "the connection was refused"}
   K32_ERR_HOSTUNREACH: {value: -113, text: "host unreachable"}
@@ -65,6 +66,17 @@ limits:
   symbol_characters: 100   # of a function's name in a backtrace
   symbol_depth: 16         # nesting of a Rust symbol that is demangled
   symbol_steps: 500        # its paths and types
+  net_host_bytes: 253      # k32_net_connect and k32_net_tls
+  net_datagram_bytes: 1024
+  net_roots_bytes: 4096    # k32_net_tls
+  net_connect_ms: 15000    # of the review and the connection together, and of a TLS handshake
+  net_review_ms: 5000      # then the control plane counts as unreachable
+  net_review_gap_ms: 50    # between two reviews of one container
+  net_destinations: 4      # approved destinations that a run remembers
+  net_linger_ms: 5000      # for the unsent data of a closed socket
+  net_requests: 4          # Service requests that a container has accepted and not closed
+  net_request_ms: 30000    # until a Service request is accepted, and between two parts of its response
+  net_line_bytes: 512      # a line in the head of such a response
   chain_pods: 8            # that a request may have come through; the next call is -40
 
 file_flags: {K32_FS_O_RDONLY: 0, K32_FS_O_WRONLY: 1, K32_FS_O_RDWR: 2, K32_FS_O_CREAT: 0x40, K32_FS_O_EXCL: 0x80, K32_FS_O_TRUNC: 0x200, K32_FS_O_APPEND: 0x400}
@@ -117,6 +129,12 @@ constants:
   # The results of k32_fs_stat.
   K32_FS_FILE: 0x8000
   K32_FS_DIRECTORY: 0x4000
+  # The flags of k32_net_connect, k32_net_accept and k32_net_tls, and the bits of k32_net_status.
+  K32_NET_UDP: 0x10000
+  K32_NET_VERIFY: 1
+  K32_NET_READABLE: 1
+  K32_NET_WRITABLE: 4
+  K32_NET_PEER_BYTES: 6
   K32_BLOB_MAX_OPEN: 4
   K32_BLOB_NAME_MAX: 47
   K32_NEED_MOVING: 1
@@ -205,6 +223,7 @@ grants:
   spi:        {resources: [esp32.io/spi], capabilities: []}
   strip:      {resources: [esp32.io/strip], capabilities: []}
   edges:      {resources: [esp32.io/edges], capabilities: []}
+  sockets:    {resources: [], capabilities: [SOCKETS], portable: true}
 
 # Exports of type v() that run static constructors. The first one found is called once before k32_init, and not after a
 # restore. Each names the export that would call it by itself, in which case the node does not.
@@ -458,3 +477,17 @@ functions:
     doc: "Stores the next names of a directory that sort after the given one, each with a NUL, and returns their bytes, or 0 at the end. Directory names end with /. K32_ERR_TOOBIG if the next name does not fit."}
   k32_fs_space: {type: i(iii), extension: true, group: files, params: "path:s path_len:u out:o",
     doc: "Stores two 64-bit byte counts: the capacity of the path's volume, and its free space."}
+  k32_net_connect: {type: i(iiiii), extension: true, group: sockets, grant: sockets, params: "id:u host:s host_len:u port:u flags:u",
+    doc: "Begins a TCP connection, or with K32_NET_UDP an exchange with one peer, under an id that the pod chooses. k32_net_status gives the outcome."}
+  k32_net_accept: {type: i(iiiii), extension: true, group: sockets, grant: sockets, params: "id:u port:u flags:u peer:o cap:u",
+    doc: "Takes a connection, or with K32_NET_UDP a new peer, from a declared port, or gives K32_ERR_AGAIN. Stores the peer's IPv4 address and port as 6 bytes in network order, unless cap is 0."}
+  k32_net_send: {type: i(iii), extension: true, group: sockets, grant: sockets, params: "id:u data:b len:u",
+    doc: "Returns how many bytes the node took, or K32_ERR_AGAIN. A datagram has up to 1,024 bytes, and is sent whole."}
+  k32_net_recv: {type: i(iii), extension: true, group: sockets, grant: sockets, params: "id:u out:o cap:u",
+    doc: "Returns how many bytes it stored, 0 at the end of a stream, or K32_ERR_AGAIN. The part of a datagram beyond cap is dropped."}
+  k32_net_status: {type: i(ii), extension: true, group: sockets, grant: sockets, params: "id:u port:u",
+    doc: "Returns the bits K32_NET_READABLE and K32_NET_WRITABLE, or the socket's error. An id of 0 asks whether a peer waits at the port, to which K32_NET_UDP is added for UDP."}
+  k32_net_tls: {type: i(iiiiii), extension: true, group: sockets, grant: sockets, params: "id:u name:s name_len:u roots:b roots_len:u flags:u",
+    doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the cluster's."}
+  k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",
+    doc: "Frees the id. The node still sends the data that it has taken."}

@@ -542,6 +542,16 @@ class Limits(Constants):
     """sim 262144, board-psram 8192, board 4096: of a streamed response: what a pod writes before its client has taken it"""
     pod_response_headers: Final[int]
     """sim 64, board-psram 16, board 8: headers a pod may set"""
+    node_sockets: Final[int]
+    """laptop 256, sim 8, board-psram 8, board 3: network sockets of all pods, with their host ports"""
+    node_tls_sessions: Final[int]
+    """laptop 64, sim 1, board-psram 1, board 0: TLS sessions of all pods"""
+    pod_socket_bytes: Final[int]
+    """sim 12288, board-psram 12288, board 5120: what the pod budget charges for each requested socket"""
+    pod_socket_send_bytes: Final[int]
+    """sim 4096, board-psram 4096, board 1024: the most that one k32_net_send takes"""
+    pod_tls_session_bytes: Final[int]
+    """53248: what the pod budget charges for each requested TLS session"""
     pod_sleep_max_ms: Final[int]
     """86400000: one esp32_delay_ms call"""
     node_saved_states: Final[int]
@@ -866,6 +876,11 @@ class Limits(Constants):
         pod_response_body_bytes: int = ...,
         pod_response_ahead_bytes: int = ...,
         pod_response_headers: int = ...,
+        node_sockets: int = ...,
+        node_tls_sessions: int = ...,
+        pod_socket_bytes: int = ...,
+        pod_socket_send_bytes: int = ...,
+        pod_tls_session_bytes: int = ...,
         pod_sleep_max_ms: int = ...,
         node_saved_states: int = ...,
         pod_publish_queue: int = ...,

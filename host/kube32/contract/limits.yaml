@@ -285,6 +285,11 @@ limits:
   pod_response_body_bytes:    {value: {sim: 4194304, board-psram: 65536, board: 16384}, note: "HTTP response body; more is -12"}
   pod_response_ahead_bytes:   {value: {sim: 262144, board-psram: 8192, board: 4096}, note: "of a streamed response: what a pod writes before its client has taken it"}
   pod_response_headers:       {value: {sim: 64, board-psram: 16, board: 8}, note: "headers a pod may set"}
+  node_sockets:               {value: {laptop: 256, sim: 8, board-psram: 8, board: 3}, note: "network sockets of all pods, with their host ports"}
+  node_tls_sessions:          {value: {laptop: 64, sim: 1, board-psram: 1, board: 0}, note: "TLS sessions of all pods"}
+  pod_socket_bytes:           {value: {sim: 12288, board-psram: 12288, board: 5120}, note: "what the pod budget charges for each requested socket"}
+  pod_socket_send_bytes:      {value: {sim: 4096, board-psram: 4096, board: 1024}, note: "the most that one k32_net_send takes"}
+  pod_tls_session_bytes:      {value: 53248, note: "what the pod budget charges for each requested TLS session"}
   pod_sleep_max_ms:           {value: 86400000, note: "one esp32_delay_ms call"}
 
   node_saved_states:          {value: {sim: 128, board-psram: 32, board: 16}, note: "workloads with saved state on one node (-28 if exceeded)"}

@@ -13,6 +13,7 @@ blockers:
   grant_capability:    "grant capability {name}"
   grant_i2c:           "grant kube32.io/i2c-device"
   volume_claim:        "volume claim {claim} on node storage"
+  host_port:           "host port {port}"
   migration_never:     "annotation kube32.io/migration: Never"
   entry_point:         "entry point {export} runs on its own thread"
   open_file:           "open file {path} (descriptor {fd})"

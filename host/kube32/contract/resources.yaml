@@ -781,6 +781,11 @@ names:
   ann_constant_segments: kube32.io/constant-segments # of a Node that runs modules with one: its kubeletVersion
   constants_section: kube32.constants            # the custom section that marks a constant segment
   constants_runtime_prefix: python-v2-           # of the Module name of a Python runtime that has one
+  ann_sockets: kube32.io/sockets                 # of a Node that has the socket functions: its kubeletVersion
+  ann_connect: kube32.io/connect                 # a pod's destinations: HOST:PORT[/udp], separated by commas
+  ann_http_socket: kube32.io/http-socket         # the port at which a pod accepts its HTTP requests as connections
+  resource_sockets: kube32.io/sockets            # network sockets that a container has open at once, with its host ports
+  resource_tls_sessions: kube32.io/tls-sessions
   ann_python_repl: kube32.io/python-repl         # the input that kube32-cli repl last gave it
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget

@@ -998,6 +998,30 @@ class Signing:
     def invalid(self) -> str:
         """the image does not match its signature: it was modified or damaged after signing"""
 
+class Sockets:
+    def failed(self, *, target: object, error: object, cause: object) -> str:
+        """[kube32] the connection to {target} failed with error {error}: {cause}"""
+    def not_granted(self) -> str:
+        """it is not in the annotation kube32.io/connect; add it to connect: in devices.yaml"""
+    def reserved(self) -> str:
+        """sockets cannot reach the ports of Kube32, cluster IPs, broadcasts or multicast"""
+    def none_left(self, *, count: object) -> str:
+        """[kube32] all {count} sockets of the container are in use; raise sockets: in devices.yaml, or the resource kube32.io/sockets"""
+    def no_session(self) -> str:
+        """[kube32] the container has no free TLS session; it needs the resource kube32.io/tls-sessions"""
+    def undeclared(self, *, port: object) -> str:
+        """[kube32] the pod has not declared port {port}; add it to listen: in devices.yaml, or give it a hostPort"""
+    def port_in_use(self, *, port: object) -> str:
+        """host port {port} is in use on this node"""
+    def exhausted(self, *, count: object, resource: object, free: object) -> str:
+        """the container requests {count} of {resource}, but the node has {free} left"""
+    def not_accepted(self) -> str:
+        """the pod did not accept the connection in time"""
+    def no_response(self) -> str:
+        """the pod's socket sent no response in time"""
+    def bad_response(self) -> str:
+        """the pod's socket sent no valid HTTP response"""
+
 class Workloads:
     def base64_excess(self) -> str:
         """data follows the padding"""
@@ -1039,6 +1063,8 @@ class Blockers:
         """grant kube32.io/i2c-device"""
     def volume_claim(self, *, claim: object) -> str:
         """volume claim {claim} on node storage"""
+    def host_port(self, *, port: object) -> str:
+        """host port {port}"""
     def migration_never(self) -> str:
         """annotation kube32.io/migration: Never"""
     def entry_point(self, *, export: object) -> str:
@@ -2663,6 +2689,7 @@ class Texts:
     requests: Requests
     roles: Roles
     signing: Signing
+    sockets: Sockets
     workloads: Workloads
     blockers: Blockers
     refusals: Refusals

@@ -1,0 +1,52 @@
+"""What a Pod's spec says about its sockets."""
+
+from dataclasses import dataclass
+
+from kube32.contract import NAMES
+from kube32.formats.grants import grants_of
+from kube32.formats.needs import amounts
+from kube32.formats.objects import Obj, annotation
+
+LAST_PORT = 65535
+
+
+@dataclass(frozen=True, slots=True)
+class HostPort:
+    """A port of the node, whose peers the container accepts at `container_port`."""
+
+    port: int
+    container_port: int
+    is_udp: bool
+
+    def __str__(self) -> str:
+        return f"{self.port}/udp" if self.is_udp else str(self.port)
+
+
+def has_sockets(container: Obj) -> bool:
+    """Whether it has the capability SOCKETS."""
+    return "sockets" in grants_of(container)
+
+
+def requested(container: Obj, resource: str) -> int:
+    """How many sockets or TLS sessions it requests. A limit stands for a missing request."""
+    resources = container.get("resources") or {}
+    counts = amounts(resources.get("limits")) | amounts(resources.get("requests"))
+    return counts.get(resource, 0)
+
+
+def host_ports(container: Obj) -> list[HostPort]:
+    """A hostPort has an effect only with the capability SOCKETS."""
+    if not has_sockets(container):
+        return []
+    return [
+        HostPort(row["hostPort"], row["containerPort"], row.get("protocol") == "UDP")
+        for row in container.get("ports") or ()
+        if row.get("hostPort") and row.get("protocol") != "SCTP"
+    ]
+
+
+def http_port(pod: Obj) -> int:
+    """The port at which the pod accepts its HTTP requests as connections, or 0."""
+    value = annotation(pod, NAMES.ann_http_socket) or ""
+    is_number = value.isascii() and value.isdigit() and len(value) <= len(str(LAST_PORT))
+    return int(value) if is_number and int(value) <= LAST_PORT else 0
