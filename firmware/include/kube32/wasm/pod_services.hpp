@@ -58,6 +58,7 @@ struct ServiceCall {
 };
 
 struct DeviceCall;
+class PodSockets;
 
 // What a paused call waits for.
 struct Wish {
@@ -111,6 +112,8 @@ class PodServices {
     virtual int32_t publish(std::string_view topic, Bytes payload) = 0;
     virtual ChannelTable &channels() = 0;
     virtual FileTable &files() = 0;
+    // Null for a container without sockets.
+    virtual PodSockets *sockets() { return nullptr; }
     // The workload's saved state. 0, or an error of the ABI.
     virtual int32_t save_state(Bytes) { return abi::K32_ERR_NODEV; }
     virtual int32_t load_state(std::string &) { return abi::K32_ERR_NODEV; }

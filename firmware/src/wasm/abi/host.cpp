@@ -14,6 +14,7 @@ using Function = uint64_t (HostCall::*)();
 #define K32_CALL_events(name) &HostCall::name
 #define K32_CALL_files(name) &HostCall::name
 #define K32_CALL_blobs(name) &HostCall::name
+#define K32_CALL_sockets(name) &HostCall::name
 #define K32_CALL_devices(name) &HostCall::name
 #define K32_CALL_device(name) &HostCall::device
 #define K32_CALL_kernel(name) nullptr // no module gets a number for these

@@ -1,0 +1,129 @@
+// k32_net_*: the checks of their arguments. The node does the rest.
+#include "host_call.hpp"
+
+#include "kube32/wasm/sockets.hpp"
+
+namespace kube32::wasm {
+
+using namespace abi;
+
+namespace {
+
+bool is_host_character(char c) {
+    const bool is_alphanumeric = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    return is_alphanumeric || c == '.' || c == '_' || c == '-';
+}
+
+bool is_host_or_empty(std::string_view name) {
+    return name.size() <= net_host_bytes && std::all_of(name.begin(), name.end(), is_host_character);
+}
+
+std::optional<SocketPort> socket_port(uint32_t number, uint32_t flags) {
+    const bool has_unknown_flags = (flags & ~uint32_t(K32_NET_UDP)) != 0;
+    if (number == 0 || number > UINT16_MAX || has_unknown_flags) {
+        return std::nullopt;
+    }
+    return SocketPort{uint16_t(number), flags != 0};
+}
+
+} // namespace
+
+PodSockets *HostCall::sockets() {
+    return denied() ? nullptr : services().sockets();
+}
+
+uint64_t HostCall::k32_net_connect() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[1], a[2])) {
+        return result(K32_ERR_FAULT);
+    }
+    const std::string_view name = text(a[1], a[2]);
+    const bool is_host = !name.empty() && is_host_or_empty(name);
+    const std::optional<SocketPort> port = socket_port(a[3], a[4]);
+    if (a[0] == 0 || !port || !is_host) {
+        return result(K32_ERR_INVAL);
+    }
+    return result(table->connect(a[0], name, *port));
+}
+
+uint64_t HostCall::k32_net_accept() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[3], a[4])) {
+        return result(K32_ERR_FAULT);
+    }
+    const uint32_t peer_bytes = a[4] == 0 ? 0 : K32_NET_PEER_BYTES;
+    const std::optional<SocketPort> port = socket_port(a[1], a[2]);
+    if (a[0] == 0 || !port || a[4] < peer_bytes) {
+        return result(K32_ERR_INVAL);
+    }
+    return result(table->accept(a[0], *port, room(a[3], peer_bytes)));
+}
+
+uint64_t HostCall::k32_net_send() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[1], a[2])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(table->send(a[0], bytes(a[1], a[2])));
+}
+
+uint64_t HostCall::k32_net_recv() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[1], a[2])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(table->receive(a[0], room(a[1], a[2])));
+}
+
+uint64_t HostCall::k32_net_status() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (a[0] != 0) {
+        return result(table->status(a[0]));
+    }
+    const uint32_t flags = a[1] & K32_NET_UDP;
+    const std::optional<SocketPort> port = socket_port(a[1] - flags, flags);
+    return result(port ? table->port_status(*port) : int32_t(K32_ERR_PERM));
+}
+
+uint64_t HostCall::k32_net_tls() {
+    PodSockets *table = sockets();
+    if (table == nullptr) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[1], a[2]) || !memory.holds(a[3], a[4])) {
+        return result(K32_ERR_FAULT);
+    }
+    const std::string_view name = text(a[1], a[2]);
+    const bool verifies = a[5] == K32_NET_VERIFY;
+    const bool has_unknown_flags = a[5] != 0 && !verifies;
+    const bool lacks_name = verifies && name.empty();
+    if (has_unknown_flags || lacks_name || !is_host_or_empty(name)) {
+        return result(K32_ERR_INVAL);
+    }
+    if (a[4] > net_roots_bytes) {
+        return result(K32_ERR_TOOBIG);
+    }
+    return result(table->start_tls(a[0], name, bytes(a[3], a[4]), verifies));
+}
+
+uint64_t HostCall::k32_net_close() {
+    PodSockets *table = sockets();
+    return result(table == nullptr ? int32_t(K32_ERR_PERM) : table->close(a[0]));
+}
+
+} // namespace kube32::wasm
