@@ -85,6 +85,9 @@ class Cluster:
     # Called with the namespace, the Device's name and the payload of each event on a Device's topic.
     device_event: Callable[[str, str, bytes], None] = lambda *_: None
     mqtt: MqttBridge | None = None
+    # Where the API is served, which no socket of a pod may reach.
+    _api_hosts: set[str] = field(default_factory=set, init=False)
+    _api_ports: set[int] = field(default_factory=set, init=False)
     _subscribers: Subscribers = field(init=False)
 
     def __post_init__(self) -> None:

@@ -567,6 +567,8 @@ scheduling:
   storage:           "{count} node(s) had no node storage"
   legacy_abi:        "{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"
   stored_program:    "{count} node(s) needed an update to run this Python program"
+  no_sockets:        "{count} node(s) needed an update to run a pod with sockets"
+  host_ports:        "{count} node(s) didn't have free ports for the requested pod ports"
   hardware:          "{count} node(s) could not allocate the hardware ({cause})"
   cannot_restore:    "{count} node(s) could not restore the pod ({cause})"
   volume_node:       "{count} node(s) had volume node affinity conflict"
@@ -583,6 +585,8 @@ scheduling:
 node_refusals:
   legacy_abi:        "a board cannot run a module built for the legacy pod ABI"
   stored_program:    "it needs an update to run this Python program"
+  no_sockets:        "it needs an update to run a pod with sockets"
+  host_ports:        "another pod there has the same host port"
   hardware:          "{cause}"
   cannot_restore:    "{cause}"
   not_ready:         "not Ready"

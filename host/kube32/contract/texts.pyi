@@ -1021,6 +1021,18 @@ class Sockets:
         """the pod's socket sent no response in time"""
     def bad_response(self) -> str:
         """the pod's socket sent no valid HTTP response"""
+    def not_own_pod(self) -> str:
+        """the pod is not on this node, or lacks the capability SOCKETS"""
+    def no_grant(self) -> str:
+        """no container has the capability SOCKETS"""
+    def bad_entry(self, *, entry: object) -> str:
+        """annotation kube32.io/connect: \"{entry}\" grants nothing; write HOST:PORT or HOST:PORT/udp"""
+    def bad_port(self) -> str:
+        """it is not a port from 1 to 65535"""
+    def no_sctp(self) -> str:
+        """host ports are TCP or UDP"""
+    def too_few(self, *, name: object) -> str:
+        """container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"""
 
 class Workloads:
     def base64_excess(self) -> str:
@@ -1939,6 +1951,10 @@ class Scheduling:
         """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
     def stored_program(self, *, count: object) -> str:
         """{count} node(s) needed an update to run this Python program"""
+    def no_sockets(self, *, count: object) -> str:
+        """{count} node(s) needed an update to run a pod with sockets"""
+    def host_ports(self, *, count: object) -> str:
+        """{count} node(s) didn't have free ports for the requested pod ports"""
     def hardware(self, *, count: object, cause: object) -> str:
         """{count} node(s) could not allocate the hardware ({cause})"""
     def cannot_restore(self, *, count: object, cause: object) -> str:
@@ -1967,6 +1983,10 @@ class NodeRefusals:
         """a board cannot run a module built for the legacy pod ABI"""
     def stored_program(self) -> str:
         """it needs an update to run this Python program"""
+    def no_sockets(self) -> str:
+        """it needs an update to run a pod with sockets"""
+    def host_ports(self) -> str:
+        """another pod there has the same host port"""
     def hardware(self, *, cause: object) -> str:
         """{cause}"""
     def cannot_restore(self, *, cause: object) -> str:

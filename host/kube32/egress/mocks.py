@@ -7,6 +7,7 @@ from urllib.parse import urlsplit
 
 from kube32.contract import ABI
 from kube32.formats import _mock_log
+from kube32.formats.objects import Obj
 from kube32.formats.service_call import ServiceCall
 
 
@@ -24,3 +25,9 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
         return None
     status, body = _mock_log.respond(Path(file), call)
     return status, body[: call.capacity + 1]
+
+
+def _mocked_peer(target: str) -> Obj:
+    """The verdict on a socket's destination, or nothing if it is a real host."""
+    file = os.environ.get("KUBE32_MOCKS")
+    return _mock_log.review_peer(Path(file), target) if file else {}

@@ -17,6 +17,7 @@ class Destination:
     port: int
     pod: Obj | None = None
     namespace_labels: Mapping[str, str] = field(default_factory=dict)
+    protocol: str = "TCP"
 
 
 def network_of(cidr: str) -> IPv4Network | IPv6Network | None:
@@ -73,7 +74,7 @@ def _is_peer(peer: Obj, namespace: str, to: Destination) -> bool:
 
 
 def _is_port(rule: Obj, to: Destination) -> bool:
-    if rule.get("protocol", "TCP") != "TCP":
+    if rule.get("protocol", "TCP") != to.protocol:
         return False
     if rule.get("port") is None:
         return True

@@ -9,12 +9,15 @@ from urllib.parse import urlsplit
 
 import orjson
 
+from kube32.contract import ABI
 from kube32.formats.service_call import ServiceCall
 from kube32.system.files import read_shared
 
 _SUFFIX = ".calls"
 _UNMOCKED_SUFFIX = ".unmocked"
 _FORBIDDEN_SUFFIX = ".only"
+_PEERS_SUFFIX = ".peers"
+PEER_HOST = "127.0.0.1"
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +48,26 @@ def admit(mocks_file: Path, host: str) -> HTTPStatus:
     """OK if a host has a mock. Otherwise it records the host, and is FORBIDDEN, or NOT_FOUND for a real call."""
     if any(urlsplit(mock["url"]).hostname == host for mock in _mocks_in(mocks_file)):
         return HTTPStatus.OK
+    return _admit_real(mocks_file, host)
+
+
+def add_peer(mocks_file: Path, target: str, port: int) -> None:
+    """Sends the sockets for `target`, which is HOST:PORT[/udp], to a port of PEER_HOST."""
+    with mocks_file.with_suffix(_PEERS_SUFFIX).open("ab", buffering=0) as file:
+        file.write(orjson.dumps([target, port]) + b"\n")
+
+
+def review_peer(mocks_file: Path, target: str) -> dict[str, Any]:
+    """The egress review's verdict on a socket, or nothing if it may go to the real host, which is then recorded."""
+    ports = dict(orjson.loads(row) for row in _rows(mocks_file.with_suffix(_PEERS_SUFFIX)))
+    if target in ports:
+        return {"address": PEER_HOST, "port": ports[target], "node": False, "mock": True}
+    if _admit_real(mocks_file, target) == HTTPStatus.FORBIDDEN:
+        return {"error": ABI.errors["K32_ERR_PERM"], "cause": "the test has no peer for this address"}
+    return {}
+
+
+def _admit_real(mocks_file: Path, host: str) -> HTTPStatus:
     with mocks_file.with_suffix(_UNMOCKED_SUFFIX).open("ab", buffering=0) as file:
         file.write(host.encode() + b"\n")  # the rest of a real call may hold credentials
     is_forbidden = mocks_file.with_suffix(_FORBIDDEN_SUFFIX).exists()

@@ -242,6 +242,8 @@ async def _serve(
         if error.errno == errno.EADDRINUSE:
             raise StartError(f"{where} is in use; choose another with --listen HOST:PORT") from None
         raise StartError(f"--listen {where}: {error.strerror or error}") from None
+    cluster._api_hosts.update(advertise)
+    cluster._api_ports.add(listener.bound_port)
     if options.plain is not None:
         await _open_plain_door(options.plain, server, stack)
     address = _address(advertise)
@@ -265,6 +267,7 @@ async def _open_plain_door(place: tuple[str, int], server: ApiServer, stack: Asy
     stack.push_async_callback(listener.stop)
     shown = f"[{host}]" if ":" in host else host
     cluster.plain = f"{shown}:{listener.bound_port}"
+    cluster._api_ports.add(listener.bound_port)
     cluster.kubelets.proof_of = cluster.credentials.proof_of
     print(f"kube32-sim: {text.answers.plain_open(address=cluster.plain)}", flush=True)
 

@@ -128,6 +128,7 @@ def _field(name: str, row: str | dict[str, Any], known: dict[str, Any]) -> Field
     data: dict[str, Any] = {"type": row} if isinstance(row, str) else row
     parsed, required = _type(data["type"], known)
     key, idle = data.get("merge", ""), data.get("idle", "")
+    condition = f" without {data['idle_without']}" if "idle_without" in data else ""
     return Field(
         name,
         parsed,
@@ -138,7 +139,7 @@ def _field(name: str, row: str | dict[str, Any], known: dict[str, Any]) -> Field
         retain_keys=data.get("retain", False),
         atomic=data.get("atomic", False),
         enum=tuple(data.get("enum", ())),
-        doc=f"{data.get('doc', '')} This field has no effect: {idle}.".lstrip()
+        doc=f"{data.get('doc', '')} This field has no effect{condition}: {idle}.".lstrip()
         if idle
         else data.get("doc", ""),
         idle=idle,

@@ -1,7 +1,8 @@
 """Handles POST /apis/kube32.io/v1/egress?pod=NAMESPACE/NAME, by which a node acts for one of its pods.
 
 With `port` and `address` or `service` it tells what NetworkPolicy allows. With `timeout` and `limit` it sends the
-HTTP request in the body to a host outside the cluster, for a board.
+HTTP request in the body to a host outside the cluster, for a board. With `host`, `port` and `protocol` it reviews
+the destination of a socket, and with `roots` it gives the certificates that a socket's TLS trusts.
 """
 
 import asyncio
@@ -13,8 +14,10 @@ from kube32.api.http import Request, Response
 from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.status import bad_request, dump, forbidden_because, method_not_allowed
+from kube32.api.subresources import _socket_review
 from kube32.contract import ABI, NAMES, resource_of, text
 from kube32.egress.policy import Destination, allows, port_number
+from kube32.formats import _destinations
 from kube32.formats.devices import _service_spec
 from kube32.formats.grants import grants_of
 from kube32.formats.label_selectors import selects
@@ -88,7 +91,9 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     """Raises ApiFailure 400 for a malformed request, 403 unless the pod's own node asks."""
     if info.verb != "create":
         raise method_not_allowed()
-    caller = _caller(cluster, request)
+    if request.q("host") or request.q("roots"):
+        return await _for_socket(cluster, request)
+    caller = _caller(cluster, request, "call", text.egress.not_own_pod())
     if service := request.q("service"):
         return Response(200, dump(caller.review_service(service, _number(request, "port", _LAST_PORT))))
     if address := request.q("address"):
@@ -110,13 +115,25 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     )
 
 
-def _caller(cluster: Cluster, request: Request) -> _Caller:
+async def _for_socket(cluster: Cluster, request: Request) -> Response:
+    caller = _caller(cluster, request, "sockets", text.sockets.not_own_pod())
+    if request.q("roots"):
+        return Response(200, cluster.dialer._roots.encode(), {}, "text/plain")
+    protocol = request.q("protocol")
+    suffix = "/udp" if protocol == "UDP" else ""
+    target = _destinations.parse(f"{request.q('host')}:{_number(request, 'port', _LAST_PORT)}{suffix}")
+    if target is None or target.has_wildcard or protocol not in ("TCP", "UDP"):
+        raise bad_request(text.egress.malformed())
+    return Response(200, dump(await _socket_review.review(cluster, caller.pod, target)))
+
+
+def _caller(cluster: Cluster, request: Request, grant: str, refusal: str) -> _Caller:
     namespace, _, name = request.q("pod").partition("/")
     pod = _get(cluster, "Pod", namespace, name)
     spec, node = spec_of(pod), request.user and node_of(request.user)
     containers = (*(spec.get("initContainers") or ()), *(spec.get("containers") or ()))
-    if not node or spec.get("nodeName") != node or not any("call" in grants_of(c) for c in containers):
-        raise forbidden_because(resource_of("Pod"), name, text.egress.not_own_pod())
+    if not node or spec.get("nodeName") != node or not any(grant in grants_of(c) for c in containers):
+        raise forbidden_because(resource_of("Pod"), name, refusal)
     return _Caller(cluster, request.q("pod"), pod)
 
 

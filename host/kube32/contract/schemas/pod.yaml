@@ -221,7 +221,8 @@ types:
     fields:
       containerPort: {type: "int32!", doc: Number of the port.}
       hostIP: {type: string, idle: "use a Service of type NodePort"}
-      hostPort: {type: int32, idle: "use a Service of type NodePort"}
+      hostPort: {type: int32, idle_without: the capability SOCKETS, doc: "Port of the node, whose peers the container accepts at containerPort.",
+                 idle: "use a Service of type NodePort"}
       name: {type: string, doc: "Name of the port, for Services and probes."}
       protocol: {type: string, enum: [TCP, UDP, SCTP], doc: "TCP, UDP or SCTP."}
   ContainerResizePolicy:
