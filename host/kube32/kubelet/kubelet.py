@@ -19,6 +19,8 @@ from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
 from kube32.formats.footprint import pool_overhead
 from kube32.formats.objects import Obj, key_of, spec_of, uid_of, version_of
+from kube32.kubelet._sockets.outgoing import Gateway
+from kube32.kubelet._sockets.pool import SocketPool
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints.capacity import CapacityEndpoint
 from kube32.kubelet.endpoints.checkpoint import CheckpointEndpoint
@@ -67,7 +69,7 @@ class Kubelet:
     what pods ask Services, `service_links` returns the variables that name the Services of a namespace, `called_from`
     takes the address that the API server calls from. `count_held` tells how many requests of the listeners wait for
     pods, and have waited. `has_local_events` tells whether the control plane leaves it to the node to deliver its own
-    pods' events to each other.
+    pods' events to each other. `_gateway` approves the destinations of their sockets.
     """
 
     def __init__(
@@ -93,6 +95,7 @@ class Kubelet:
         self.service_links: Callable[[str], dict[str, str]] = lambda _namespace: {}
         self.count_held: Callable[[], tuple[int, int]] = lambda: (0, 0)
         self.has_local_events: Callable[[], bool] = lambda: False
+        self._gateway: Gateway | None = None
         self._client = client
         self._engine = engine
         self._limits = limits
@@ -259,6 +262,9 @@ class Kubelet:
             receivers=self.registry.receivers,
             topics_changed=self.registry.count_receivers,
             call_service=self.call_service,
+            sockets=SocketPool(self._gateway, self._host, self._heap, self._limits)
+            if self._gateway
+            else None,
             service_links=self.service_links,
             storage=self._storage,
             hardware=self._options.hardware,

@@ -9,6 +9,7 @@ from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.kubelet import Kubelet, NodeOptions
+from kube32.proxy._socket_gateway import SocketGateway
 from kube32.proxy.calls import ServiceCalls, service_links
 from kube32.proxy.egress import Egress
 from kube32.proxy.listeners import Listeners
@@ -89,7 +90,9 @@ def make_listeners(
     kubelet.take_routes = listeners.replace
     kubelet.has_local_events = lambda: listeners.table.local_events
     kubelet.count_held = lambda: (room.waiting, room.total)
-    egress = Egress(transport, Dialer(options.egress_allow, options.egress_roots))
+    dialer = Dialer(options.egress_allow, options.egress_roots)
+    egress = Egress(transport, dialer)
+    kubelet._gateway = SocketGateway(egress, dialer)
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)
     kubelet.service_links = lambda namespace: service_links(listeners.table, namespace)
     return listeners

@@ -12,6 +12,7 @@ from kube32.contract import ABI, CONSTANTS, text
 from kube32.formats.service_call import ServiceCall
 from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import Board, Claim
+from kube32.wasm._sockets import Sockets
 from kube32.wasm._usage import UsageObserver
 from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
@@ -209,3 +210,4 @@ class HostServices:
     load_state: Callable[[], bytes | int] = lambda: ABI.errors["K32_ERR_NODEV"]
     edges: EdgeQueue = field(default_factory=EdgeQueue)
     usage: UsageObserver | None = None
+    sockets: Sockets | None = None

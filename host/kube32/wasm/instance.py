@@ -189,7 +189,8 @@ class Instance:
     @property
     def heap_bytes(self) -> int:
         """What it takes of its node's memory for pods, without the module."""
-        return self._share.size
+        sockets = self.services.sockets
+        return self._share.size + (sockets.charged_bytes if sockets else 0)
 
     def has(self, export: str) -> bool:
         """Whether the module has an export of the pod ABI."""
@@ -291,9 +292,11 @@ class Instance:
         self._state.apply(snapshot, self.services)
 
     def close(self) -> None:
-        """Frees everything, open files and channels too. Nothing may be called afterwards."""
+        """Frees everything, open files, channels and sockets too. Nothing may be called afterwards."""
         self.services.files.close_all()
         self.services.channels.detach()
+        if self.services.sockets:
+            self.services.sockets.release()
         self._exports.clear()
         del self._abi, self._wasi
         self._memory.close()

@@ -20,6 +20,9 @@ pod's clock stands still, ticks rest, events are held (8 at most), and requests 
 those that wait. So the loop may read the instance's memory meanwhile. When the last holder thaws it, held events go
 first and the clock goes on. An entry point is never between two calls, so its pod does not freeze.
 
+**A web server on a socket** answers a request over several ticks. A freeze or a stop therefore refuses new requests
+at once, but lets the calls go on until the accepted ones are answered. The fence does not wait.
+
 **The fence.** `may_call`, if there is one, is asked before each call. Where it says no, the node may have been declared
 lost and the pod may run elsewhere: the thread freezes the pod instead, until the kubelet has looked and thaws it.
 """
@@ -36,6 +39,7 @@ from typing import Any
 from kube32.contract import Limits, text
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.k32s import HeldEvent, Snapshot
+from kube32.kubelet.calls._socket_requests import SocketRequests
 from kube32.kubelet.calls.calls import Exit, Exits, NotDelivered, RunSettings
 from kube32.kubelet.calls.doorbell import Doorbell
 from kube32.kubelet.calls.queues import Backlog, Waiting
@@ -97,6 +101,10 @@ class PodThread:
         self._begun = False
         self._ended = False
         self._stopping = False
+        self._is_grace_over = False
+        self._has_socket_news = False
+        # Set before `start` if the requests go to a socket.
+        self._socket_requests: SocketRequests | None = None
         self._time = ThreadTime()
         self._jobs = {"request": self._run_request, "event": self._run_event, "tick": self._run_tick}
         self._thread = threading.Thread(target=self._main, name=settings.name, daemon=True)
@@ -120,7 +128,9 @@ class PodThread:
 
     @property
     def running_call(self) -> str | None:
-        """The name of the call that runs. Any thread."""
+        """The name of the call that runs, or of the one that took an unanswered request. Any thread."""
+        if self._owes_response():
+            return "k32_net_accept"
         running = self._running
         return None if running is None else self.instance.name_of(running)
 
@@ -143,6 +153,15 @@ class PodThread:
     def starting(self) -> bool:
         """Whether a restored pod has not been let serve yet."""
         return self.settings.restored and (not self._begun or _START in self._holders)
+
+    @property
+    def _takes_requests(self) -> bool:
+        return self.instance.takes.requests or self._socket_requests is not None
+
+    def _tick_early(self) -> None:
+        with self._lock:
+            self._has_socket_news = True
+            self._bell.ring()
 
     def start(self) -> None:
         """Lets the pod begin, on its own thread."""
@@ -168,18 +187,20 @@ class PodThread:
         done: asyncio.Future[HttpCall] = self._loop.create_future()
         with self._lock:
             self._refuse_request()
-            self._backlog.add_request(Waiting(call, done, on_over))
+            add = self._socket_requests.add if self._socket_requests else self._backlog.add_request
+            add(Waiting(call, done, on_over))
             self._bell.ring()
         return done
 
     def _refuse_request(self) -> None:
-        if self._frozen is not None and not self._ended:
+        is_freezing = self._socket_requests is not None and bool(self._holders)
+        if (self._frozen is not None or is_freezing) and not self._ended:
             raise NotDelivered("frozen")
         if not self._begun or self._ended or self._stopping:
             raise NotDelivered("not_running")
-        if not self.instance.takes.requests:
+        if not self._takes_requests:
             raise NotDelivered("no_handler", HTTPStatus.NOT_FOUND)
-        if self._backlog.full:
+        if self._socket_requests.is_full if self._socket_requests else self._backlog.full:
             raise NotDelivered("busy")
 
     def deliver(self, event: HeldEvent) -> bool:
@@ -201,7 +222,9 @@ class PodThread:
             if self._ended or self._stopping or not self._begun:
                 raise NotRunning
             self._holders.add(holder)
-            if self._running is None and self._frozen is None:
+            if self._socket_requests:
+                self._socket_requests.refuse_waiting("frozen")
+            if self._running is None and self._should_freeze():
                 self._enter_freeze()
             if self._frozen is not None:
                 waiter.set_result(True)
@@ -255,6 +278,14 @@ class PodThread:
         with self._lock:
             return self._backlog.events.late() if self._frozen is not None or self._ended else []
 
+    def _owes_response(self) -> bool:
+        """Whether calls go on despite a freeze or a stop, for a request that the pod's socket has accepted."""
+        may_go_on = self._frozen is None and not self.fenced and not self._is_grace_over
+        return may_go_on and self._socket_requests is not None and self._socket_requests.is_serving
+
+    def _should_freeze(self) -> bool:
+        return bool(self._holders) and self._frozen is None and not self._owes_response()
+
     def _enter_freeze(self) -> None:
         self._clock.freeze()
         self._frozen = self.instance.services.unix_ms()
@@ -277,14 +308,17 @@ class PodThread:
     # --- stopping ---
 
     def stop(self) -> None:
-        """No further call begins, and waiting requests are refused. The thread ends when the current call returns."""
+        """Refuses waiting requests. The thread ends after the current call, or its socket's last response."""
         with self._lock:
             self._stopping = True
             self._reject_waiting("not_delivered")
             self._bell.ring()
 
     def interrupt(self) -> None:
-        """Ends the call that runs now. Any thread."""
+        """Ends the call that runs now. After `stop`, no other follows. Any thread."""
+        with self._lock:
+            self._is_grace_over = self._stopping
+            self._bell.ring()
         if self._running is not None:
             self.instance.interrupt()
 
@@ -371,22 +405,22 @@ class PodThread:
     def _allowed(self) -> bool:
         if self.may_call is not None and not self.may_call():
             self._holders.add(FENCE)
-        return not self._holders
+        return not self._holders or self._owes_response()
 
     def _next(self) -> Callable[[], None] | None:
         """The next call to make, with `_running` set for it; None if the thread is to end."""
         with self._lock:
             while True:
                 self._tell()
-                if self._stopping:
+                if self._stopping and not self._owes_response():
                     return None
-                if self._frozen is None and self._holders:
+                if self._should_freeze():
                     self._enter_freeze()
                 if self._frozen is not None:
                     self._bell.wait()
                     continue
                 now = time.monotonic()
-                if self._edges.take_news():
+                if self._edges.take_news() or self._has_socket_news:
                     self._backlog.ticks.start(now, at_once=True)
                 call = self._backlog.pick(now)
                 if call is None:
@@ -403,6 +437,7 @@ class PodThread:
         self._call_ends()
 
     def _run_tick(self) -> None:
+        self._has_socket_news = False
         again_ms = self.instance.tick()
         self._call_ends()
         with self._lock:
@@ -434,10 +469,12 @@ class PodThread:
         self._time.note()
         with self._lock:
             self._running = None
-            if self._holders and self._frozen is None and not self._stopping:
+            if self._should_freeze() and not self._stopping:
                 self._enter_freeze()
 
     def _reject_waiting(self, why: str) -> None:
+        if self._socket_requests:
+            self._post(self._socket_requests.refuse_waiting, why)
         for request in self._backlog.pop_requests():
             self._answer(request, NotDelivered(why))
 

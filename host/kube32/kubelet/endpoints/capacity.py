@@ -51,6 +51,8 @@ class CapacityEndpoint:
         if self._has_hardware:
             found |= {"pwmOutputs": HARDWARE_LIMITS.pwm_outputs, "pwmTimers": HARDWARE_LIMITS.pwm_timers}
         if overhead := pool_overhead(self._limits):
+            found["socketBytes"] = self._limits.pod_socket_bytes
+            found["tlsSessionBytes"] = self._limits.pod_tls_session_bytes
             return json_answer({**found, "podOverheadBytes": overhead})
         return json_answer({**found, "modules": self._heap.modules})
 

@@ -18,6 +18,7 @@ from kube32.formats.objects import Obj, annotation, condition, metadata_of, stat
 from kube32.formats.times import now_rfc3339
 from kube32.hardware.board import Board
 from kube32.hardware.discovery import Discovery
+from kube32.kubelet._sockets.pool import offered
 from kube32.kubelet.node.info import node_info
 
 _LOG = logging.getLogger(__name__)
@@ -52,8 +53,9 @@ class NodeOptions:
         }
 
     def allocatable(self, limits: Limits) -> dict[str, str]:
-        """The capacity without the overhead of one pod, as the Node reports it."""
-        return replace(self, memory_bytes=allocatable_bytes(self.memory_bytes, limits)).capacity()
+        """The capacity as the Node reports it: with its sockets, and without the overhead of one pod."""
+        sockets = {resource: str(count) for resource, count in offered(limits).items()}
+        return replace(self, memory_bytes=allocatable_bytes(self.memory_bytes, limits)).capacity() | sockets
 
 
 class NodeStatus:
@@ -244,6 +246,7 @@ class NodeStatus:
             found[NAMES.ann_capabilities] = ",".join(self._options.capabilities)
         found[NAMES.ann_stored_programs] = f"v{__version__}"
         found[NAMES.ann_constant_segments] = f"v{__version__}"
+        found[NAMES.ann_sockets] = f"v{__version__}"
         found[NAMES.ann_storage] = "true" if self._options.storage is not None else "false"
         return found
 

@@ -13,6 +13,7 @@ from kube32.formats.k32s import HeldEvent
 from kube32.formats.luggage import Config
 from kube32.formats.objects import Obj, annotation, spec_of
 from kube32.formats.policies import saved_every_s
+from kube32.kubelet._sockets.table import SocketTable
 from kube32.kubelet.calls.calls import Exit, Exits
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.calls.pod_thread import PodThread
@@ -422,7 +423,10 @@ class Container:
             on_exit=lambda exit_: None if ended.done() else ended.set_result(exit_),
             may_call=self._context.may_call,
         )
-        self.takes_requests = prepared.instance.takes.requests
+        if isinstance(sockets := prepared.services.sockets, SocketTable):
+            sockets.on_ready = thread._tick_early
+            thread._socket_requests = sockets.requests
+        self.takes_requests = thread._takes_requests
         self.previous_log, self.log = self.log or self.previous_log, prepared.log
         self.log.container_id = id_of_run(self._context.uid, self.name, count)
         saved = prepared.saved_log

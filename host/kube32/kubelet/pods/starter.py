@@ -85,11 +85,15 @@ class Starter:
         try:
             if source_of_state is None:
                 surroundings = await self._surround_fresh(module, services)
+            if node.sockets and "sockets" in services.grants:
+                services.sockets = node.sockets.open(pod, container, log.write)
             instance = await node.threads.run(
                 self._instantiate, module, services, source_of_state is not None
             )
         except BaseException:
             services.channels.detach()
+            if services.sockets:
+                services.sockets.release()
             raise
         try:
             if source_of_state is not None:

@@ -9,6 +9,7 @@ from kube32.client.events import EventRecorder
 from kube32.contract import Limits
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.hardware.board import Board
+from kube32.kubelet._sockets.pool import SocketPool
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.downward import NodeFacts
 from kube32.kubelet.inputs.images import Images
@@ -54,3 +55,4 @@ class NodeServices:
     saved_states: SavedStates | None = None
     deliver_locally: DeliverLocally | None = None
     has_free_slot: Callable[[], bool] = lambda: True
+    sockets: SocketPool | None = None

@@ -11,6 +11,7 @@ from kube32.contract import ABI, Limits, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import HeldEvent
 from kube32.formats.wasm_module import ModuleInfo
+from kube32.wasm.abi._sockets import SocketFunctions
 from kube32.wasm.abi.assets import Assets
 from kube32.wasm.abi.blobs import BlobFunctions
 from kube32.wasm.abi.calls import CallFunctions
@@ -91,6 +92,7 @@ class PodAbi:
             **FileFunctions(services.files, memory).functions(),
             **CallFunctions(services, memory, firewall, waits, self._response.chain).functions(),
             **BlobFunctions(services, memory).functions(),
+            **SocketFunctions(services, memory, limits, firewall).functions(),
             **device_functions(services, memory, firewall, waits),
         }
 

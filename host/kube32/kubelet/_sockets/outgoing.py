@@ -1,0 +1,171 @@
+"""Opens a container's outgoing sockets: the control plane's review, the connection, and the TLS handshake."""
+
+import asyncio
+import ssl
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from functools import partial
+from typing import Protocol
+
+from kube32.contract import ABI, text
+from kube32.formats.objects import Obj
+from kube32.kubelet._sockets.datagrams import Exchange
+from kube32.kubelet._sockets.stream import Stream
+
+_ERRORS, _MOST = ABI.errors, ABI.limits
+
+
+class Gateway(Protocol):
+    """What decides where a node's pods may connect, and whom they trust."""
+
+    async def review_socket(self, pod: str, host: str, port: int, protocol: str) -> Obj | None:
+        """The verdict: `address` and `port`, or `error` and `cause`. None if the control plane is unreachable."""
+
+    def trusted(self) -> ssl.SSLContext:
+        """A context that verifies against the node's roots. It may read files."""
+
+
+@dataclass(frozen=True, slots=True)
+class Target:
+    host: str
+    port: int
+    is_udp: bool
+
+    def __str__(self) -> str:
+        return f"{self.host}:{self.port}{'/udp' if self.is_udp else ''}"
+
+
+@dataclass(frozen=True, slots=True)
+class TlsRequest:
+    """The arguments of k32_net_tls."""
+
+    name: str
+    roots: bytes
+    verifies: bool
+
+
+class _Failed(Exception):
+    def __init__(self, error: int, cause: str) -> None:
+        super().__init__(cause)
+        self.error = error
+
+
+class Reviews:
+    """Asks for one verdict at a time, and remembers the last approvals for when the control plane is unreachable."""
+
+    def __init__(self, gateway: Gateway, pod: str) -> None:
+        self.gateway = gateway
+        self._pod = pod
+        self._turn = asyncio.Lock()
+        self._next_s = 0.0
+        self._approved: dict[Target, Obj] = {}
+
+    async def approve(self, target: Target) -> Obj:
+        fresh = await self._ask(target)
+        remembered = self._approved.pop(target, None)
+        verdict = fresh or remembered
+        if verdict is None:
+            raise _Failed(_ERRORS["K32_ERR_HOSTUNREACH"], text.egress.unreachable())
+        if "error" in verdict:
+            raise _Failed(verdict["error"], verdict["cause"])
+        self._approved[target] = verdict
+        if len(self._approved) > _MOST["net_destinations"]:
+            del self._approved[next(iter(self._approved))]
+        return verdict
+
+    async def _ask(self, target: Target) -> Obj | None:
+        loop = asyncio.get_running_loop()
+        protocol = "UDP" if target.is_udp else "TCP"
+        async with self._turn:
+            await asyncio.sleep(self._next_s - loop.time())
+            self._next_s = loop.time() + _MOST["net_review_gap_ms"] / 1000
+            try:
+                async with asyncio.timeout(_MOST["net_review_ms"] / 1000):
+                    return await self.gateway.review_socket(self._pod, target.host, target.port, protocol)
+            except TimeoutError:
+                return None
+
+
+class Outgoing:
+    """Opens one socket in the background. A failure becomes the socket's error, and a line for `log`."""
+
+    def __init__(
+        self, connection: Stream | Exchange, target: Target, reviews: Reviews, log: Callable[[str], None]
+    ) -> None:
+        self.has_tls = False
+        self._connection = connection
+        self._target = target
+        self._reviews = reviews
+        self._log = log
+        self._is_mock = False
+        self._steps: list[Callable[[], Awaitable[None]]] = [self._connect]
+        self._task = asyncio.create_task(self._open())
+
+    def start_tls(self, stream: Stream, request: TlsRequest) -> None:
+        """The handshake follows the connection, if that is still being made."""
+        self.has_tls = True
+        stream.is_open = False
+        stream.refresh()
+        self._steps.append(partial(self._secure, stream, request))
+        if self._task.done():
+            self._task = asyncio.create_task(self._open())
+
+    def cancel(self) -> None:
+        self._task.cancel()
+
+    async def _open(self) -> None:
+        try:
+            while self._steps:
+                step = self._steps.pop(0)
+                async with asyncio.timeout(_MOST["net_connect_ms"] / 1000):
+                    await step()
+        except TimeoutError:
+            self._fail(_ERRORS["K32_ERR_TIMEOUT"], text.egress.timeout())
+        except _Failed as failed:
+            self._fail(failed.error, str(failed))
+        else:
+            if isinstance(self._connection, Stream):
+                self._connection.is_open = True
+            self._connection.refresh()
+
+    def _fail(self, error: int, cause: str) -> None:
+        self._log(text.sockets.failed(target=self._target, error=error, cause=cause))
+        self._connection.fail(error)
+
+    async def _connect(self) -> None:
+        verdict = await self._reviews.approve(self._target)
+        self._is_mock = bool(verdict.get("mock"))
+        try:
+            await self._connection.connect((verdict["address"], verdict["port"]))
+        except ConnectionRefusedError:
+            raise _Failed(_ERRORS["K32_ERR_CONNREFUSED"], text.egress.refused()) from None
+        except OSError:
+            raise _Failed(_ERRORS["K32_ERR_HOSTUNREACH"], text.egress.unreachable()) from None
+
+    async def _secure(self, stream: Stream, request: TlsRequest) -> None:
+        if self._is_mock:
+            return
+        untrusted = _Failed(_ERRORS["K32_ERR_CERT"], text.egress.untrusted())
+        try:
+            context = await asyncio.to_thread(self._context, request)
+        except (OSError, ValueError):
+            raise untrusted from None
+        try:
+            await stream.secure(context, request.name)
+        except ssl.SSLCertVerificationError:
+            raise untrusted from None
+        except (OSError, ValueError):
+            raise _Failed(_ERRORS["K32_ERR_TLS"], text.egress.no_tls()) from None
+
+    def _context(self, request: TlsRequest) -> ssl.SSLContext:
+        if request.verifies and not request.roots:
+            return self._reviews.gateway.trusted()
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        if not request.verifies:
+            context.check_hostname = False
+            context.verify_mode = ssl.CERT_NONE
+        elif b"-----BEGIN" in request.roots:
+            context.load_verify_locations(cadata=request.roots.decode("ascii", "ignore").rstrip("\0"))
+        else:
+            context.load_verify_locations(cadata=request.roots)
+        return context

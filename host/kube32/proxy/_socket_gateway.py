@@ -1,0 +1,45 @@
+"""Decides where the sockets of a simulated node's pods may connect."""
+
+import ssl
+
+from kube32.contract import ABI, text
+from kube32.egress.dialer import Dialer, _is_own, is_protected
+from kube32.formats.objects import Obj
+from kube32.proxy.egress import CallRefused, Egress
+
+_PERM = ABI.errors["K32_ERR_PERM"]
+
+
+class SocketGateway:
+    """Adds the node's own guard and roots to the control plane's review."""
+
+    def __init__(self, egress: Egress, dialer: Dialer) -> None:
+        self._egress = egress
+        self._dialer = dialer
+
+    async def review_socket(self, pod: str, host: str, port: int, protocol: str) -> Obj | None:
+        """The verdict: `address` and `port`, or `error` and `cause`. None if the control plane is unreachable."""
+        try:
+            verdict = await self._egress._review(pod=pod, host=host, port=str(port), protocol=protocol)
+        except CallRefused as refused:
+            return {"error": _PERM, "cause": text.egress.not_own_pod()} if refused.result == _PERM else None
+        if "error" in verdict or verdict.get("mock"):
+            return verdict
+        cause = self._objection(verdict)
+        if not cause:
+            return verdict
+        self._dialer.log_denial(pod, f"{verdict['address']}:{port}", cause)
+        return {"error": _PERM, "cause": cause}
+
+    def trusted(self) -> ssl.SSLContext:
+        """A context with the system's roots and those of --egress-ca."""
+        return self._dialer._tls
+
+    def _objection(self, verdict: Obj) -> str:
+        # The control plane knows only one address of this computer.
+        is_own = _is_own(verdict["address"])
+        if is_own and verdict.get("kube32Port"):
+            return text.sockets.reserved()
+        if is_protected(verdict["address"], self._dialer._allowed, is_node=verdict["node"] or is_own):
+            return text.egress.guarded(setting="--egress-allow")
+        return ""
