@@ -101,6 +101,12 @@ def _needs_this_computer(s: Session) -> None:
 
 
 async def _caller_that_may_reach(s: Session, root: str) -> Agent:
+    return await agent.start(
+        s, "caller", grants=["SERVICE_CALL"], nodeName=await _node_that_may_reach(s, root)
+    )
+
+
+async def _node_that_may_reach(s: Session, root: str) -> str:
     """A board connects through a firmware control plane, which has a ConfigMap. A simulator node has options."""
     allowed = f"{outside.own_address(s)}/32"
     if s.side.nodes[0].is_firmware and s.side.schedulable[0].is_firmware:
@@ -108,11 +114,11 @@ async def _caller_that_may_reach(s: Session, root: str) -> Agent:
         if (await s.send("POST", _SETTINGS, settings)).code == 409:
             raise Skipped("the ConfigMap kube-system/kube32-egress is in use")
         s.cleanup.push_async_callback(s.send, "DELETE", f"{_SETTINGS}/kube32-egress")
-        return await agent.start(s, "caller", grants=["SERVICE_CALL"])
+        return s.nodes[0]
     (s.folder / "root.pem").write_text(root, encoding="ascii")
     options = ("--ephemeral", "--egress-allow", allowed, "--egress-ca", str(s.folder / "root.pem"))
     worker = await workers.join(s, *options, program=SIMULATOR)
-    return await agent.start(s, "caller", grants=["SERVICE_CALL"], nodeName=worker.name)
+    return worker.name
 
 
 @scenario("NetworkPolicy", on_node=True, pods=1, disruptive=True, may_skip=True)
