@@ -41,7 +41,9 @@ def flooded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[SimClust
         yield cluster, api
         bystander.served()
         bystander.stop()
-        assert _renewed(cluster) > renewed
+        # A few short tests can end before the next renewal is due.
+        cluster.until("the Lease is renewed", lambda: _renewed(cluster) > renewed)
+        assert "NodeNotReady" not in [event["reason"] for event in cluster.get("events", "-A")["items"]]
         if before:
             grown = resident_bytes(process.popen.pid) - before
             assert grown < GROWTH_BYTES, f"{grown / 1e6:.0f} MB more"
