@@ -2,6 +2,7 @@
 
 import json
 import signal
+import time
 
 import pytest
 
@@ -29,6 +30,10 @@ def listed(cluster, node):
 
 
 def redeploy(cluster, app):
+    second = int(time.time())
+    cluster.until(
+        "a new second, because kubectl refuses two restarts in one", lambda: int(time.time()) > second
+    )
     cluster.kubectl("rollout", "restart", f"deployment/{app}")
     cluster.kubectl("rollout", "status", f"deployment/{app}", PATIENCE)
     return only_pod(cluster, app)
