@@ -206,6 +206,14 @@ def test_a_periodic_timer_does_not_drift_on_a_slow_node(setting, count):
     assert len(pod.run(0).log) == count + 1
 
 
+@pytest.mark.parametrize("rest", ["", "while True: time.sleep_ms(1)", "time.sleep(5)"])
+@pytest.mark.parametrize(("setting", "period_ms"), [("period=5", 5), ("period=1", 1), ("freq=400", 2.5)])
+def test_a_timer_with_a_period_below_a_tick_makes_every_call(setting, period_ms, rest):
+    pod = Pod(f"import machine, time\nmachine.Timer(0, {setting}, callback=lambda timer: print())\n{rest}")
+    pod.run(1000)
+    assert pod.log == [""] * int(pod.now_ms / period_ms)
+
+
 def test_a_timer_that_takes_longer_than_its_period_does_not_stop_the_program():
     source = """
         Timer(0, period=10, callback=lambda timer: time.sleep_ms(15))

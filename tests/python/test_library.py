@@ -292,7 +292,7 @@ def test_a_uart_reads_lines_also_through_asyncio():
         ("machine.I2S(1)", "NotImplementedError: a pod has no machine.I2S: use kube32.tone"),
         ("machine.UART(1, flow=1)", "NotImplementedError: a pod's UART has no flow control"),
         ("machine.SPI(1).write(b'a')", "ValueError: SPI has no default pins"),
-        ("machine.Timer(0, period=1, callback=print)", "ValueError: a periodic Timer needs"),
+        ("machine.Timer(0, freq=1001, callback=print)", "ValueError: a periodic Timer needs"),
         (
             "machine.Pin(4).on()",
             "OSError: [Errno 1] EPERM: the pod has no permission for gpio-4: deploy it with --hardware",

@@ -114,9 +114,9 @@ def test_code_that_always_fails_gets_a_note_that_passes_a_strict_check(tmp_path)
 import asyncio, machine, sensor
 from machine import Timer, WDT
 try:
-    import usocket as socket
+    import ubluetooth as bluetooth
 except ImportError:
-    import socket  # note: there is no module socket; a pod has no sockets
+    import bluetooth  # note: there is no module bluetooth; a pod has no radio
 try:
     import ulab
 except ImportError:
@@ -127,10 +127,10 @@ except ImportError:
     import simplejson as json
 def unused():
     machine.lightsleep(1)
-Timer(0).init(period=5, callback=print)  # note: a periodic Timer needs a period of at least 10 ms
-Timer(1, mode=Timer.PERIODIC, period=9, callback=print)  # note: always fails
-Timer(2, mode=Timer.ONE_SHOT, period=5, callback=print)
-Timer(3, period=10, callback=print)
+Timer(0).init(period=0, callback=print)  # note: a periodic Timer needs a period of at least 1 ms
+Timer(1, mode=Timer.PERIODIC, period=0, callback=print)  # note: always fails
+Timer(2, mode=Timer.ONE_SHOT, period=0, callback=print)
+Timer(3, period=1, callback=print)
 Timer(4, period=5, tick_hz=1, callback=print)
 asyncio.run(asyncio.start_server(print, "0.0.0.0", 80))  # note: use kube32.route
 WDT(timeout=5000)  # note: a pod has no machine.WDT: use a liveness probe

@@ -14,7 +14,7 @@ from kube32.python._advice import advice_for
 from kube32.python._values import Call, Named, Values, one
 
 _WITH_SOCKETS = ("asyncio.start_server", "asyncio.open_connection")
-_LEAST_PERIOD_MS = 10  # as in machine/_timer.py
+_LEAST_PERIOD_MS = 1  # as in machine/_timer.py
 _PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
 

@@ -25,8 +25,8 @@ class Timer:
         """Starts it. `period` is in ms, unless `tick_hz` is given."""
         dividend, divisor = (1000, freq) if freq else (period * 1000, tick_hz)
         ms = -int(-dividend // divisor)  # rounded up
-        if mode and callback and ms < 10:
-            raise ValueError("a periodic Timer needs a period of at least 10 ms; use PWM for a faster signal")
+        if mode and callback and dividend < divisor:
+            raise ValueError("a periodic Timer needs a period of at least 1 ms; use PWM for a faster signal")
         self.deinit()
         self._callback, self._mode, self._since = callback, mode, _k32.ticks_ms()
         if callback:
