@@ -7,7 +7,7 @@ import textwrap
 import warnings
 from functools import cache
 
-from kube32.python import _library, archive, compiling, runtime
+from kube32.python import _library, _optional, archive, compiling, runtime
 from kube32.python._references import References, references_of
 
 AGAIN, NOENT = -11, -2
@@ -35,7 +35,9 @@ def packed(sources, flags=0, is_indented=True):
     sources = {"main.py": sources} if isinstance(sources, str) else sources
     sources = {name: textwrap.dedent(text) if is_indented else text for name, text in sources.items()}
     compiled = {name: _compiled(name, text) for name, text in sources.items()}
-    library = _library.modules_for({name: _references(name, text) for name, text in sources.items()})
+    references = {name: _references(name, text) for name, text in sources.items()}
+    library = _library.modules_for(references)
+    library |= _optional.for_sockets(library, references.values())
     return archive.program(compiled | library, flags).encode()
 
 

@@ -4,12 +4,15 @@ from collections.abc import Collection, Mapping
 
 from kube32.contract import ABI
 from kube32.python import _library, archive, runtime
+from kube32.python._references import References
 
 FILESYSTEM, LOCAL_TIME = "_filesystem.py", "_local_time.py"
 STRFTIME, _ZONE_TEXT = "_strftime.py", "_zone_text.py"
 LOCAL_TIME_WORDS = frozenset({"localtime", "mktime", "strftime"})
 _ENABLED = "# deploy may enable: "
 _OS = "os/__init__.py"
+_NET, _NETWORK = "_net.py", "network.py"
+_SELECT, _SELECT_REST = "select.py", "_select.py"
 _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
 
@@ -32,6 +35,24 @@ def for_zone_directives(names: Mapping[int, str]) -> dict[str, bytes]:
     return (
         _variant(STRFTIME) | _variant(_ZONE_TEXT, _NAMES=dict(names or {0: "UTC"})) | _plain("_calendar.py")
     )
+
+
+def for_sockets(library: Collection[str], files: Collection[References]) -> dict[str, bytes]:
+    """The whole of `select`, and an `ifconfig` that knows the node's address."""
+    has_sockets = _NET in library
+    names_select = any(_names_select(file) for file in files)
+    added: dict[str, bytes] = {}
+    if _SELECT in library and (has_sockets or names_select):
+        added |= _variant(_SELECT) | _plain(_SELECT_REST)
+    if _NETWORK in library and has_sockets:
+        added |= _variant(_NETWORK)
+    return added
+
+
+def _names_select(file: References) -> bool:
+    names = {name for _, name in file.bindings}
+    names |= {f"{name}.select" for variable, name in file.bindings if (variable, "select") in file.attributes}
+    return not names.isdisjoint({"select.select", "uselect.select"})
 
 
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
@@ -58,6 +79,7 @@ def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
         FILESYSTEM,
         LOCAL_TIME,
         _ZONE_TEXT,
+        _SELECT_REST,
         "_data_file.py",
         *["_folders.py", "_volume.py"] * (_OS in library),
     ]

@@ -218,7 +218,7 @@ def _optional_modules(program: Program, references: dict[str, References]) -> di
     """Those for the project's settings. A driver has little heap, so it gets only what it names."""
     settings, is_app = program.settings, _compaction.DRIVER not in program.library
     words = {word for file in references.values() for word in file.words}
-    added: dict[str, bytes] = {}
+    added = _optional.for_sockets(program.library, references.values())
     if settings.zone_table and (is_app or words & _optional.LOCAL_TIME_WORDS):
         added |= _optional.for_zone(settings.zone_table)
     has_zone_directive = any("%z" in text.lower() for file in references.values() for text in file.strings)

@@ -79,6 +79,8 @@ def _class(node: ast.ClassDef) -> ast.ClassDef:
         match each:
             case ast.Attribute(ast.Name("self"), name, ast.Store()) if _is_public(name):
                 attributes.add(name)
+    # MicroPython's streams have other signatures than CPython's.
+    node.bases = [base for base in node.bases if ast.unparse(base) != "io.IOBase"]
     node.body = list(_definitions(node.body))
     for member in node.body:
         match member:

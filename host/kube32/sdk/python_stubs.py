@@ -16,7 +16,7 @@ _BUILT_IN = Path(__file__).parent / "templates" / "stubs"
 _MARK = "Written by kube32-cli stubs, which replaces this file."
 _WITH_PREFIX_U = (
     "array asyncio binascii collections errno hashlib heapq io json os random re requests select "
-    "struct sys time"
+    "socket ssl struct sys time"
 )
 _PRIVATE = re.compile(r"(^|/)_(?!_init__)")
 

@@ -52,7 +52,8 @@ class WLAN:
         return STAT_GOT_IP if self._is_station else STAT_IDLE
 
     def ifconfig(self, addresses: tuple = ()) -> tuple[str, str, str, str]:
-        """A loopback address, because requests reach a pod through its Service."""
+        """The node's address if the pod has a host port. Otherwise loopback: requests come through its Service."""
+        # deploy may enable: if ip := _k32.getenv("KUBE32_NODE_IP"): return ip, "255.255.255.0", ip, ip
         return "127.0.0.1", "255.0.0.0", "127.0.0.1", "127.0.0.1"
 
     def ipconfig(self, param: str = "", **settings: object) -> tuple[str, str] | None:

@@ -53,3 +53,9 @@ class poll:
             left = -1 if ms < 0 else max(0, ms - _k32.ticks_diff(_k32.ticks_ms(), start))
             if (ready := self._wait_once(left)) or not left:
                 return ready
+
+
+if False:  # for editors
+    from _select import select as select
+
+# deploy may enable: import _select

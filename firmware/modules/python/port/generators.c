@@ -62,17 +62,20 @@ mp_obj_t finish_generator(const Call *call, mp_vm_return_kind_t ending) {
         return MP_OBJ_NULL;
     }
     frame->ip = NULL; // a `for` repeats its instruction, and then finds the generator exhausted
+    const mp_obj_t result = ending == MP_VM_RETURN_EXCEPTION ? frame->state[0] : *frame->sp;
+    // asyncio's queue keeps stale links to finished tasks, whose variables would hold their sockets open.
+    __builtin_memset(frame->state, 0, frame->n_state * sizeof(mp_obj_t));
     if (ending == MP_VM_RETURN_EXCEPTION) {
-        if (mp_obj_exception_match(frame->state[0], MP_OBJ_FROM_PTR(&mp_type_StopIteration))) {
+        if (mp_obj_exception_match(result, MP_OBJ_FROM_PTR(&mp_type_StopIteration))) {
             mp_raise_msg(&mp_type_RuntimeError, MP_ERROR_TEXT("generator raised StopIteration"));
         }
-        return frame->state[0];
+        return result;
     }
     if (call->kind == CALL_SEND) {
-        mp_raise_StopIteration(*frame->sp == mp_const_none ? MP_OBJ_NULL : *frame->sp);
+        mp_raise_StopIteration(result == mp_const_none ? MP_OBJ_NULL : result);
     }
     if (call->kind == CALL_YIELD_FROM) {
-        *caller->sp = *frame->sp;
+        *caller->sp = result;
         caller->ip = call->next_ip;
     }
     return MP_OBJ_NULL;

@@ -292,6 +292,7 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_join), MP_ROM_PTR(&job_join_obj)},
     {MP_ROM_QSTR(MP_QSTR_cancel), MP_ROM_PTR(&job_cancel_obj)},
     {MP_ROM_QSTR(MP_QSTR_has_directories), MP_ROM_PTR(&has_directories_obj)},
+    {MP_ROM_QSTR(MP_QSTR_net), MP_ROM_PTR(&net_obj)},
     HOST_FUNCTIONS(ENTRY)};
 static MP_DEFINE_CONST_DICT(members_dict, members);
 

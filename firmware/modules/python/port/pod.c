@@ -43,6 +43,7 @@ __attribute__((noinline, export_name("py_collect"))) void gc_collect(void) {
     mark_threads();
     gc_collect_end();
     close_dropped_files(false);
+    close_dropped_sockets(false);
     fuel -= FUEL_OF_C_CALL * 16;
 }
 
@@ -211,6 +212,7 @@ static void start_main(const void *unused) {
 
 static void start_program(void) {
     close_dropped_files(true);
+    close_dropped_sockets(true);
     start_vm(&__stack_high, (uintptr_t)&__stack_high, &__heap_base, (char *)NULL + memory_end);
     reset_schedule();
     begin_call(FIRST_SLICE_MS);
@@ -227,8 +229,11 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     read_file_start(REPL_FILE, repl_id, sizeof repl_id); // input for an earlier run is not repeated
     read_file_start(PROGRAM_FILE, program_id, sizeof program_id);
     if (!program_id[0]) {
-        static const char message[] = "[python] this pod has no program: deploy one with kube32-cli deploy";
-        k32_log(message, sizeof message - 1);
+        char message[MP_MAX_UNCOMPRESSED_TEXT_LEN]; // a compressed text takes no heap
+        mp_decompress_rom_string(
+            (byte *)message,
+            MP_ERROR_TEXT("[python] this pod has no program: deploy one with kube32-cli deploy"));
+        k32_log(message, strlen(message));
         return 1;
     }
     start_program();
@@ -375,6 +380,9 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
         files_due_ms = now + TICK_MS / 2;
         check_files();
         guarded(summarize, NULL, IS_LOGGED);
+    }
+    if (uses_sockets()) { // the node does not say which socket has caused an early tick
+        wake_threads();
     }
     if (now >= driver_due_ms()) {
         run_handler(tick_driver, NULL);

@@ -141,6 +141,13 @@ void close_dropped_files(bool is_heap_gone);
 // Before the pod waits: closes the files that the program has opened and dropped since the last call.
 void collect_new_files(void);
 
+// --- sockets.c
+
+extern const mp_obj_fun_builtin_var_t net_obj;
+bool uses_sockets(void);
+// As close_dropped_files.
+void close_dropped_sockets(bool is_heap_gone);
+
 // --- schedule.c
 
 typedef enum { THREAD_MAIN, THREAD_JOB, THREAD_COUNT } ThreadId;
@@ -174,6 +181,8 @@ void note_c_step(void);
 void block_without_callbacks(mp_int_t ms);
 // Waits for a time, or until a handler has run if `is_wakeable`. A negative time is endless.
 void pod_sleep(mp_int_t ms, bool is_wakeable);
+// Waits until a socket may have become ready, but at most for a time. A negative time is endless.
+void wait_for_sockets(mp_int_t ms);
 void wake_threads(void);
 void mark_threads(void);
 void reset_schedule(void);

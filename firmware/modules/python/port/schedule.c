@@ -401,6 +401,16 @@ void pod_sleep(mp_int_t ms, bool wakeable) {
     request_check();
 }
 
+// Each tick wakes the threads. The job also runs below handlers, where no tick comes.
+void wait_for_sockets(mp_int_t ms) {
+    if (!can_suspend()) {
+        ms = MIN((mp_uint_t)ms, CALLBACK_POLL_MS);
+    } else if (!is_in_main()) {
+        ms = MIN((mp_uint_t)ms, SHORTEST_SUSPENSION_MS);
+    }
+    pod_sleep(ms, can_suspend());
+}
+
 // A handler may have scheduled an asyncio task.
 void wake_threads(void) {
     has_wake_up = true;
