@@ -231,6 +231,7 @@ KUBELET = """
     held
     pods
     state
+    _sockets
     inputs
     calls
 """

@@ -3,12 +3,11 @@
 import asyncio
 import socket
 import ssl
-import struct
-import sys
 from typing import cast
 
 from kube32.conformance.outside import own_address
 from kube32.conformance.session import Session
+from kube32.system.sockets import NO_LINGER
 
 Link = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -72,6 +71,5 @@ async def udp(s: Session) -> UdpPeer:
 
 def reset(writer: asyncio.StreamWriter) -> None:
     """Ends a connection with a TCP reset."""
-    no_linger = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
-    writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, no_linger)
+    writer.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, NO_LINGER)
     writer.transport.abort()

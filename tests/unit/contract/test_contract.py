@@ -164,6 +164,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
             "k32_fs_list_after",
             "k32_fs_space",
         ),
+        *(f"k32_net_{name}" for name in ("connect", "accept", "send", "recv", "status", "tls", "close")),
         "k32_bus_release",
         "k32_i2c_setup",
         "k32_uart_receive",

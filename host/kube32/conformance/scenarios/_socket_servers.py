@@ -2,8 +2,9 @@
 
 import asyncio
 
-from kube32.conformance import containers, pods
+from kube32.conformance import containers, listeners, pods
 from kube32.conformance.scenario import scenario
+from kube32.conformance.scenarios.ingress import _expose
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.contract import NAMES
 
@@ -37,10 +38,10 @@ _INVALID = (
 )
 
 
-async def _start(s: Session) -> None:
+async def _start(s: Session, **fields: object) -> None:
     """Its regular ticks are so rare that only early ones serve a request."""
     annotations = {NAMES.ann_http_socket: "80", NAMES.ann_tick_interval: "3600s"}
-    container = {"securityContext": {"capabilities": {"add": ["SOCKETS"]}}}
+    container = {"securityContext": {"capabilities": {"add": ["SOCKETS"]}}, **fields}
     await pods.run_pod(s, "server", annotations, module="socket-server", container=container)
 
 
@@ -76,6 +77,26 @@ async def responses(s: Session) -> None:
     s.expect("a long response is whole", (await _ask(s, "PATCH", piece)).data == piece.encode() * 400)
     s.expect("a large request", (await _ask(s, "POST", "x" * 16385)).code, 413)
     s.expect("a trap after the accept", (await _ask(s, "GET", target="/trap")).code, 502)
+
+
+@scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
+async def clients(s: Session) -> None:
+    """Probes and the node's own listener reach the socket. A client that leaves does not block the next."""
+    node, host = await listeners.ingress(s), f"server.{s.namespace}"
+    probe = {"httpGet": {"port": 80}, "periodSeconds": 1, "failureThreshold": 60}
+    await _start(s, startupProbe=probe)
+    await s.create("Service", "server", spec={"selector": {"app": "server"}, "ports": [{"port": 80}]})
+    await _expose(s, "server")
+    await node.until(200, "/", host)
+    echoed = await node.ask("/", host, headers="X-Other: 1\r\ncookie: a=1\r\n")
+    names = [line.partition(":")[0] for line in echoed.data.decode().split("\r\n")[1:-2]]
+    s.expect("headers of the request", names, ["Host", "Cookie", "X-Forwarded-For", "Connection"])
+    piece = b"".join(b"%04d," % number for number in range(700))
+    async with node.sending(node.request("/", host, "PATCH", body=piece)) as reader:
+        await asyncio.wait_for(reader.readuntil(b"0699,"), s.settings.timeout_s)
+    s.expect("a long response is whole", (await node.ask("/", host, "PATCH", body=piece)).data == piece * 400)
+    async with node.sending(node.request("/", host, "PUT", body=f"{_OK}\r\nfirst part".encode())) as reader:
+        await asyncio.wait_for(reader.readuntil(b"first part"), s.settings.timeout_s)
 
 
 @scenario(on_node=True, pods=1)

@@ -6,13 +6,14 @@ import ssl
 from contextlib import suppress
 from typing import Any
 
-from kube32.conformance import _peers, agent, containers, outside, pods
+from kube32.conformance import _peers, agent, containers, outside, pods, workers
 from kube32.conformance.agent import MEMORY, Agent, Errors, Out
 from kube32.conformance.broker import _free_port, self_signed
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that_may_reach
 from kube32.conformance.session import Session
+from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj
 
@@ -108,6 +109,48 @@ async def arguments(s: Session) -> None:
         ((_STATUS, 0, 53 + _UDP), Errors.PERM),
     )
     s.observe("log", await containers.log(s, "granted"))
+
+
+@scenario(on_node=True, pods=3, disruptive=True, may_skip=True)
+async def reservation(s: Session) -> None:
+    """A container reserves its sockets and their memory when it starts, and frees them when it ends."""
+    node = s.side.schedulable[0]
+    count = int(node.obj["status"]["allocatable"].get(NAMES.resource_sockets, 0))
+    if not count:
+        raise Skipped(f"node {node.name} has no network sockets")
+    await agent.start(s, "none", _container(0))
+    await agent.start(s, "all", _container(count))
+    capacity = await s.call("GET", s.path("Node", node.name, "proxy/capacity"))
+    charge = capacity["pods"][f"{s.namespace}/all"] - capacity["pods"][f"{s.namespace}/none"]
+    s.expect("charge of the sockets", charge, count * capacity.get("socketBytes", 0))
+    await agent.create(s, "one", _container(1))
+    waiting = await containers.until(s, "one", "wait for a socket", lambda found: "has 0 left" in str(found))
+    s.observe("why it waits", waiting["state"]["waiting"])
+    await s.delete("Pod", "all")
+    await pods.ready(s, "one")
+
+
+@_with_peers
+async def offline(s: Session) -> None:
+    """Without the control plane, only a destination that this run has used works."""
+    _needs_this_computer(s)
+    address = outside.own_address(s)
+    if s.side.nodes[0].is_firmware:
+        await _node_that_may_reach(s, self_signed(address)[0])
+    is_simulator = s.side.worker_program == SIMULATOR
+    options = ("--ephemeral", "--egress-allow", f"{address}/32") if is_simulator else ()
+    if not (is_simulator or s.side.nodes[0].is_firmware):
+        raise Skipped("needs a control plane that lets its boards reach this computer")
+    worker = await workers.join(s, *options, relayed=True)
+    annotations = {NAMES.ann_connect: f"{address}:*"}
+    pod = await agent.start(s, "client", _container(3), annotations, nodeName=worker.name)
+    used, new = await _peers.tcp(s), await _peers.tcp(s)
+    await _connected(pod, 1, used)
+    worker.link.up.clear()
+    await _connected(pod, 2, used)
+    await pod.expect("a new destination", ((_CONNECT, 3, address, new.port, 0), 0))
+    await _becomes(pod, 3, Errors.HOSTUNREACH)
+    s.expect("no connection was made", new.links.empty())
 
 
 @_with_peers

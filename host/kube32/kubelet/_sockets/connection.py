@@ -20,7 +20,7 @@ class Connection(ABC):
         self._last_status = 0
 
     def status(self) -> int:
-        """The result of k32_net_status."""
+        """The error, or the bits READABLE and WRITABLE."""
         return self.error or READABLE * self.is_readable() | WRITABLE * self.is_writable()
 
     def refresh(self) -> None:

@@ -37,7 +37,7 @@ class Target:
 
 @dataclass(frozen=True, slots=True)
 class TlsRequest:
-    """The arguments of k32_net_tls."""
+    """How the pod wants its server checked. Without `roots`, those of the node apply."""
 
     name: str
     roots: bytes

@@ -45,6 +45,7 @@ from kube32.kubelet.calls.doorbell import Doorbell
 from kube32.kubelet.calls.queues import Backlog, Waiting
 from kube32.kubelet.calls.threads import NodeThreads, ThreadTime
 from kube32.wasm import Call, HttpCall, Instance, NotStarted, PodExit, Trap
+from kube32.wasm._sockets import ACCEPT
 
 FENCE = "fence"
 """Holder of the freeze of a node that may have been declared lost."""
@@ -130,7 +131,7 @@ class PodThread:
     def running_call(self) -> str | None:
         """The name of the call that runs, or of the one that took an unanswered request. Any thread."""
         if self._owes_response():
-            return "k32_net_accept"
+            return ACCEPT
         running = self._running
         return None if running is None else self.instance.name_of(running)
 

@@ -25,7 +25,8 @@ async def test_a_node_reports_what_a_kubelet_reports(bench: Bench) -> None:
     node = await bench.node(resources=resources, capabilities=("DISPLAY", "SD"), labels={"zone": "a"})
     found = bench.cluster.objects["Node"]["", "one"]
     status, meta = found["status"], found["metadata"]
-    assert status["capacity"] == {"cpu": "2", "memory": "1048576Ki", "pods": "110", **resources}
+    sockets = {"kube32.io/sockets": "8", "kube32.io/tls-sessions": "1"}
+    assert status["capacity"] == {"cpu": "2", "memory": "1048576Ki", "pods": "110", **sockets, **resources}
     assert status["allocatable"] == status["capacity"]
     assert {"type": "InternalIP", "address": "127.0.0.1"} in status["addresses"]
     assert status["daemonEndpoints"]["kubeletEndpoint"]["Port"] == node.kubelet.port
