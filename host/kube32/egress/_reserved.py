@@ -29,7 +29,7 @@ class Reserved:
             return True
         is_local = any(covers(cidr, f"{to.address}/32") for cidr in _EVERY_NODE)
         runs_kube32 = is_local or is_control_plane or self.is_node(to.address)
-        return runs_kube32 and self._is_own_port(to)
+        return runs_kube32 and self.is_own_port(to)
 
     def _is_no_host(self, address: str) -> bool:
         """Real networks overlap the large range of pod IPs, so only those in use count."""
@@ -39,7 +39,8 @@ class Reserved:
         is_broadcast = is_near_node and address.endswith(".255")
         return in_range or is_broadcast or (is_pod and covers(NAMES.pod_cidr, f"{address}/32"))
 
-    def _is_own_port(self, to: Destination) -> bool:
+    def is_own_port(self, to: Destination) -> bool:
+        """Whether Kube32 listens at this port on any node, whatever the address is."""
         if to.protocol == "UDP":
             return to.port == _MDNS_PORT
         is_node_port = CONSTANTS.node_port_min <= to.port <= CONSTANTS.node_port_max

@@ -36,6 +36,8 @@ def _review_address(cluster: Cluster, pod: Obj, to: Destination) -> Obj:
         return _denial(text.egress.policy())
     is_node = is_control_plane or reserved.is_node(to.address)
     verdict = {"address": to.address, "port": to.port, "node": is_node}
+    if reserved.is_own_port(to):  # only the node knows all addresses of its computer
+        verdict["kube32Port"] = True
     if is_protected(to.address, cluster.dialer._allowed, is_node=is_node):
         verdict["guarded"] = text.egress.guarded(setting="--egress-allow")
     return verdict

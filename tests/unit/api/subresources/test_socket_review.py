@@ -10,6 +10,7 @@ from kube32.api.subresources import egress
 from kube32.contract import NAMES, text
 from kube32.egress.dialer import Dialer
 from kube32.formats import _mock_log
+from kube32.proxy._socket_gateway import SocketGateway
 
 NODE = "198.51.100.7"
 OUTSIDE = "203.0.113.9"
@@ -79,8 +80,27 @@ async def test_the_allow_list_opens_nothing_that_is_reserved(ask, world):
     reserved += [to(host, 9, protocol) for host in no_hosts for protocol in ("TCP", "UDP")]
     for query in reserved:
         assert await ask(query) == {"error": -1, "cause": text.sockets.reserved()}, query
-    for query in (to(NODE, 80), to(NODE, 32768), to(OUTSIDE, 6443), to("10.200.0.2", 9)):
+    for query in (to(NODE, 80), to(NODE, 32768), to(OUTSIDE, 6444), to("10.200.0.2", 9)):
         assert set(await ask(query)) == {"address", "port", "node"}, query
+
+
+@pytest.mark.parametrize(
+    ("port", "protocol"), [(6443, "TCP"), (7000, "TCP"), (8080, "TCP"), (30000, "TCP"), (5353, "UDP")]
+)
+async def test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses(ask, monkeypatch, port, protocol):
+    class ControlPlane:
+        async def _review(self, pod, **query):
+            return await ask(to(**query))
+
+    review = SocketGateway(ControlPlane(), Dialer(["0.0.0.0/0"])).review_socket
+    approval = {"address": OUTSIDE, "port": port, "node": False, "kube32Port": True}
+    assert await review("default/p", OUTSIDE, port, protocol) == approval
+    monkeypatch.setattr("kube32.proxy._socket_gateway._is_own", lambda address: address == OUTSIDE)
+    assert await review("default/p", OUTSIDE, port, protocol) == {
+        "error": -1,
+        "cause": text.sockets.reserved(),
+    }
+    assert (await review("default/p", OUTSIDE, 9, protocol))["address"] == OUTSIDE
 
 
 @pytest.mark.parametrize("host", [NODE, "127.0.0.1", "169.254.7.7"])
