@@ -119,7 +119,7 @@ struct ControlPlane::Serving {
         if (!server.mdns_name.empty()) {
             cluster.tasks.spawn(net::mdns::serve(plane.loop_, server.mdns_name, options.node_ip));
         }
-        install();
+        install(certificate_hosts(options, server));
         api::set_api_server_endpoint(cluster, server.host == "0.0.0.0" ? options.node_ip : server.host,
                                      secure.port());
         plane.serving_ = this;
@@ -152,13 +152,13 @@ struct ControlPlane::Serving {
         return error;
     }
 
-    void install() {
+    void install(const Value &hosts) {
         api::install_identity(cluster, credentials);
         cluster.modules = &cluster.add<api::ModuleStore>(cluster, cat(credentials.folder(), "/modules"));
         controllers::install_first_objects(cluster);
         controllers::install_scheduling(cluster);
         controllers::install_workloads(cluster);
-        api::egress::install_gateway(cluster);
+        api::egress::install_gateway(cluster, hosts, make_json("[$,?]", secure.port(), plaintext.port()));
         if constexpr (board::has_mqtt) {
             mqtt::install_bridge(cluster);
         }

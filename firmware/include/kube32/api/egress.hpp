@@ -11,6 +11,7 @@ struct Destination {
     int64_t port = 0;
     Value pod{};
     Value namespace_labels{};
+    bool is_udp = false;
 };
 
 // Whether one CIDR contains the other, or equals it. False if either is malformed.
@@ -22,7 +23,7 @@ int64_t port_number(const Value &pod, const Value &port);
 // A pod that no policy selects may call everything.
 bool allows(const Cluster &cluster, const Value &caller, const Destination &to);
 
-// Serves POST /apis/kube32.io/v1/egress.
-void install_gateway(Cluster &cluster);
+// Serves POST /apis/kube32.io/v1/egress. The arrays tell where the API is served, which no socket may reach.
+void install_gateway(Cluster &cluster, const Value &api_hosts, const Value &api_ports);
 
 } // namespace kube32::api::egress

@@ -1,13 +1,14 @@
 // POST /apis/kube32.io/v1/egress, as in api/subresources/egress.py.
 //
 // A board has neither flags nor public root certificates, so both come from a ConfigMap.
-#include "kube32/api/call.hpp"
-#include "kube32/api/egress.hpp"
+#include "gateway.hpp"
+
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/api/formats/needs.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages_egress.hpp"
+#include "kube32/generated/messages_sockets.hpp"
 #include "kube32/generated/names.hpp"
-#include "kube32/net/client.hpp"
 #include "kube32/net/resolver.hpp"
 #include "kube32/net/server.hpp"
 #include "kube32/platform/files.hpp"
@@ -20,43 +21,53 @@
 
 namespace kube32::api::egress {
 
-struct Gateway final : Component {
-    int calls = 0;
-    std::string last_denial;
-};
+Value settings_of(const Cluster &cluster) {
+    return cluster.get(Kind::ConfigMap, "kube-system/kube32-egress")["data"];
+}
 
-namespace {
-
-constexpr int most_calls = 2; // each takes a socket
-
-// -1 if it is missing or out of range.
 int64_t number_in(const Call &call, const char *name, int64_t most) {
     const int64_t number = parse_integer(call.q(name)).value_or(-1);
     return number < 0 || number > most ? -1 : number;
 }
 
-Failure find_caller(const Call &call, Value &pod) {
-    pod = call.cluster.get(Kind::Pod, call.q("pod"));
-    bool may_call = false;
-    const Value containers = all_containers(pod);
-    for (const Value &container : containers) {
-        for (const Value &capability : container.at("securityContext.capabilities.add")) {
-            may_call = may_call ||
-                       wasm::grant_for(abi::GrantSource::capabilities, capability.str()) == abi::Grant::call;
-        }
-    }
-    const bool is_own = !call.user.node().empty() && node_of(pod) == call.user.node();
-    return is_own && may_call
-               ? Failure()
-               : forbidden_because("pods", after_last(call.q("pod"), '/'), text::egress::not_own_pod);
-}
-
-// Repeats are dropped, so that a pod that retries does not flood the log.
 void log_denial(const Call &call, std::string_view host, int64_t port, Arg reason) {
     const std::string line = say(text::egress::denied, call.q("pod"), cat(host, ":", port), reason);
     if (std::exchange(call.cluster.gateway->last_denial, line) != line) {
         node_log::print(line);
     }
+}
+
+#ifdef __linux__
+std::optional<net::Place> mock_server() {
+    const char *port = std::getenv("KUBE32_MOCKS_PORT");
+    if (port == nullptr) {
+        return std::nullopt;
+    }
+    net::Place mocks;
+    mocks.host = "127.0.0.1";
+    mocks.port = uint16_t(parse_integer(port).value_or(0));
+    mocks.is_outside = true;
+    return mocks;
+}
+#endif
+
+namespace {
+
+constexpr int most_calls = 2; // each takes a socket
+
+Failure find_caller(const Call &call, bool is_for_socket, Value &pod) {
+    pod = call.cluster.get(Kind::Pod, call.q("pod"));
+    const abi::Grant needed = is_for_socket ? abi::Grant::sockets : abi::Grant::call;
+    bool is_granted = false;
+    for (const Value &capability : added_capabilities(pod)) {
+        is_granted |= wasm::grant_for(abi::GrantSource::capabilities, capability.str()) == needed;
+    }
+    const bool is_own = !call.user.node().empty() && node_of(pod) == call.user.node();
+    if (is_own && is_granted) {
+        return {};
+    }
+    return forbidden_because("pods", after_last(call.q("pod"), '/'),
+                             is_for_socket ? text::sockets::not_own_pod : text::egress::not_own_pod);
 }
 
 Value review_address(const Call &call, const Value &caller, std::string_view address, int64_t port) {
@@ -170,18 +181,13 @@ class Outbound {
 
   private:
 #ifdef __linux__
-    // Under `kube32-cli test`, its server takes the place of the mocked hosts: see
-    // cli/testing/_mock_server.py.
+    // Under `kube32-cli test`, its server takes the place of the mocked hosts.
     async::Task<int32_t> ask_for_mock() {
-        const char *port = std::getenv("KUBE32_MOCKS_PORT");
-        if (port == nullptr) {
+        const auto mocks = mock_server();
+        if (!mocks) {
             co_return 0;
         }
-        net::Place mocks;
-        mocks.host = "127.0.0.1";
-        mocks.port = uint16_t(parse_integer(port).value_or(0));
-        mocks.is_outside = true;
-        net::Client client(call_.cluster.loop, mocks);
+        net::Client client(call_.cluster.loop, *mocks);
         const std::string path = "/" + url_.host;
         net::Client::Request question;
         question.target = path;
@@ -197,7 +203,7 @@ class Outbound {
             co_return abi::K32_ERR_PERM;
         }
         is_mocked_ = true;
-        place_ = mocks;
+        place_ = *mocks;
         co_return 0;
     }
 #endif
@@ -214,9 +220,9 @@ class Outbound {
             cause_ = text::egress::policy.text;
             return abi::K32_ERR_PERM;
         }
-        const Value settings = call_.cluster.get(Kind::ConfigMap, "kube-system/kube32-egress")["data"];
+        const Value settings = settings_of(call_.cluster);
         if (is_protected(place_.host, settings["allow"].str(), bool(verdict["node"]))) {
-            cause_ = say(text::egress::guarded, "data.allow in ConfigMap kube-system/kube32-egress");
+            cause_ = say(text::egress::guarded, allow_setting);
             log_denial(call_, place_.host, place_.port, cause_);
             return abi::K32_ERR_PERM;
         }
@@ -281,7 +287,11 @@ class Outbound {
 
 async::Task<Answer> handle(Call &call) {
     Value caller;
-    K32_CO_TRY(call.verb == "create" ? find_caller(call, caller) : method_not_allowed());
+    const bool is_for_socket = !call.q("host").empty() || !call.q("roots").empty();
+    K32_CO_TRY(call.verb == "create" ? find_caller(call, is_for_socket, caller) : method_not_allowed());
+    if (is_for_socket) {
+        co_return co_await review_socket(call, caller);
+    }
     if (!call.q("service").empty() || !call.q("address").empty()) {
         co_return review(call, caller);
     }
@@ -309,8 +319,10 @@ async::Task<Answer> handle(Call &call) {
 
 } // namespace
 
-void install_gateway(Cluster &cluster) {
+void install_gateway(Cluster &cluster, const Value &api_hosts, const Value &api_ports) {
     cluster.gateway = &cluster.add<Gateway>();
+    cluster.gateway->api_hosts = api_hosts;
+    cluster.gateway->api_ports = api_ports;
     cluster.serve("egress", handle);
 }
 

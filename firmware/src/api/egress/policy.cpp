@@ -42,7 +42,7 @@ bool is_peer(const Value &peer, std::string_view ns, const Destination &to) {
 
 bool is_port(const Value &rule, const Destination &to) {
     const int64_t first = port_number(to.pod, rule["port"]);
-    return rule["protocol"] == "TCP" &&
+    return rule["protocol"] == (to.is_udp ? "UDP" : "TCP") &&
            (rule["port"].is_null() ||
             (first > 0 && first <= to.port && to.port <= rule["endPort"].integer(first)));
 }

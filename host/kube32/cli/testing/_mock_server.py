@@ -2,17 +2,23 @@
 
 Before each call, the firmware requests /HOST. Status 200 means that the host has a mock, and it then sends the call
 here with the whole URL, as to a proxy. With 403 it refuses the call, and with 404 it calls the real host.
+
+For a socket, it requests /peers/HOST:PORT[/udp]. The response is the review's verdict, or {} for a real host.
 """
 
 import asyncio
 from contextlib import suppress
 from functools import partial
+from http import HTTPStatus
 from pathlib import Path
+
+import orjson
 
 from kube32.formats import _mock_log
 from kube32.formats.service_call import ServiceCall
 
 VARIABLE = "KUBE32_MOCKS_PORT"
+_PEERS = "/peers/"
 
 
 async def start(mocks_file: Path) -> asyncio.Server:
@@ -50,4 +56,7 @@ async def _read(reader: asyncio.StreamReader) -> ServiceCall:
 def _response(mocks_file: Path, call: ServiceCall) -> tuple[int, bytes]:
     if not call.url.startswith("/"):
         return _mock_log.respond(mocks_file, call)
+    if call.url.startswith(_PEERS):
+        verdict = _mock_log.review_peer(mocks_file, call.url.removeprefix(_PEERS))
+        return HTTPStatus.OK, orjson.dumps(verdict)
     return _mock_log.admit(mocks_file, call.url.removeprefix("/")), b""
