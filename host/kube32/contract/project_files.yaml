@@ -15,6 +15,7 @@ shared:
   - &mapping {type: object, additionalProperties: *text}
   - &replies {<<: *mapping, doc: The reply to each request. An empty mapping disconnects the part.}
   - &format {enum: [hex, text], doc: How the bytes are written.}
+  - &address {type: string, doc: "What the pod connects to, such as db.example:5432 or pool.ntp.org:123/udp."}
   - &compare {<<: *flag, doc: Whether the firmware's result must equal the simulator's.}
 
 secrets: {<<: *mapping, doc: Environment variables that are kept in a Secret.}
@@ -62,7 +63,7 @@ test:
     timeout: {<<: *number, doc: The seconds that each step may take.}
     strict: {<<: *flag, doc: Whether a warning fails the test.}
     secrets: {<<: *mapping, doc: "The values that the test uses instead of secrets.yaml, or {} for none."}
-    unmocked: {enum: [fail, call], doc: What a call of an outside host without a mock does. By default it is made with a warning.}
+    unmocked: {enum: [fail, call], doc: What a call or a socket to an outside host without a mock or a peer does. By default it is made with a warning.}
     projects:
       doc: The folders of other projects, each of which runs on a board of its own.
       type: array
@@ -108,6 +109,11 @@ test:
                   doc: A request that a mock has received.
                   type: [string, object]
                   fields: {url: {type: string}, method: *method, contains: *texts, headers: *mapping}
+                peer:
+                  doc: A connection, a datagram or bytes that a peer has received.
+                  type: [string, object]
+                  required: [address]
+                  fields: {address: *address, received: *text, format: *format}
                 exception: {<<: *text, doc: Text in an expected traceback.}
                 exit: {<<: *whole, doc: An expected exit code.}
             screenshot:
@@ -126,6 +132,27 @@ test:
               doc: Responds in place of an outside host.
               required: [url]
               fields: {url: {type: string}, method: *method, status: *whole, body: *text, file: {type: string}}
+            peer:
+              doc: Scripts the server at the other end of a socket.
+              required: [address]
+              fields:
+                address: *address
+                greeting: {<<: *text, doc: What it sends on each new connection.}
+                replies: {<<: *mapping, doc: The reply to each request.}
+                close: {<<: *flag, doc: Whether it closes each connection after its first reply.}
+                send: {<<: *text, doc: What it sends now.}
+                reset: {<<: *flag, doc: Resets its open connections.}
+                refuse: {<<: *flag, doc: Whether it refuses connections.}
+                format: *format
+            send:
+              doc: Sends bytes to a host port of the pod.
+              required: [port]
+              fields:
+                port: {type: [integer, string], doc: "A port of `listen`, such as 21 or 53/udp."}
+                data: *text
+                expect: {<<: *text, doc: The bytes that the pod must send.}
+                close: {<<: *flag, doc: Whether the step ends the connection.}
+                format: *format
             uart:
               doc: Scripts the part at a serial port.
               fields: {port: *whole, replies: *replies, send: *text, every: *duration, format: *format}

@@ -8,6 +8,7 @@ import ssl
 import sys
 import tempfile
 import time
+from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import tzinfo
@@ -119,6 +120,10 @@ class TemporaryCluster:
         rows = [asdict(each) | {"body": base64.b64encode(each.body).decode()} for each in self._mocks]
         write_atomic(self._mocks_file, orjson.dumps(rows), durable=False)
 
+    def _add_peer(self, target: str, port: int) -> None:
+        """Has the control plane send the sockets for HOST:PORT[/udp] to a port of this computer."""
+        _mock_log.add_peer(self._mocks_file, target, port)
+
     def mock_calls(self) -> list[_mock_log.Call]:
         """The requests that mocked hosts have received, in order."""
         return _mock_log.read(self._mocks_file)
@@ -206,9 +211,13 @@ class TemporaryCluster:
             raise CliError(f"the temporary cluster failed: {cause}")
 
 
-def _free_port() -> int:
+def _free_port(chosen: Collection[int] = ()) -> int:
+    """One that is free for TCP and UDP, and not among those already `chosen`."""
     for port in SystemRandom().sample(_PORTS, 100):
-        with socket.socket() as probe, suppress(OSError):
-            probe.bind(("127.0.0.1", port))
+        if port in chosen:
+            continue
+        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp, suppress(OSError):
+            tcp.bind(("127.0.0.1", port))
+            udp.bind(("127.0.0.1", port))
             return port
     raise CliError("there is no free port for the temporary cluster")

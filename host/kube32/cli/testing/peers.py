@@ -6,7 +6,7 @@ from pathlib import Path
 
 import yaml
 
-from kube32.cli.testing import fields
+from kube32.cli.testing import _script, fields
 from kube32.client.board import RemoteBoard
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats.yaml_io.nodes import error_at
@@ -41,7 +41,7 @@ def read_uart(node: yaml.Node, _: Path) -> Exchange:
             raise error_at(given["every"], "every applies only to send")
         exchange = _replies(given, "uart", port, f"port {port}")
         return replace(exchange, port=port, disconnects=not given["replies"].value)
-    data = _bytes(given["send"], given)
+    data = _script.read_bytes(given["send"], given)
 
     async def send(board: RemoteBoard) -> None:
         await board.request("PUT", "uart", str(port), body=data)
@@ -80,32 +80,14 @@ def read_spi(node: yaml.Node, _: Path) -> Exchange:
 
 def _replies(given: dict[str, yaml.Node], bus: str, number: int, summary: str) -> Exchange:
     """An empty mapping disconnects the peer."""
-    node = given["replies"]
-    if not isinstance(node, yaml.MappingNode):
-        raise error_at(node, "replies must map each request to its reply")
-    pairs = [(_bytes(request, given), _bytes(reply, given)) for request, reply in node.value]
-    for (request, _), (key, _) in zip(pairs, node.value, strict=True):
-        if bus == "uart" and not 0 < len(request) <= HARDWARE_LIMITS.uart_buffer_bytes:
-            raise error_at(key, f"a request must have 1 to {HARDWARE_LIMITS.uart_buffer_bytes} bytes")
-        if [other for other, _ in pairs].count(request) > 1:
-            raise error_at(key, "this request has two replies")
-    script = "\n".join(f"{request.hex()}:{reply.hex()}" for request, reply in pairs).encode()
+    replies = _script.read_replies(given, HARDWARE_LIMITS.uart_buffer_bytes if bus == "uart" else 0)
+    script = "\n".join(f"{request.hex()}:{reply.hex()}" for request, reply in replies.items()).encode()
     if len(script) > _SCRIPT_BYTES:
-        raise error_at(node, f"the requests and replies can have about {_SCRIPT_BYTES // 2} bytes together")
+        raise error_at(
+            given["replies"], f"the requests and replies can have about {_SCRIPT_BYTES // 2} bytes together"
+        )
 
     async def connect(board: RemoteBoard) -> None:
         await board.request("PUT", f"{bus}-peers", str(number), body=script)
 
-    return Exchange(f"{summary} with {len(pairs)} replies", connect, is_wiring=True)
-
-
-def _bytes(node: yaml.Node, given: dict[str, yaml.Node]) -> bytes:
-    form = fields.text(given["format"], "format") if "format" in given else "hex"
-    if form not in ("hex", "text"):
-        raise error_at(given["format"], "format must be hex or text")
-    if not isinstance(node, yaml.ScalarNode):
-        raise error_at(node, f"expected bytes as {form}")
-    try:
-        return bytes.fromhex(node.value) if form == "hex" else str(node.value).encode()
-    except ValueError:
-        raise error_at(node, 'expected bytes in hex, such as "01 a4"; for text, add format: text') from None
+    return Exchange(f"{summary} with {len(replies)} replies", connect, is_wiring=True)

@@ -18,6 +18,7 @@ from kube32.cli.testing import (
     _mock_calls,
     _neighbors,
     _signals,
+    _socket_steps,
     device_steps,
     fields,
     peers,
@@ -25,6 +26,7 @@ from kube32.cli.testing import (
     world,
 )
 from kube32.cli.testing._mock_calls import ExpectedCall
+from kube32.cli.testing._socket_steps import PeerScript, PeerUse, Send
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.world import Clock, Mock
 from kube32.client.board import RemoteBoard
@@ -127,6 +129,9 @@ Action = (
     | Clock
     | Mock
     | ExpectedCall
+    | PeerScript
+    | PeerUse
+    | Send
 )
 
 
@@ -218,11 +223,12 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
     for item, step in steps:
         action = step.action
         is_wiring = isinstance(action, Input) and action.is_wiring
-        if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock)):
+        if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock | PeerScript)):
             raise error_at(
                 item,
                 "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
-                "a send with every, the replies of uart, i2c and spi, and a signal with a trigger",
+                "a send with every, the replies of uart, i2c and spi, a signal with a trigger, "
+                "and a peer without send or reset",
             )
         if isinstance(action, Disruption):
             if is_stopped != (action.kind == START):
@@ -350,13 +356,14 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
-    (kind, value), *others = fields.mapping(
-        node, "wait", ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "exception", "exit")
-    ).items()
+    known = ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "peer", "exception", "exit")
+    (kind, value), *others = fields.mapping(node, "wait", known).items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
     if kind == "mock":
         return _mock_calls.read(value)
+    if kind == "peer":
+        return _socket_steps.read_wait(value)
     wanted = str(fields.whole(value, kind, 0, 255)) if kind == "exit" else fields.text(value, kind)
     if kind == "reading":
         return wanted, device_steps.read_expect(value)
@@ -449,6 +456,8 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "sleep": _sleep,
     "clock": world.read_clock,
     "mock": world.read_mock,
+    "peer": _socket_steps.read_peer,
+    "send": _socket_steps.read_send,
     "uart": lambda node, folder: _exchange(peers.read_uart(node, folder)),
     "i2c": lambda node, folder: _exchange(peers.read_i2c(node, folder)),
     "spi": lambda node, folder: _exchange(peers.read_spi(node, folder)),

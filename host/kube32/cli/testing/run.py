@@ -134,6 +134,7 @@ class Run:
             _rules=subject._rules,
             _homes=subject._homes,
             _neighbors=boards,
+            _host_ports=subject._host_ports,
         )
         by_device = subject.devices.keys() - PARTS.keys()
         try:

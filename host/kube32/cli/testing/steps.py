@@ -21,9 +21,13 @@ from kube32.cli.errors import CliError
 from kube32.cli.projects import _simulation
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import _logs, screenshots
+from kube32.cli.testing._host_ports import Clients
 from kube32.cli.testing._incidents import Period
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing._monitor import Monitor
+from kube32.cli.testing._not_yet import NotYet as NotYet
+from kube32.cli.testing._socket_peers import SocketPeers
+from kube32.cli.testing._socket_steps import PeerReset, PeerScript, PeerSend, PeerWait, Send
 from kube32.cli.testing._streams import Streams
 from kube32.cli.testing.cluster import TemporaryCluster
 from kube32.cli.testing.device_steps import Click, Expect, Operate
@@ -77,10 +81,6 @@ _STARTS_S = 120  # added to the timeout of steps that start nodes
 T = TypeVar("T")
 
 
-class NotYet(Exception):
-    """An expectation is not met, but may be later."""
-
-
 @dataclass(frozen=True, slots=True)
 class Response:
     """What a request returned."""
@@ -125,6 +125,8 @@ class Steps:
     """These two are as in Subject."""
     _neighbors: Sequence[str] = ()
     """The boards of the other projects."""
+    _host_ports: dict[str, int] = field(default_factory=dict)
+    """As in Subject."""
 
     def __post_init__(self) -> None:
         self._bypass = Bypass(self.cluster.client.transport)
@@ -134,6 +136,8 @@ class Steps:
         self._wiring: list[Input] = []
         self._scripted_ports: set[int] = set()
         self._streams = Streams(self._board)
+        self._peers = SocketPeers(lambda target, port: self.nodes._add_peer(target, port))
+        self._clients = Clients(self._host_ports)
         # What is told to Python drivers, by Device, and how many of these the running drivers have got.
         self._simulated: list[tuple[str, Input]] = []
         self._told = 0
@@ -197,6 +201,12 @@ class Steps:
                 self.nodes.set_clock(action, self.zone)
             case Mock():
                 self.nodes.add_mock(action)
+            case PeerScript():
+                await self._peers.follow(action)
+            case PeerSend() | PeerReset() | PeerWait():
+                await self._until(lambda: self._peers.use(action))
+            case Send():
+                await self._send(action)
             case Disruption(kind) if kind == STOP:
                 await self._stop_control_plane()
             case Disruption(kind) if kind == START:
@@ -208,7 +218,9 @@ class Steps:
         return None
 
     async def close(self) -> None:
-        """Ends the streams, and the connection to the kubelet if the control plane is still stopped."""
+        """Ends the streams, the sockets, and the connection to the kubelet if the control plane is still stopped."""
+        self._peers.close()
+        self._clients.close()
         await self._streams.close()
         await self._bypass.close()
 
@@ -305,6 +317,11 @@ class Steps:
         expected = " with ".join([f"status {request.status}", *([" and ".join(missing)] * bool(missing))])
         problem = f"expected {expected}, got {response}"
         raise NotYet(problem) if request.eventually else CliError(problem, 1)
+
+    async def _send(self, step: Send) -> None:
+        await self._until(self._running_pod)  # the node opens the port when the container starts
+        await self._until(lambda: self._clients.send(step))
+        await self._until(lambda: self._clients.finish(step))
 
     async def _change(self, target: str, change: Callable[..., Awaitable[None]]) -> None:
         """A change for a Python Device waits until its driver runs."""
@@ -529,6 +546,7 @@ class Steps:
         await self._cordon(others, True)
         stopped_s = time.time()
         await self.nodes.restart(power_cut=power_cut)
+        self._clients.close()
         await self._until(self._reach_board, _STARTS_S)
         for action in self._wiring:
             await action.apply(self._board)

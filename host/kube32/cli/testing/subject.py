@@ -16,7 +16,7 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _sizing
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import _step_checks
+from kube32.cli.testing import _host_ports, _step_checks
 from kube32.cli.testing.cluster import WORKER
 from kube32.cli.testing.plan import Plan
 from kube32.formats._capacity.needs import node_ports_of
@@ -42,11 +42,13 @@ class Subject:
     _homes: dict[str, str] = field(default_factory=dict)
     """The node of each of the `devices` that belongs to another project."""
     _projects: Sequence[Wanted] = ()
+    _host_ports: dict[str, int] = field(default_factory=dict)
+    """The port of this computer that stands for each host port of the workload, as of "53/udp"."""
 
     def check(self, plan: Plan) -> None:
         """Raises CliError for the first step that cannot apply."""
         for problem in _step_checks.problems(
-            plan, self.devices, has_code=self.has_code, has_log=bool(self.name)
+            plan, self.devices, has_code=self.has_code, has_log=bool(self.name), host_ports=self._host_ports
         ):
             raise CliError(problem)
 
@@ -72,6 +74,7 @@ def subject_of(
                 f"{other.rules}: another project's rules have the same name; set 'name' in the file"
             )
         projects.insert(-1, other)
+    host_ports = {project.node: _move_host_ports(project) for project in projects}
     ordered = _in_order(projects)
     warnings: list[str] = []
 
@@ -112,6 +115,7 @@ def subject_of(
         _rules={board: name_of(pod) for board, pod in rule_pods.items()},
         _homes=homes,
         _projects=projects,
+        _host_ports=host_ports[wanted.node],
     )
 
 
@@ -124,6 +128,11 @@ def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
         wanted.closed_ports[f"service/{page_name_for(wanted.project)}"] = int(wanted.page.port is not None)
         wanted.page.port, wanted.page.is_public = None, True
     return wanted
+
+
+def _move_host_ports(wanted: Wanted) -> dict[str, int]:
+    pod = manifests.pod_of(wanted.program.main) if wanted.program else None
+    return _host_ports.move_to_free_ports(pod) if pod else {}
 
 
 def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:

@@ -1,0 +1,74 @@
+"""The host ports of a tested pod, and the test's clients of them."""
+
+import asyncio
+from collections.abc import Mapping
+
+from kube32.cli.errors import CliError
+from kube32.cli.testing import _script
+from kube32.cli.testing._channels import Connection, Datagrams
+from kube32.cli.testing._not_yet import NotYet
+from kube32.cli.testing._socket_steps import Send
+from kube32.cli.testing.cluster import _free_port
+from kube32.formats._mock_log import PEER_HOST
+from kube32.formats._sockets import host_ports
+from kube32.formats.objects import Obj, containers
+from kube32.system.sockets import cause
+
+
+def move_to_free_ports(pod: Obj) -> dict[str, int]:
+    """Returns the new number of each port, as of "53/udp". The written one may be in use here, or need root."""
+    moved: dict[str, int] = {}
+    for container in containers(pod):
+        for row in container.get("ports") or ():
+            for port in host_ports(container | {"ports": [row]}):
+                row["hostPort"] = moved[str(port)] = _free_port(moved.values())
+    return moved
+
+
+class Clients:
+    """One for each port. It lasts from step to step, so that a test can hold a session."""
+
+    def __init__(self, ports: Mapping[str, int]) -> None:
+        self._ports = ports
+        self._channels: dict[str, Connection | Datagrams] = {}
+
+    async def send(self, step: Send) -> None:
+        """Raises NotYet if it cannot connect, and then has sent nothing."""
+        channel = self._channels.get(step.port)
+        is_usable = channel is not None and (channel.is_open or not step.data)
+        if channel is None or not is_usable:
+            channel = self._channels[step.port] = await self._open(step.port)
+        if step.data:
+            channel.send(step.data)
+
+    async def finish(self, step: Send) -> None:
+        """Raises NotYet while the expected bytes may still come, and CliError once they cannot."""
+        channel = self._channels[step.port]
+        if step.expected and not channel.take(step.expected):
+            wanted = _script.show(step.expected, step.is_text)
+            received = _script.show(channel.unmatched, step.is_text) if channel.unmatched else "nothing"
+            problem = f"expected {wanted}, got {received}"
+            if channel.is_open:
+                raise NotYet(problem)
+            raise CliError(f"the pod closed the connection: {problem}", 1)
+        if step.closes:
+            del self._channels[step.port]
+            channel.close()
+
+    def close(self) -> None:
+        """Drops all clients, so that the next step connects again."""
+        while self._channels:
+            _, channel = self._channels.popitem()
+            channel.reset()
+
+    async def _open(self, port: str) -> Connection | Datagrams:
+        address = (PEER_HOST, self._ports[port])
+        if port.endswith("/udp"):
+            datagrams = Datagrams(address)
+            await datagrams.open(PEER_HOST)
+            return datagrams
+        try:
+            _, connection = await asyncio.get_running_loop().create_connection(Connection, *address)
+        except OSError as error:
+            raise NotYet(f"cannot connect to port {port}: {cause(error)}") from None
+        return connection
