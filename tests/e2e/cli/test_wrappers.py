@@ -16,6 +16,7 @@ from kube32.sdk.projects import LANGUAGES, TEMPLATES, Project
 from kube32.wasm.minimum import minimum_memory
 from tests.conftest import BIN
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need
+from tests.patience import PATIENCE_S
 
 SOURCES = Path(__file__).with_name("wrappers")
 
@@ -35,6 +36,20 @@ def test_the_wrappers_reach_the_host_functions(tmp_path, monkeypatch, language):
     (app / "expected.png").write_bytes(screen.png())
     done = subprocess.run([BIN / "kube32-cli", "test", app], capture_output=True, text=True)
     assert done.stdout.endswith("12 passed, 0 failed, 0 skipped\n"), done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("language", LANGUAGES if ALL_TEMPLATES else ["c"])
+def test_the_socket_wrappers_reach_a_peer_and_serve_a_host_port(tmp_path, monkeypatch, language):
+    need(language, monkeypatch)
+    app = tmp_path / "app"
+    new_project(app, language)
+    main = app / LANGUAGES[language].main
+    shutil.copy(SOURCES / "sockets" / main.name, main)
+    for file in SOURCES.glob("sockets/*.yaml"):
+        shutil.copy(file, app)
+    command = [BIN / "kube32-cli", "test", app, f"--timeout={PATIENCE_S}"]
+    done = subprocess.run(command, capture_output=True, text=True)
+    assert done.stdout.endswith("6 passed, 0 failed, 0 skipped\n"), done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("template", TEMPLATES if ALL_TEMPLATES else ["screen"])

@@ -23,6 +23,7 @@ GROUPS = {
     "http": "Responses",
     "node": "Logging, clocks and environment",
     "call": "Service calls",
+    "sockets": "Sockets",
     "events": "Events and channels",
     "files": "Files",
     "blobs": "Blobs",
