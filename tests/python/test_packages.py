@@ -134,11 +134,11 @@ def test_codeberg_gives_every_file_in_the_same_version(site, monkeypatch):
         ("time", b"from utime import *\ndef strftime(a, b): pass", None),
         (
             "a",
-            b"import os, other\nos.path.join, os.uname, other.os.x\ntry: import socket\nexcept: pass",
+            b"import os, other\nos.path.join, os.uname, other.os.x\ntry: import _thread\nexcept: pass",
             None,
         ),
         ("time", b"def strftime(): pass\ndef strptime(): pass", "the built-in time has no strptime\n"),
-        ("a", b"\nimport socket", "a.py:2: there is no module socket; a pod has no sockets"),
+        ("a", b"\nimport _thread", "a.py:2: there is no module _thread; a pod has no threads"),
         ("a", b"import uos\ndef f(): uos.mount()", "uses os.mount will fail"),
         ("a", b"@micropython.viper\ndef f(): pass", "a.py:2: a call of f will fail"),
         ("a", b"def f(:", "a.py:1: SyntaxError"),

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from kube32.cli import _socket_settings
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.sdk.new import new_project
@@ -52,6 +53,11 @@ FIELDS = {
     "layout": ("{}", "Deployment"),
     "callbacks": ("wait", "CALLBACKS"),
     "defaults": ("0.4.0", '"kube32.io/defaults": "0.4.0"'),
+    "connect": ("[db.example:5432]", '"kube32.io/connect": "db.example:5432"'),
+    "listen": ("[2121]", '"hostPort": 2121'),
+    "httpPort": ("81", '"kube32.io/http-socket": "81"'),
+    "sockets": ("2", '"kube32.io/sockets": "2"'),
+    "tlsSessions": ("1", '"kube32.io/tls-sessions": "1"'),
 }
 
 
@@ -83,7 +89,8 @@ def test_each_field_works_without_devices(tmp_path, field):
     code = "from machine import Timer\nTimer(period=100, callback=print)"
     files = {"devices.yaml": f"{field}: {value}", "main.py": code, "a.txt": ""}
     assert effect in json.dumps(list(printed(tmp_path / "app", files).values()), indent=1)
-    assert not findings(tmp_path / "app")
+    about_nodes = ["the program uses sockets"] * (field in _socket_settings.FIELDS)
+    assert [each["message"].partition(",")[0] for each in findings(tmp_path / "app")] == about_nodes
 
 
 @pytest.mark.parametrize("field", ["name", "node", "programNode", "timezone"])

@@ -3,13 +3,14 @@
 import os
 import reprlib
 import unicodedata
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 import yaml
 
+from kube32.cli import _socket_settings
+from kube32.cli._project_fields import parsed
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.formats import _findings
@@ -18,12 +19,11 @@ from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.python._settings import Settings
 from kube32.rules import reader, zones
-from kube32.sdk._project_files import DEVICES, ProjectFiles, files_of
+from kube32.sdk._project_files import files_of
 
 DATA_BYTES = 32 << 10
 MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
-T = TypeVar("T")
 
 
 def read(folder: Path) -> Settings:
@@ -41,17 +41,8 @@ def read(folder: Path) -> Settings:
         files.value("callbacks"),
         is_unread,
         zones._names_of(zone) if zone else {},
+        _socket_settings.read(folder).wants_sockets,
     )
-
-
-def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
-    """None if the setting is absent or invalid. `parse` raises TextError, which is reported with its line."""
-    if (setting := files.settings.get(name)) and not setting.problem:
-        try:
-            return parse(setting.node)
-        except TextError as error:
-            _findings.report(CliError(f"{files.folder / DEVICES}:{error.line or 1}: {error.problem}"))
-    return None
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:

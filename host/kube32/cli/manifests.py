@@ -7,9 +7,10 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, needs_of
 from kube32.contract import LIMITS, NAMES
 from kube32.formats import topics
+from kube32.formats._sockets import host_ports
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.images import module_of
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, containers
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.formats.wasm_module import ModuleInfo
 
@@ -107,24 +108,29 @@ def apply_flags(pod: Obj, name: str, flags: PodFlags, needs: Needs) -> None:
 def avoid_rolling_update(obj: Obj, is_node_small: bool = False) -> None:
     """Gives a Deployment with the default strategy Recreate if its new pod would wait for the old one.
 
-    It would wait for pins and devices, which have one owner, or for the memory of a node that fits one such pod.
+    It would wait for pins, devices and host ports, which have one owner, or for what a node has only enough of for
+    one such pod.
     """
-    if obj["kind"] == "Deployment" and (is_node_small or request_of(obj["spec"]["template"])):
+    if obj["kind"] == "Deployment" and (is_node_small or _is_exclusive(obj["spec"]["template"])):
         default = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUnavailable": "25%"}}
         if obj["spec"].get("strategy") in (None, {}, default):
             obj["spec"]["strategy"] = {"type": "Recreate"}
 
 
+def _is_exclusive(pod: Obj) -> bool:
+    return bool(request_of(pod)) or any(map(host_ports, containers(pod)))
+
+
 def container_of(pod: Obj, name: str) -> Obj:
     """The container that the module is for: the only one, or the one whose image or name says so."""
-    containers: list[Obj] = pod["spec"]["containers"]
-    if len(containers) == 1:
-        return containers[0]
-    for container in containers:
+    listed: list[Obj] = pod["spec"]["containers"]
+    if len(listed) == 1:
+        return listed[0]
+    for container in listed:
         if name in (module_of(str(container.get("image", ""))), container.get("name")):
             return container
     raise CliError(
-        f"cannot tell which of the pod's {len(containers)} containers runs the module: "
+        f"cannot tell which of the pod's {len(listed)} containers runs the module: "
         f"set the image of one to {NAMES.image_prefix}{name}"
     )
 

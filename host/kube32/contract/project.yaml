@@ -11,6 +11,21 @@ fields:
   timezone: {type: string, description: "The time zone of the rules, Python, displays and logs, such as Europe/Berlin."}
   storage: {type: boolean, description: Whether the Python program keeps files on its node. It then cannot migrate.}
   files: {type: array, items: {type: string}, description: The data files and folders that Python code can read.}
+  connect:
+    description: What the program's sockets may reach beside the constants in its code, each as HOST:PORT or HOST:PORT/udp. A * stands for any host or port.
+    anyOf:
+    - &destination {type: string, pattern: '^(\*|[A-Za-z0-9._-]+):(\*|[1-9][0-9]{0,4})(/(udp|tcp|UDP|TCP))?$'}
+    - {type: array, maxItems: 32, items: *destination}
+  listen:
+    description: The ports of its node at which the program accepts peers, each as PORT or PORT/udp. Anybody on the network reaches them.
+    anyOf:
+    - &port {type: [integer, string], minimum: 1, maximum: 65535, pattern: '^[0-9]{1,5}(/(udp|tcp|UDP|TCP))?$'}
+    - {type: array, maxItems: 32, items: *port}
+  httpPort:
+    description: The port at which the program's socket accepts the requests of its Service. The default is the one that Python code binds.
+    anyOf: [{type: integer, minimum: 1, maximum: 65535}, {enum: [none]}]
+  sockets: {type: integer, minimum: 0, maximum: 256, description: "How many sockets the program can have open, including one for each port of listen."}
+  tlsSessions: {type: integer, minimum: 0, maximum: 64, description: How many of its sockets can use TLS. The default is 1 if the code starts TLS.}
   page:
     description: Serves a page for a phone. Unless it is public and read-only, it needs PAGE_PASSWORD in secrets.yaml.
     anyOf:

@@ -6,9 +6,7 @@ _INSTALLABLE = {
     "sdcard", "ssd1306", "stat", "string", "traceback", "types", "unittest", "uuid", "warnings",
 }  # fmt: skip
 _ALTERNATIVES = {
-    "socket usocket ssl ussl tls http urllib aiohttp flask microdot": (
-        "a pod has no sockets: use kube32.route, requests, kube32.mqtt or the built-in umqtt.simple"
-    ),
+    "http urllib flask": "use kube32.route for a server and requests for a client, or a MicroPython library",
     "paho mqtt_as umqttsimple": "use the built-in umqtt.simple, or kube32.mqtt",
     "ntptime": "the node sets the clock, so remove the import and use time.time",
     "_onewire": "delete the project's onewire.py, because onewire is built in",

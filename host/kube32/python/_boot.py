@@ -1,20 +1,25 @@
-"""Keeps leaving out a board's boot.py that 0.5.0 could not build, if the program works without it.
+"""Keeps leaving out a board's boot.py that an earlier release could not build, if the program works without it.
 
 Such a file is often a leftover, which may claim the pin of a Device.
 """
 
 import ast
+from collections.abc import Callable
 from pathlib import Path
 
-from kube32.python import _undefined
+from kube32.python import _socket_imports, _undefined
 from kube32.sdk import _loader
+
+_Sources = dict[str, _loader.Source]
 
 
 def why_left_out(boot: Path, main: Path) -> str:
     """The cause with its remedy, or "" if the file runs."""
     of_boot, of_main = _loader.load(boot), _loader.load(main)
-    statement = _newly_supported_import(of_boot)
-    if not statement or _newly_supported_import(of_main):
+    statement = _only_in(of_boot, of_main, _newly_supported_import) or _only_in(
+        of_boot, of_main, _socket_import
+    )
+    if not statement:
         return ""
     tree = of_main[_loader.MAIN_PATH].tree
     used = {node.id for node in _undefined._evaluated_names(tree, is_main=True)}
@@ -28,7 +33,17 @@ def why_left_out(boot: Path, main: Path) -> str:
     )
 
 
-def _newly_supported_import(sources: dict[str, _loader.Source]) -> str:
+def _only_in(of_boot: _Sources, of_main: _Sources, find: Callable[[_Sources], str]) -> str:
+    return "" if find(of_main) else find(of_boot)
+
+
+def _socket_import(sources: _Sources) -> str:
+    always_run = _loader.always_run(sources, [_loader.MAIN_PATH])
+    required = {name for path in always_run for name in sources[path].required}
+    return next((f"import {name}" for name in sorted(required & _socket_imports.MODULES)), "")
+
+
+def _newly_supported_import(sources: _Sources) -> str:
     for source in sources.values():
         if "esp" in source.required:
             return "import esp"

@@ -13,7 +13,6 @@ from kube32.python import _library
 from kube32.python._advice import advice_for
 from kube32.python._values import Call, Named, Values, one
 
-_WITH_SOCKETS = ("asyncio.start_server", "asyncio.open_connection")
 _LEAST_PERIOD_MS = 1  # as in machine/_timer.py
 _PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
@@ -24,8 +23,6 @@ def call_note(name: str, call: Call) -> Note | None:
         return None
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
         cause = f"a pod has no {name}: {advice}"
-    elif name.removeprefix("u") in _WITH_SOCKETS:
-        cause = advice_for("socket")
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
     else:

@@ -6,7 +6,7 @@ The order of statements does not matter: all files are evaluated repeatedly, unt
 import ast
 import operator
 import sys
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from itertools import product
 from pathlib import Path
@@ -51,8 +51,13 @@ class Flow:
     """After `run`, `calls` has each call of something outside the program, and `names` each such name in use."""
 
     def __init__(
-        self, trees: Mapping[Path, ast.Module], main: Path, result_of: Callable[[str, Call], Values]
+        self,
+        trees: Mapping[Path, ast.Module],
+        main: Path,
+        result_of: Callable[[str, Call], Values],
+        star_names: Mapping[str, Collection[str]] | None = None,
     ) -> None:
+        """`star_names` are those that `import *` gets from modules outside the program."""
         self.calls: list[tuple[str, Call]] = []
         self.names: set[str] = set()
         self._main, self._result_of = main, result_of
@@ -67,6 +72,8 @@ class Flow:
         self._loop_values: dict[_Slot, Values] = {}
         self._loose_attributes: set[str] = set()  # those of unknown objects
         self._has_changed = self._is_skipped = False
+        self._is_possible = True
+        self._star_names = star_names or {}
 
     def run(self) -> None:
         """Evaluates the program."""
@@ -230,10 +237,7 @@ class Flow:
             case ast.If(test) if scope.file != self._main and is_main_test(test):
                 self._visit_all(node.orelse, scope)
             case ast.If(test, body, otherwise):
-                self._evaluate(test, scope)
-                for branch, outcome in ((body, True), (otherwise, False)):
-                    with self._branch(test, outcome, scope):
-                        self._visit_all(branch, scope)
+                self._visit_if(test, body, otherwise, scope)
             case ast.FunctionDef(name) | ast.AsyncFunctionDef(name) | ast.ClassDef(name):
                 self._store(scope, name, node, one(self._define(node, scope)))
             case ast.Import() | ast.ImportFrom():
@@ -242,6 +246,17 @@ class Flow:
                 scope.outer_names.update(names)
             case _:
                 self._visit_all(ast.iter_child_nodes(node), scope)
+
+    def _visit_if(
+        self, test: ast.expr, body: list[ast.stmt], otherwise: list[ast.stmt], scope: Scope
+    ) -> None:
+        was_possible = self._is_possible
+        self._is_possible &= any(self._evaluate(test, scope) or ANYTHING)
+        with self._branch(test, True, scope):
+            self._visit_all(body, scope)
+        self._is_possible = was_possible
+        with self._branch(test, False, scope):
+            self._visit_all(otherwise, scope)
 
     @contextmanager
     def _looping(
@@ -281,7 +296,8 @@ class Flow:
             elif member != "*":
                 self._store(scope, imported.variable, site, self._attribute(Named(module), member))
             else:
-                for name in map(str, list(self._slots.get(self._modules.get(module), ()))):
+                names = self._slots.get(self._modules.get(module), self._star_names.get(module, ()))
+                for name in map(str, list(names)):
                     self._store(scope, name, site, self._attribute(Named(module), name))
 
     def _define(self, node: _Function | ast.ClassDef, scope: Scope) -> Scope:
@@ -448,7 +464,8 @@ class Flow:
             case Named(name) if name.startswith("builtins.") and name != "builtins.open":
                 return self._call_built_in(name.removeprefix("builtins."), node, arguments, scope)
             case Named(name) | Method(str(name)):
-                call = Call(node, scope.file, arguments, scope.is_live, getattr(function, "receiver", None))
+                owner = getattr(function, "receiver", None)
+                call = Call(node, scope.file, arguments, scope.is_live, owner, self._is_possible)
                 if not self._is_skipped:
                     self.calls.append((name.removesuffix(".__init__"), call))
                 return self._result_of(name, call)

@@ -86,10 +86,10 @@ def _shortened(source: str) -> str:
     return re.sub(r"\b_\w+", lambda word: names.get(word[0], word[0]), source)
 
 
-def modules_for(program: Mapping[str, References]) -> dict[str, bytes]:
+def modules_for(program: Mapping[str, References], without: Set[str] = frozenset()) -> dict[str, bytes]:
     """The compiled modules to pack with a program's files. Both are by path."""
     is_dynamic = any(file.can_import_anything for file in program.values())
-    return {path: compiled(path) for path in reached(program, is_dynamic=is_dynamic)}
+    return {path: compiled(path) for path in reached(program, is_dynamic=is_dynamic, without=without)}
 
 
 def reached(

@@ -1,7 +1,7 @@
 """Chooses a program's default memory limit for the flat runtime, from the code that it loads."""
 
 import ast
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Set
 
 from kube32.python import _library
 from kube32.python._references import References
@@ -51,14 +51,17 @@ _PARTS_BY_TYPE = {
 
 
 def other_heap_bytes(
-    files: Mapping[str, References], trees: Collection[ast.Module], compact: Mapping[str, bytes] | None = None
+    files: Mapping[str, References],
+    trees: Collection[ast.Module],
+    compact: Mapping[str, bytes] | None = None,
+    without: Set[str] = frozenset(),
 ) -> int:
     """What a program needs beside its own code: its library modules, and the buffers whose sizes are literals.
 
-    `compact` is its library, if that is from _compaction.py.
+    `compact` is its library, if that is from _compaction.py. It does not get the modules `without`.
     """
     words = {word for file in files.values() for word in file.words | file.strings}
-    loaded = _library.reached(files, without=_RARE | _unused_parts(trees))
+    loaded = _library.reached(files, without=_RARE | _unused_parts(trees) | set(without))
     buffers = [_size(node) for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Call)]
     largest_buffer = max((size for size in buffers if size <= _PAGE_BYTES), default=0)
     output_count = min(len(_output_types(trees)), _MOST_OUTPUTS) + (_OUTPUT in loaded)

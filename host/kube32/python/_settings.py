@@ -17,3 +17,5 @@ class Settings:
     """Whether a mistake in devices.yaml hides the list of data files."""
     zone_names: dict[int, str] = field(default_factory=dict)
     """The time zone's abbreviations, by their offsets in minutes. It is empty for UTC."""
+    wants_sockets: bool = False
+    """Whether the program gets the socket library even if its imports of it are guarded."""

@@ -72,6 +72,8 @@ class Call:
     arguments: dict[object, Values]
     is_live: bool
     receiver: object = None
+    is_possible: bool = True
+    """False below an `if` whose condition seems to be always false."""
 
     @property
     def place(self) -> str:

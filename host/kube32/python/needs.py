@@ -11,8 +11,9 @@ from pathlib import Path
 
 from kube32.contract import NAMES
 from kube32.formats import _findings
-from kube32.python import _failing, _hardware, _opens, _pwm, _silence, _urls
+from kube32.python import _failing, _hardware, _opens, _pwm, _silence, _socket_calls, _urls
 from kube32.python._flow import Flow
+from kube32.python._socket_use import SocketUse
 from kube32.python._values import Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
 from kube32.sdk._loader import nodes_of as nodes_of
@@ -81,6 +82,7 @@ class Needs:
     """The number of PWM outputs that it certainly uses, and their known frequencies."""
     failing_calls: dict[str, None] = field(default_factory=dict)
     """A note for each call that always fails, except in the installed packages."""
+    sockets: SocketUse = field(default_factory=SocketUse)
 
 
 def needs_of(
@@ -98,7 +100,11 @@ def needs_of(
                     raise SdkError(
                         f"{file}: kube32 and machine do not support import *: name what you import", 1
                     )
-    flow = Flow(trees, main, _result_of)
+
+    def result_of(name: str, call: Call) -> Values:
+        return _socket_calls.result_of(flow, name, call) or _result_of(name, call)
+
+    flow: Flow = Flow(trees, main, result_of, _socket_calls.star_names())
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
     hardware = _hardware.Hardware(flow, needs, has_slow_i2c=is_of_0_4)
@@ -123,6 +129,7 @@ def needs_of(
     hardware.finish()
     if not all(request.url for request in needs.requests):
         needs.url_literals = _urls.literals_in(trees.values())
+    needs.sockets = _socket_calls.use_of(flow)
     needs.pwm = _pwm.outputs_of(flow.calls)
     needs.variables = variables_of(trees.values())
     return needs

@@ -23,6 +23,7 @@ from kube32.python import (
     _mpy,
     _optional,
     _reading_heap,
+    _socket_imports,
     _undefined,
     _variables,
     archive,
@@ -31,6 +32,7 @@ from kube32.python import (
 from kube32.python._advice import advice_for
 from kube32.python._references import References, references_of
 from kube32.python._settings import Settings
+from kube32.python._socket_use import SocketUse
 from kube32.python.needs import Needs, needs_of
 from kube32.sdk import _loader
 from kube32.sdk.errors import SdkError
@@ -85,6 +87,8 @@ class Program:
     """The part of `other_heap_bytes` that it does not need. Only its default limit includes that."""
     words: frozenset[str] = frozenset()
     """The names in its code that may stand for a function."""
+    has_sockets: bool = False
+    """Whether it can import the socket library."""
 
     @property
     def has_callbacks(self) -> bool:
@@ -173,13 +177,17 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         trees[file].body[:0] = [
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
         ]
-    library = _library.modules_for(references)
+    data_files = None if settings.has_unread_files else settings.files
+    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=data_files)
+    if "socket" not in _socket_imports.built_in(sources):
+        needs.sockets = SocketUse()
+    has_sockets = _has_sockets(sources, needs, settings)
+    without = frozenset() if has_sockets else _socket_imports.PATHS
+    library = _library.modules_for(references, without)
     if _esp_stub.PATH in library and _esp_stub.is_unwanted(trees.values()):
         del library[_esp_stub.PATH]
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
-    heap_bytes = _memory.other_heap_bytes(references, trees.values())
-    data_files = None if settings.has_unread_files else settings.files
-    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=data_files)
+    heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
     warnings += [
         _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
@@ -200,6 +208,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         declared_outputs=_declared.outputs_in(trees.values()),
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
         sleeping_handler=_callbacks.sleeping_handler(trees) if _callbacks.are_in(library) else "",
+        has_sockets=has_sockets,
     )
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
     if _compaction.DRIVER in library and is_parsed:
@@ -212,6 +221,13 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     if any(_declared.calls_of("entity", parsed)) and not any(_declared.calls_of("outputs", parsed)):
         basic = _compacted(whole, references, _declared.without_types(parsed), is_basic=True)
     return _extended(replace(whole, compact=_compacted(whole, references, parsed), basic=basic), added)
+
+
+def _has_sockets(sources: dict[str, _loader.Source], needs: Needs, settings: Settings) -> bool:
+    """The settings are for the project's program, and not for its drivers."""
+    is_app = "kube32.driver" not in needs.names
+    is_requested = is_app and (settings.wants_sockets or needs.sockets.has_streams)
+    return is_requested or _socket_imports.is_certain(sources, (_loader.MAIN_PATH, _BOOT_PATH))
 
 
 def _optional_modules(program: Program, references: dict[str, References]) -> dict[str, bytes]:
@@ -268,7 +284,8 @@ def _compacted(
     library = _compaction.library_for(
         whole.library, trees, whole.modules.values(), is_tight=False, is_basic=is_basic
     )
-    heap_bytes = _memory.other_heap_bytes(references, trees, library)
+    without = _socket_imports.PATHS - whole.library.keys()
+    heap_bytes = _memory.other_heap_bytes(references, trees, library, without)
     if is_basic:  # it is slightly larger than in 0.5.0, and more frequent collections make up for that
         heap_bytes -= _BASIC_GROWTH_BYTES * _memory.is_output(trees)
     if is_basic or _memory.is_tight(whole.code_bytes, heap_bytes):

@@ -27,6 +27,11 @@ timezone: Europe/Berlin
 storage: true
 callbacks: wait
 files: [settings.json, www]
+connect: [db.example:5432, "*:123/udp"]
+listen: [21, 53/udp]
+httpPort: 80
+sockets: 4
+tlsSessions: 1
 page: {public: true, port: 30080, history: [garden.lawn]}
 layout: {gate: {label: Gate, group: Yard, hidden: false, confirm: true}}
 devices:

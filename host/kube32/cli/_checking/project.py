@@ -20,6 +20,7 @@ from kube32.cli.projects import (
     _output_settings,
     _program,
     _service_name,
+    _socket_findings,
     capacity,
     planning,
 )
@@ -110,6 +111,7 @@ class _Checker:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
         plan.warnings += _environment.warnings(wanted, self._valid)
+        plan.warnings += _socket_findings.of_nodes(wanted)
         for obj, code in wanted.python_programs:
             plan.warnings += _output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):

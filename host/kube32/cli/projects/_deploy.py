@@ -87,6 +87,8 @@ async def applied(
     async with _lock.held(cluster, subject):
         planned = await plan(cluster, wanted, options)
         await deploying.carry_out(cluster, planned, report)
+        for line in _program.socket_summary(planned.program):
+            report(line)
         if planned.page:
             await _report_page(cluster, planned, report)
         yield planned, await _deployed(cluster, planned)

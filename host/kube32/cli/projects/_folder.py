@@ -9,6 +9,7 @@ from kube32.cli import (
     _delivery,
     _destinations,
     _release_defaults,
+    _socket_settings,
     _unused_settings,
     device_file,
     device_project,
@@ -28,6 +29,7 @@ from kube32.cli.projects import (
     _secrets,
     _service_name,
     _settings,
+    _socket_findings,
 )
 from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
@@ -93,6 +95,7 @@ def read(
     if wanted.program and wanted.program.script:
         wanted.notes += wanted.program.script.program.warnings
     if not _findings.error_count():  # a faulty part may use any file
+        wanted.notes += _socket_findings.about(wanted, _socket_settings.read(source))
         wanted.notes += _left_out.notes(files, {source / file for file in used}.union(sources))
     wanted.uses_https = any(url.startswith("https:") for url in _destinations.urls_of(wanted))
     return wanted

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import yaml
 
-from kube32.cli import _project_settings
+from kube32.cli import _project_fields
 from kube32.cli.testing import fields
 from kube32.contract.data import load
 from kube32.formats import _findings
@@ -67,7 +67,7 @@ class Layout:
 
 def read(files: ProjectFiles) -> Layout:
     """It is empty if devices.yaml has no such field. Raises CliError."""
-    return _project_settings.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES)) or Layout()
+    return _project_fields.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES)) or Layout()
 
 
 def _layout(file: Path, entries: yaml.Node) -> Layout:

@@ -9,7 +9,7 @@ import yaml
 
 from kube32._page.format import MAX_PASSWORD_BYTES, MAX_SERIES, MIN_PASSWORD_BYTES, PASSWORD_VARIABLE
 from kube32._page.objects import Password
-from kube32.cli import _project_settings
+from kube32.cli import _project_fields
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
 from kube32.contract.data import load
@@ -47,7 +47,7 @@ class PageSettings:
 
 def read(files: ProjectFiles) -> PageSettings | None:
     """None if the project has no page. Raises CliError."""
-    return _project_settings.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
+    return _project_fields.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
 
 
 def _settings(node: yaml.Node, place: str) -> PageSettings | None:

@@ -5,9 +5,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from kube32.cli import drivers, manifests, memory
+from kube32.cli import _socket_settings, drivers, manifests, memory
+from kube32.cli._socket_settings import SocketSettings
 from kube32.cli.errors import CliError
 from kube32.cli.modules import check_name, needs_of, read_module
+from kube32.cli.projects import _sockets
 from kube32.contract import K32S, NAMES
 from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.objects import Obj, annotation
@@ -64,6 +66,8 @@ class Program:
     """If the module is the Python runtime, the program that it is to run."""
     folder_name: str = ""
     """If the user has not named a Python program, the name that 0.4.0 gave it."""
+    sockets: _sockets.Grant | None = None
+    """None if it needs no socket, or is a Device's driver."""
 
     @property
     def minimum(self) -> MinimumMemory:
@@ -101,8 +105,22 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
     if from_file:
         objects = [_bare_pod(name, info)]
     program = Program(name, file, data, info, flags, objects, main_of(objects, shown), from_file)
+    settings = _socket_settings.read(source) if source.is_dir() else SocketSettings()
+    if manifests.pod_of(program.main):
+        program.sockets = _sockets.for_module(socket_settings(program, settings), info)
+    if from_file and program.sockets and program.sockets.http_port:
+        objects[0]["spec"]["containers"][0]["ports"][0]["containerPort"] = program.sockets.http_port
+        objects.append(_service(name))
     fill(program)
     return program
+
+
+def socket_settings(program: Program, settings: SocketSettings) -> SocketSettings:
+    """Those of devices.yaml, with those of the program's manifest before `fill`."""
+    pod = manifests.pod_of(program.main) if program.main else None
+    if pod is None:
+        return settings
+    return _sockets.with_manifest(settings, pod, manifests.container_of(pod, program.name))
 
 
 def _argument(folder: Path) -> str:
@@ -128,9 +146,10 @@ def main_of(objects: list[Obj], file: str) -> Obj:
 
 
 def use_default_objects(program: Program, name: str) -> None:
-    """Gives a Python program a Deployment of this name, and a Service if it has a route."""
+    """Gives a Python program a Deployment of this name, and a Service if it takes requests."""
     assert program.script
-    container = {"name": name, "ports": [{"name": "http", "containerPort": manifests.POD_PORT}]}
+    http_port = program.sockets.http_port if program.sockets else 0
+    container = {"name": name, "ports": [{"name": "http", "containerPort": http_port or manifests.POD_PORT}]}
     pod = {"enableServiceLinks": False, "containers": [container]}
     template = {"metadata": {"labels": {"app": name}}, "spec": pod}
     spec = {"selector": {"matchLabels": {"app": name}}, "template": template}
@@ -142,13 +161,15 @@ def use_default_objects(program: Program, name: str) -> None:
         program.main["metadata"]["annotations"] = {DEFAULT_NAME: ANY_FOLDER}
     if zone:
         program.main["metadata"].setdefault("annotations", {})[NAMES.ann_timezone] = zone
-    if "kube32.route" in program.script.program.needs.names:
-        ports = [{"name": "http", "port": 80, "targetPort": "http"}]
-        service = {"type": "NodePort", "selector": {"app": name}, "ports": ports}
-        program.objects.append(
-            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": service}
-        )
+    if http_port or "kube32.route" in program.script.program.needs.names:
+        program.objects.append(_service(name))
     fill(program)
+
+
+def _service(name: str) -> Obj:
+    ports = [{"name": "http", "port": 80, "targetPort": "http"}]
+    spec = {"type": "NodePort", "selector": {"app": name}, "ports": ports}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
 
 
 def fill(program: Program) -> None:
@@ -161,11 +182,26 @@ def fill(program: Program) -> None:
         drivers.run_module(program.main, program.name, program.info.digest, program.flags)
         return
     manifests.run_module(pod, program.name, program.data, program.info, program.flags)
+    grant_sockets(program, pod)
     manifests.avoid_rolling_update(program.main)
     if needs_of(program.info).files:
         manifests.add_claim(pod, program.name)
     if program.flags.port:
         manifests.expose(program.objects, pod, program.name, program.flags.port)
+
+
+def grant_sockets(program: Program, pod: Obj) -> None:
+    """Changes a pod or a template that runs the program."""
+    if program.sockets:
+        _sockets.apply(program.sockets, pod, manifests.container_of(pod, program.name))
+
+
+def socket_summary(program: Program | None) -> list[str]:
+    """As _sockets.summary."""
+    if program is None:
+        return []
+    title = f"{program.main['kind'].lower()}/{program.main['metadata']['name']}"
+    return _sockets.summary(title, manifests.pod_of(program.main) or {})
 
 
 def limit_of(program: Program, obj: Obj) -> int | None:

@@ -44,6 +44,8 @@ def with_module(deployment: Obj, program: Program) -> Obj:
     """A copy of a stored Deployment that runs the module."""
     changed = copy.deepcopy(deployment)
     manifests.run_module(changed["spec"]["template"], program.name, program.data, program.info, program.flags)
+    if program.sockets and program.sockets.settings.places:
+        _program.grant_sockets(program, changed["spec"]["template"])
     manifests.avoid_rolling_update(changed)
     return changed
 

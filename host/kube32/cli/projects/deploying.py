@@ -5,7 +5,7 @@ import sys
 from kube32.cli import rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import _sequence
+from kube32.cli.projects import _program, _sequence
 from kube32.cli.projects._actions import Report as Report
 from kube32.cli.projects._objects import warn as warn
 from kube32.cli.projects.plan import Plan
@@ -29,7 +29,10 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
         return
     for action in actions.changes:
         print(action.describe(is_done=False), flush=True)
-    for line in plan.capacity:  # standard output has only the changes
+    for line in (
+        *_program.socket_summary(plan.program),
+        *plan.capacity,
+    ):  # standard output has only the changes
         print(line, file=sys.stderr)
 
 

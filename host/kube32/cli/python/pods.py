@@ -5,11 +5,11 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.cli import _release_defaults, device_file, device_project, drivers, manifests
+from kube32.cli import _release_defaults, _socket_settings, device_file, device_project, drivers, manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
-from kube32.cli.projects import _objects, _program
+from kube32.cli.projects import _objects, _program, _sockets
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
 from kube32.contract import ABI, NAMES
@@ -61,6 +61,7 @@ class Script:
         self._wired.close()  # the earlier options may change the wiring
         _run_program(pod, plan.name, self.program, plan.flags)
         _wiring.wire_pod(pod, plan.name, self.program.needs, self._wired)
+        _program.grant_sockets(plan, pod)
         manifests.avoid_rolling_update(plan.main)
         if plan.flags.port:
             manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
@@ -94,7 +95,7 @@ class Script:
 
 @read_once()
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
-    """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it has a route."""
+    """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
     return _read(folder, name, flags, devices, _release_defaults.chosen_in(folder))
 
@@ -124,8 +125,12 @@ def _read(
     own_lists = _topics.lists_in(main) if main else frozenset()
     script = Script(program, beside, minimum=minimum, defaults=defaults, own_lists=own_lists)
     plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
+    plan.name = check_name(name_of(main)) if objects else ""
+    if program.has_sockets and main.get("kind") != "Device":
+        settings = _program.socket_settings(plan, _socket_settings.read(folder))
+        has_routes = "kube32.route" in program.needs.names
+        plan.sockets = _sockets.for_python(settings, program.needs.sockets, has_routes=has_routes)
     if objects:
-        plan.name = check_name(name_of(main))
         _program.fill(plan)
     elif name:
         _program.use_default_objects(plan, name)

@@ -1,0 +1,163 @@
+"""Names each use of a socket that will fail or is unsafe, with the line of devices.yaml that helps."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from kube32.cli._socket_settings import SocketSettings, is_group_address
+from kube32.cli.projects import _sockets
+from kube32.cli.projects._program import Program
+from kube32.cli.projects._sockets import Grant
+from kube32.cli.projects._wanted import Wanted
+from kube32.contract import ABI
+from kube32.formats._findings import Note
+from kube32.formats.objects import Obj
+from kube32.python._socket_use import Address, SocketUse
+from kube32.sdk._project_files import DEVICES
+
+if TYPE_CHECKING:
+    from kube32.python import program as python  # slow to import
+
+_IN_DRIVERS = "a Device's driver has no sockets; use requests, or move this code to the project's program"
+
+
+def about(wanted: Wanted, settings: SocketSettings) -> list[str]:
+    """`settings` are those of its devices.yaml."""
+    found = [each for obj, code in wanted.python_programs for each in _of_driver(obj, code)]
+    program = wanted.program
+    if program is None or program.main["kind"] == "Device":
+        found += _without_effect(settings, "only a project's program has sockets")
+    elif program.script:
+        found += _of_python(program.script.program, program.sockets, settings)
+    else:
+        found += of_module(program, settings)
+    return list(dict.fromkeys(found))
+
+
+def of_nodes(wanted: Wanted) -> list[str]:
+    """For `check`, which does not know the nodes."""
+    if not (wanted.program and (grant := wanted.program.sockets)):
+        return []
+    nodes = "a node of 0.6.0 or earlier" + " or a board on the USB link" * bool(grant.count)
+    script = wanted.program.script
+    place = (script and script.program.needs.sockets.first_place) or wanted.program.file
+    return [Note(f"{place}: the program uses sockets, so {nodes} cannot run it")]
+
+
+def _add_line(line: str) -> str:
+    return f'add "{line}" to {DEVICES}'
+
+
+def _without_effect(settings: SocketSettings, cause: str) -> Iterator[str]:
+    for name, place in settings.places.items():
+        yield Note(f"{place}: {name} has no effect, because {cause}; remove it")
+
+
+def _of_driver(obj: Obj, code: "python.Program") -> Iterator[str]:
+    """A driver without the library worked in 0.6.0, so it may never reach the call."""
+    place = code.needs.sockets.first_place
+    if obj["kind"] != "Device" or not place:
+        return
+    if code.has_sockets:
+        yield f"{place}: {_IN_DRIVERS}"
+    elif code.needs.sockets.has_streams:
+        yield Note(f"{place}: {_IN_DRIVERS}")
+
+
+def of_module(program: Program, settings: SocketSettings) -> Iterator[str]:
+    """For compiled code, whose imports tell only which functions it calls."""
+    if (grant := program.sockets) is None:
+        yield from _without_effect(settings, f"{program.file.name} imports no socket function")
+        return
+    imported = set(program.info.imported(ABI.module))
+    is_unused = not (grant.connect or grant.listen or grant.http_port)
+    kind = str if is_unused else Note  # a library may import both functions
+    if "k32_net_connect" in imported and grant.settings.connect is None:
+        remedy = _add_line("connect: [HOST:PORT]")
+        yield kind(f"{program.file}: it imports k32_net_connect, but has no destination; {remedy}")
+    if "k32_net_accept" in imported and grant.settings.listen is None and not grant.http_port:
+        yield kind(f"{program.file}: it imports k32_net_accept, but has no port; {_port_remedy('PORT')}")
+
+
+def _port_remedy(port: str) -> str:
+    return f'{_add_line(f"httpPort: {port}")} for a web server, or "listen: [{port}]" for another protocol'
+
+
+def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSettings) -> Iterator[str]:
+    use = code.needs.sockets
+    if grant is None:
+        if use.first_place and not code.has_sockets and settings.count is None:
+            yield Note(_about_guarded_import(use))
+        return
+    has_routes = "kube32.route" in code.needs.names
+    if has_routes and grant.http_port:
+        place = settings.places.get("httpPort", code.file)
+        yield f"{place}: the routes get no request, because all go to port {grant.http_port}"
+    for address in use.bound:
+        yield from _of_port(address, grant, use, has_routes=has_routes)
+    for address in use.reached:
+        yield from _of_destination(address, grant)
+    yield from _of_tls(use, grant)
+    if use.reached and grant.count <= len(grant.listen):
+        yield f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}"
+
+
+def _about_guarded_import(use: SocketUse) -> str:
+    line = "connect: []"
+    if use.bound:
+        port = _port_text(use.bound[0])
+        line = f"httpPort: {port}" if use.bound[0].port in _sockets.WEB_PORTS else f"listen: [{port}]"
+    elif use.reached:
+        line = f"connect: [{', '.join(dict.fromkeys(map(_destination_text, use.reached)))}]"
+    return (
+        f"{use.first_place}: the program gets no sockets, because it imports socket only conditionally or in "
+        f'a function, where that raises ImportError; {_add_line(line)}, or "sockets: 0" if it needs none'
+    )
+
+
+def _port_text(address: Address) -> str:
+    return f"{address.port or 'PORT'}{'/udp' * address.is_udp}"
+
+
+def _destination_text(address: Address) -> str:
+    has_host = _sockets.target_of(replace(address, port=1)) is not None
+    return f"{address.host if has_host else 'HOST'}:{_port_text(address)}"
+
+
+def _of_port(address: Address, grant: Grant, use: SocketUse, *, has_routes: bool) -> Iterator[str]:
+    port = _port_text(address)
+    is_http = not address.is_udp and address.port == grant.http_port != 0
+    if is_http or _sockets.is_listed(address, grant.listen):
+        return
+    # A UDP client gets its replies at any port, and one server beside another may be optional.
+    may_be_client = address.is_udp and any(each.is_udp for each in use.reached)
+    has_chosen = grant.settings.listen is not None or grant.settings.http_port is not None
+    kind = Note if may_be_client or has_chosen else str
+    may_be_web_server = not (address.is_udp or has_routes or grant.http_port)
+    if address.port:
+        remedy = _add_line(f"listen: [{', '.join([*map(str, grant.listen), port])}]")
+        yield kind(f"{address.place}: no peer can reach port {port}; to open it on the node, {remedy}")
+    elif not has_chosen:
+        remedy = _port_remedy(port) if may_be_web_server else _add_line(f"listen: [{port}]")
+        kind = Note if grant.http_port else kind
+        yield kind(f"{address.place}: cannot resolve the port of {address.text}; {remedy}")
+
+
+def _of_destination(address: Address, grant: Grant) -> Iterator[str]:
+    if is_group_address(address.host):
+        yield Note(f"{address.place}: this call always fails, because a pod has no broadcasts or multicast")
+    elif _sockets.target_of(address) is None and grant.settings.connect is None:
+        kind = Note if grant.connect else str  # the call may compute a granted destination
+        remedy = _add_line(f"connect: [{_destination_text(address)}]")
+        yield kind(f"{address.place}: cannot resolve the destination of {address.text}; {remedy}")
+
+
+def _of_tls(use: SocketUse, grant: Grant) -> Iterator[str]:
+    for place in use.tls_servers:
+        yield Note(f"{place}: this call always fails, because a pod has TLS only as a client")
+    for place, may_verify in use.tls.items():
+        if grant.tls_sessions and not may_verify:
+            yield Note(
+                f"{place}: TLS does not verify the server here, so another host can pose as it; "
+                "use an SSLContext whose verify_mode is ssl.CERT_REQUIRED"
+            )

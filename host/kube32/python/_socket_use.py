@@ -1,0 +1,31 @@
+"""What a program's code does with sockets."""
+
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True, slots=True)
+class Address:
+    """That of one call. `host` is "" and `port` is 0 if they are not constants."""
+
+    place: str
+    text: str
+    host: str
+    port: int
+    is_udp: bool
+
+
+@dataclass(slots=True)
+class SocketUse:
+    """Only live code counts."""
+
+    first_place: str = ""
+    """Where it first opens a socket, or "" if it opens none."""
+    has_streams: bool = False
+    """Whether it calls asyncio's start_server or open_connection."""
+    bound: list[Address] = field(default_factory=list)
+    reached: list[Address] = field(default_factory=list)
+    """The destinations of connect, sendto and open_connection."""
+    tls: dict[str, bool] = field(default_factory=dict)
+    """The place of each call that starts TLS as a client, with whether it may verify the server."""
+    tls_servers: list[str] = field(default_factory=list)
+    """The place of each call that starts TLS as a server."""
