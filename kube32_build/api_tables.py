@@ -73,6 +73,8 @@ def context(board: Board) -> dict[str, Any]:
         "grants": documents.grants_by_group(),
         "abi": ABI,
         "any_node": with_legacy_events(ANY_NODE),
+        "small_board": limits_for("board"),
+        "large_board": limits_for("board-psram"),
         "firmware_profiles": [
             {
                 "pods": pods,

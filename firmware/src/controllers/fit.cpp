@@ -2,6 +2,7 @@
 
 #include "kube32/api/formats/blockers.hpp"
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/api/formats/sockets.hpp"
 #include "kube32/controllers/node_match.hpp"
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/api_migration.hpp"
@@ -26,10 +27,17 @@ constexpr struct {
 };
 constexpr int64_t largest_size = int64_t(1) << 48;
 
+// What a node with a fixed pool charges beside the linear memory.
+int64_t overhead_of(const Value &pod, const Value &capacity) {
+    return reported_size(capacity["podOverheadBytes"]) +
+           sockets::charge(pod_requests(pod), reported_size(capacity["socketBytes"]),
+                           reported_size(capacity["tlsSessionBytes"]));
+}
+
 // A node with a fixed pool reserves the memory limit when the container starts.
 int64_t memory_cost(const Value &pod, const Value &footprint, const Value &capacity) {
     const int64_t size = reported_size(footprint["memoryBytes"]);
-    const int64_t overhead = reported_size(capacity["podOverheadBytes"]);
+    const int64_t overhead = overhead_of(pod, capacity);
     if (overhead == 0) {
         return size;
     }
@@ -60,7 +68,7 @@ std::string memory_obstacle(const Value &pod, const Value &footprint, const Valu
     const int64_t own = held_by(pod, capacity); // a copy there resumes, or is dropped before the restore
     free = own + std::max<int64_t>(free, 0);
     int64_t needed = memory_cost(pod, footprint, capacity);
-    const int64_t block = needed - reported_size(capacity["podOverheadBytes"]);
+    const int64_t block = needed - overhead_of(pod, capacity);
     if (capacity.has("modules") && !capacity["modules"].contains(pinned_digest(pod))) {
         needed += reported_size(footprint["moduleBytes"]);
     }

@@ -1,6 +1,7 @@
 #include "kube32/controllers/load.hpp"
 
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/api/formats/sockets.hpp"
 
 namespace kube32::controllers {
 
@@ -18,7 +19,8 @@ Value owner_uids(const Value &pod) {
 
 } // namespace
 
-Load::Load(const Cluster &cluster, const Value &pod, const Value &bookings) {
+Load::Load(const Cluster &cluster, const Value &pod, const Value &bookings)
+    : own_ports_(sockets::all_host_ports(pod)) {
     for (const Value &other : cluster.list(Kind::Pod)) {
         if (uid_of(other) == uid_of(pod)) {
             continue;
@@ -39,6 +41,13 @@ void Load::count(const Value &pod, const Value &other, std::string_view node) {
     }
     add_amounts(used.edit(node), pod_requests(other));
     add_amount(charges, node, pod_charge(other));
+    if (own_ports_) {
+        for (const Value &port : sockets::all_host_ports(other)) {
+            if (own_ports_.contains(port)) {
+                push_unique(ports_taken_on, node);
+            }
+        }
+    }
     if (pod.at("metadata.ownerReferences") && owner_uids(pod) == owner_uids(other)) {
         add_amount(siblings, node, 1);
     }

@@ -1,7 +1,9 @@
 #include "kube32/controllers/node_match.hpp"
 
 #include "kube32/api/formats/needs.hpp"
+#include "kube32/api/formats/sockets.hpp"
 #include "kube32/formats/strings.hpp"
+#include "kube32/generated/api_migration.hpp"
 #include "kube32/generated/names.hpp"
 
 namespace kube32::controllers {
@@ -163,6 +165,26 @@ bool lacks_constant_segments(const Value &node, const Value &pod) {
         }
     }
     return false;
+}
+
+bool lacks_sockets(const Value &node, const Value &pod) {
+    const Value &declared = annotation(node, names::ann_sockets);
+    const bool has_functions = declared && node.is("status.nodeInfo.kubeletVersion", declared);
+    return !has_functions && sockets::is_granted_to_any(pod);
+}
+
+// Only a node with a pod budget charges for them. A simulated board keeps a part of its capacity back.
+Value with_socket_charge(const Value &requested, const Value &node) {
+    const Value offered = allocatable(node);
+    const bool keeps_memory_back =
+        amounts(node.at("status.capacity"))["memory"].integer() > offered["memory"].integer();
+    Value total = requested;
+    if (runs_firmware(node) || keeps_memory_back) {
+        const bool is_small = offered[names::resource_sockets].integer() <= contract::small_board_sockets;
+        const int64_t socket_bytes = is_small ? contract::small_socket_bytes : contract::large_socket_bytes;
+        add_amount(total, "memory", sockets::charge(requested, socket_bytes, contract::tls_session_bytes));
+    }
+    return total;
 }
 
 bool offer_changed(const Value &old, const Value &now) {

@@ -115,6 +115,12 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
     if (lacks_storage(candidate, pod)) {
         found.add(K32_REASON(storage));
     }
+    if (lacks_sockets(candidate, pod)) {
+        found.add(K32_REASON(no_sockets));
+    }
+    if (load_.ports_taken_on.contains(name_of(candidate))) {
+        found.add(K32_REASON(host_ports));
+    }
     if (neighbours_.misses_company(candidate)) {
         found.add(K32_REASON(pod_affinity));
     } else if (neighbours_.avoids(candidate)) {
@@ -126,8 +132,8 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
 
 void Choice::check_resources(const Value &candidate, Refusals &found) const {
     const Value offered = allocatable(candidate);
-    const Value &used = load_.used[name_of(candidate)];
-    for (const Member &amount : wanted_) {
+    const Value used = with_socket_charge(load_.used[name_of(candidate)], candidate);
+    for (const Member &amount : with_socket_charge(wanted_, candidate)) {
         const std::string_view name = amount.key();
         const bool is_unreported = name == "ephemeral-storage" && !offered.has(name);
         if (is_unreported || grants_by_pin(candidate, name) ||

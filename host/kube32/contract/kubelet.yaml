@@ -73,6 +73,7 @@ endpoints:
   # of it. assets: images whose files the node has. A node with a fixed pool adds podOverheadBytes, and largestBytes if the pool can
   # fragment. A node that counts modules as pod memory adds modules, the digests that it counts already. A node with hardware adds
   # pwmOutputs and pwmTimers (4 and 4 if they are missing), and one that saves its pods in flash adds flashFreeBytes.
+  # A node with a fixed pool and sockets adds socketBytes and tlsSessionBytes, which it charges for each that a container requests.
   capacity:
     methods: [GET]
     path: []

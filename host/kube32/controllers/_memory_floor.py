@@ -1,8 +1,9 @@
 """The floor of a pod budget that shrinks. The memory above it is the control plane's, so pods borrow it last."""
 
 from kube32.contract import K32S, NAMES, limits_for
+from kube32.controllers import _socket_needs
 from kube32.controllers.node_match import tolerated
-from kube32.controllers.resources import allocatable
+from kube32.controllers.resources import allocatable, requests
 from kube32.formats.footprint import allocatable_bytes, memory_limit
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, annotation, spec_of
@@ -20,7 +21,8 @@ def floor_of(node: Obj) -> int:
 def charge_of(pod: Obj) -> int:
     """What the pod takes of a pod budget at its start. A container without a memory limit counts as one page."""
     limits = [memory_limit(container) for container in spec_of(pod).get("containers") or ()]
-    return sum(
+    sockets = _socket_needs.charge(requests(pod), _BOARD.pod_socket_bytes, _BOARD.pod_tls_session_bytes)
+    return sockets + sum(
         (K32S.page_bytes if limit is None else limit) + _BOARD.pod_pool_overhead_bytes for limit in limits
     )
 

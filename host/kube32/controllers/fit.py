@@ -7,6 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from kube32.contract import text
+from kube32.controllers import _socket_needs
+from kube32.controllers.resources import requests
 from kube32.formats.blockers import pinned_digest
 from kube32.formats.footprint import Footprint, memory_limit, reserved_bytes
 from kube32.formats.legacy import ABI_MARK, payload_limit
@@ -35,6 +37,8 @@ class Capacity:
     pods: Mapping[str, int] = field(default_factory=dict)
     modules: frozenset[str] | None = None
     assets: frozenset[str] | None = None
+    socket_bytes: int = 0
+    tls_session_bytes: int = 0
 
     def held_by(self, pod: Obj) -> int:
         """The memory that the pod, or its frozen copy, has on the node."""
@@ -70,7 +74,7 @@ def _memory(
     promised = sum(max(0, _cost(other, its, capacity) - capacity.held_by(other)) for other, its in incoming)
     own = capacity.held_by(pod)  # a copy there resumes, or is dropped before the restore
     free, needed = max(own, capacity.free_bytes + own - promised), _cost(pod, footprint, capacity)
-    block = needed - capacity.pod_overhead_bytes
+    block = needed - _overhead(pod, capacity)
     if capacity.modules is not None and pinned_digest(pod) not in capacity.modules:
         needed += footprint.get("moduleBytes", 0)
     if needed > free:
@@ -84,7 +88,13 @@ def _cost(pod: Obj, footprint: Footprint, capacity: Capacity) -> int:
     if not capacity.pod_overhead_bytes:
         return size
     reserved = reserved_bytes(_limit(pod), footprint.get("memoryMaxPages"))
-    return max(size, reserved) + capacity.pod_overhead_bytes
+    return max(size, reserved) + _overhead(pod, capacity)
+
+
+def _overhead(pod: Obj, capacity: Capacity) -> int:
+    """What a node with a fixed pool charges beside the linear memory."""
+    sockets = _socket_needs.charge(requests(pod), capacity.socket_bytes, capacity.tls_session_bytes)
+    return capacity.pod_overhead_bytes + sockets
 
 
 def _limit(pod: Obj) -> int | None:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from kube32.controllers._memory_floor import charge_of
 from kube32.controllers.resources import requests
+from kube32.formats._sockets import all_host_ports
 from kube32.formats.hardware.requests import Request, request_of
 from kube32.formats.needs import Amounts
 from kube32.formats.objects import Obj, is_finished, labels_of, namespace_of, node_of, spec_of, uid_of
@@ -35,6 +36,7 @@ class _Share:
     tenant: Tenant
     hardware: Request | None
     charge: int
+    host_ports: tuple[str, ...]
 
 
 def _family(pod: Obj) -> _Family | None:
@@ -63,7 +65,9 @@ class Load:
         affinity = (spec_of(pod).get("affinity") or {}).get("podAntiAffinity") or {}
         repels = tuple(affinity.get("requiredDuringSchedulingIgnoredDuringExecution") or ())
         tenant = Tenant(node, namespace_of(pod), labels_of(pod), repels)
-        share = _Share(node, requests(pod), _family(pod), tenant, request_of(pod), charge_of(pod))
+        share = _Share(
+            node, requests(pod), _family(pod), tenant, request_of(pod), charge_of(pod), all_host_ports(pod)
+        )
         if self._shares.get(uid) == share:
             return
         self.remove(uid)
@@ -103,6 +107,14 @@ class Load:
         """Returns what the pods on a node take of a pod budget, without the pod `besides`."""
         own = uid_of(besides)
         return sum(share.charge for uid, share in self._shares.items() if share.node == node and uid != own)
+
+    def _nodes_with_ports_of(self, pod: Obj) -> set[str]:
+        """Returns the nodes on which another pod has one of this pod's host ports."""
+        ports, own = set(all_host_ports(pod)), uid_of(pod)
+        if not ports:
+            return set()
+        others = (share for uid, share in self._shares.items() if uid != own)
+        return {share.node for share in others if ports.intersection(share.host_ports)}
 
     def tenants(self, besides: Obj) -> Iterator[Tenant]:
         """Returns the pods on all nodes, without the pod `besides`."""

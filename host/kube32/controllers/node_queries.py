@@ -87,6 +87,8 @@ def _parse(found: Obj) -> Capacity:
         pods={name: int(value) for name, value in found["pods"].items()},
         modules=frozenset(found["modules"]) if "modules" in found else None,
         assets=frozenset(found.get("assets") or ()),
+        socket_bytes=int(found.get("socketBytes", 0)),
+        tls_session_bytes=int(found.get("tlsSessionBytes", 0)),
     )
 
 

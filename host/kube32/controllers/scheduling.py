@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass
 
 from kube32.contract import NAMES, text
-from kube32.controllers import _memory_floor
+from kube32.controllers import _memory_floor, _socket_needs
 from kube32.controllers.hardware_match import scan_label
 from kube32.controllers.load import Load
 from kube32.controllers.neighbours import Neighbours, matters
@@ -78,7 +78,9 @@ def choose(
     load = pods if isinstance(pods, Load) else Load(pods)
     wanted, hardware = requests(pod), request_of(pod)
     near = Neighbours(pod, nodes, load) if matters(pod, load) else None
-    limits = _Limits(extra_selector, exclude, allow_cordoned, volumes_on, near)
+    limits = _Limits(
+        extra_selector, exclude, allow_cordoned, volumes_on, near, load._nodes_with_ports_of(pod)
+    )
     fitting, refusals = [], Counter[Refusal]()
     for node in nodes:
         found = (
@@ -112,7 +114,8 @@ def reasons_against(
 ) -> dict[str, list[Refusal]]:
     """Returns every reason that keeps `pod` from moving to each node, none for those that can take it."""
     near = Neighbours(pod, nodes, load) if matters(pod, load) else None
-    limits, wanted = _Limits(extra_selector, (exclude,), False, (), near), requests(pod)
+    limits = _Limits(extra_selector, (exclude,), False, (), near, load._nodes_with_ports_of(pod))
+    wanted = requests(pod)
     return {
         name_of(node): [
             *_all_refusals(node, pod, limits),
@@ -145,6 +148,7 @@ class _Limits:
     allow_cordoned: bool
     volumes_on: Collection[str]
     neighbours: Neighbours | None
+    ports_taken_on: Collection[str]
 
 
 def _reason(total: int, refusals: Counter[Refusal]) -> str:
@@ -179,6 +183,8 @@ def _hardware(node: Obj, pod: Obj, request: Request | None, load: Load) -> list[
 
 def _shortages(node: Obj, wanted: Amounts, used: Amounts) -> Iterator[Refusal]:
     offered = allocatable(node)
+    wanted = _socket_needs.with_charge(wanted, node)
+    used = _socket_needs.with_charge(used, node)
     for name, amount in wanted.items():
         if name in _OPTIONAL_RESOURCES and name not in offered:
             continue
@@ -217,6 +223,10 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
         yield words.stored_program, ()
     if lacks_storage(node, pod):
         yield words.storage, ()
+    if _socket_needs.lacks_sockets(node, pod):
+        yield words.no_sockets, ()
+    if name_of(node) in limits.ports_taken_on:
+        yield words.host_ports, ()
     refused = limits.neighbours.refusal(node) if limits.neighbours is not None else None
     if refused is not None:
         yield refused, ()

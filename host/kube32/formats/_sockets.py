@@ -2,12 +2,13 @@
 
 from dataclasses import dataclass
 
-from kube32.contract import NAMES
+from kube32.contract import CONSTANTS, NAMES
 from kube32.formats.grants import grants_of
 from kube32.formats.needs import amounts
-from kube32.formats.objects import Obj, annotation
+from kube32.formats.objects import Obj, annotation, containers
 
 LAST_PORT = 65535
+_MDNS_PORT = 5353
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +21,12 @@ class HostPort:
 
     def __str__(self) -> str:
         return f"{self.port}/udp" if self.is_udp else str(self.port)
+
+    @property
+    def is_reserved(self) -> bool:
+        """Whether every node keeps it for NodePorts or mDNS."""
+        is_node_port = CONSTANTS.node_port_min <= self.port <= CONSTANTS.node_port_max
+        return is_node_port or (self.is_udp and self.port == _MDNS_PORT)
 
 
 def has_sockets(container: Obj) -> bool:
@@ -43,6 +50,12 @@ def host_ports(container: Obj) -> list[HostPort]:
         for row in container.get("ports") or ()
         if row.get("hostPort") and row.get("protocol") != "SCTP"
     ]
+
+
+def all_host_ports(pod: Obj) -> tuple[str, ...]:
+    """Those of all its containers, each once, as PORT or PORT/udp."""
+    ports = (str(port) for container in containers(pod, init=True) for port in host_ports(container))
+    return tuple(dict.fromkeys(ports))
 
 
 def http_port(pod: Obj) -> int:

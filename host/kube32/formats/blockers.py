@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kube32.contract import ABI, NAMES, text
+from kube32.formats._sockets import all_host_ports
 from kube32.formats.needs import amounts, granted_capabilities, volume_claims
 from kube32.formats.objects import Obj, annotation, containers, spec_of, status_of
 
@@ -30,6 +31,7 @@ def blockers_of(pod: Obj, module: ModuleFacts | None = None) -> list[str]:
     return [
         *_grants(pod),
         *_storage(pod),
+        *(text.blockers.host_port(port=port) for port in all_host_ports(pod)),
         *_policy(pod),
         *_containers(pod),
         *_module(pod, module or ModuleFacts()),

@@ -11,6 +11,7 @@ from kube32.formats.blockers import (
     blockers_of,
     entry_point_of,
 )
+from kube32.formats.hardware.requests import request_of
 
 Obj = dict[str, Any]
 
@@ -136,3 +137,13 @@ def test_every_reason_is_named_in_the_order_of_the_table() -> None:
         "annotation kube32.io/migration: Never",
         "entry point _start runs on its own thread",
     ]
+
+
+def test_sockets_are_not_hardware_and_only_host_ports_block():
+    counts = {NAMES.resource_sockets: "3", NAMES.resource_tls_sessions: "1"}
+    granted = {"resources": {"limits": counts}, "securityContext": {"capabilities": {"add": ["SOCKETS"]}}}
+    client = pod(annotations={NAMES.ann_connect: "a:1", NAMES.ann_http_socket: "80"}, **granted)
+    assert (blockers_of(client), request_of(client)) == ([], None)
+    ports = [{"containerPort": 1, "hostPort": 53, "protocol": name} for name in ("TCP", "UDP", "SCTP")]
+    assert blockers_of(pod(ports=ports, **granted)) == ["host port 53", "host port 53/udp"]
+    assert blockers_of(pod(ports=ports)) == []

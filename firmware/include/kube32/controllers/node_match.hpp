@@ -31,6 +31,10 @@ std::string_view stored_program(const Value &pod);
 bool lacks_stored_programs(const Value &node, const Value &pod);
 // Whether the pod's Python runtime has a constant segment, and the node is of a release that refuses it.
 bool lacks_constant_segments(const Value &node, const Value &pod);
+// Whether the pod has the capability SOCKETS, and the node's release has no socket functions.
+bool lacks_sockets(const Value &node, const Value &pod);
+// The requested amounts, with the memory that the node charges for their sockets.
+Value with_socket_charge(const Value &requested, const Value &node);
 // Whether a node has changed in a way that matters to scheduling. Heartbeats do not.
 bool offer_changed(const Value &old, const Value &now);
 // Whether the node's Lease has expired. Only the control plane sets Ready to Unknown.

@@ -6,6 +6,7 @@
 #include "kube32/generated/abi.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
+#include "kube32/generated/names.hpp"
 #include "kube32/net/resolver.hpp"
 
 #include <arpa/inet.h>
@@ -19,8 +20,9 @@ namespace {
 bool has_grant(const Value &pod, std::string_view host, std::string_view place, const char *suffix) {
     const Value forms = make_json("[$,$,$,$]", cat(host, ":", place), cat("*:", place),
                                   cat(host, ":*", suffix), cat("*:*", suffix));
-    for (const Value &entry : sockets::connect_entries(pod)) {
-        if (forms.contains(ascii_lower(entry.str()))) {
+    std::string_view rest = annotation(pod, names::ann_connect).str();
+    for (std::string entry; sockets::next_entry(rest, entry);) {
+        if (forms.contains(ascii_lower(entry))) {
             return true;
         }
     }

@@ -4,6 +4,7 @@
 #include "kube32/api/data/module_store.hpp"
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
+#include "kube32/api/formats/sockets.hpp"
 #include "kube32/generated/api_migration.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
@@ -67,6 +68,9 @@ Value blockers_of(const Value &pod, const Cluster *cluster) {
     add_grant_blockers(pod, found);
     for (const Value &claim : volume_claims(pod)) {
         found.push(say(text::blockers::volume_claim, claim));
+    }
+    for (const Value &port : sockets::all_host_ports(pod)) {
+        found.push(say(text::blockers::host_port, port));
     }
     if (never_moves(pod)) {
         found.push(text::blockers::migration_never);

@@ -1,5 +1,6 @@
 #include "kube32/api/formats/needs.hpp"
 
+#include "kube32/api/formats/sockets.hpp"
 #include "kube32/formats/quantity.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
@@ -9,12 +10,6 @@
 namespace kube32::api {
 
 namespace {
-
-Value container_requests(const Value &container) {
-    Value found = amounts(container.at("resources.limits")); // the default of the requests
-    found.update(amounts(container.at("resources.requests")));
-    return found;
-}
 
 void raise_amounts(Value &peak, const Value &found) {
     for (const Member &amount : found) {
@@ -49,6 +44,12 @@ void add_amounts(Value &total, const Value &more) {
     }
 }
 
+Value container_requests(const Value &container) {
+    Value found = amounts(container.at("resources.limits"));
+    found.update(amounts(container.at("resources.requests")));
+    return found;
+}
+
 Value pod_requests(const Value &pod) {
     Value total, sidecars, peak;
     for (const Value &container : pod.at("spec.containers")) {
@@ -71,7 +72,7 @@ Value pod_requests(const Value &pod) {
 
 int64_t pod_charge(const Value &pod) {
     constexpr int64_t page_bytes = 65536;
-    int64_t sum = 0;
+    int64_t sum = sockets::charge(pod_requests(pod), limits::pod_socket_bytes, limits::pod_tls_session_bytes);
     for (const Value &container : pod.at("spec.containers")) {
         const int64_t limit = memory_limit(container);
         sum +=

@@ -6,6 +6,8 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/wasm/grants.hpp"
 
+#include <algorithm>
+
 namespace kube32::api::sockets {
 
 bool is_granted(const Value &container) {
@@ -28,9 +30,11 @@ bool is_granted_to_any(const Value &pod) {
 
 Value host_ports(const Value &container) {
     Value found;
+    if (!is_granted(container)) {
+        return found;
+    }
     for (const Value &row : container["ports"]) {
-        const bool is_bound = row["hostPort"] && row["protocol"] != "SCTP" && is_granted(container);
-        if (is_bound) {
+        if (row["hostPort"] && row["protocol"] != "SCTP") {
             found.push(cat(row["hostPort"], row["protocol"] == "UDP" ? "/udp" : ""));
         }
     }
@@ -47,21 +51,22 @@ Value all_host_ports(const Value &pod) {
     return found;
 }
 
-Value connect_entries(const Value &pod) {
-    Value found;
-    for (std::string_view rest = annotation(pod, names::ann_connect).str(); !rest.empty();) {
-        std::string entry;
+int64_t charge(const Value &requested, int64_t socket_bytes, int64_t session_bytes) {
+    constexpr int64_t most = 4096; // more than any node has, and too few to overflow
+    return std::clamp<int64_t>(requested[names::resource_sockets].integer(), 0, most) * socket_bytes +
+           std::clamp<int64_t>(requested[names::resource_tls_sessions].integer(), 0, most) * session_bytes;
+}
+
+bool next_entry(std::string_view &rest, std::string &entry) {
+    for (entry.clear(); entry.empty() && !rest.empty();) {
         for (const char c : consume_until(rest, ',')) {
             const bool is_space = c == ' ' || c == '\t' || c == '\r' || c == '\n';
             if (!is_space) {
                 entry += c;
             }
         }
-        if (!entry.empty()) {
-            found.push(entry);
-        }
     }
-    return found;
+    return !entry.empty();
 }
 
 bool is_destination(std::string_view entry) {

@@ -4,7 +4,7 @@ import errno
 from collections import Counter
 from collections.abc import Callable
 
-from kube32.contract import CONSTANTS, NAMES, Limits, text
+from kube32.contract import NAMES, Limits, text
 from kube32.formats._sockets import HostPort, host_ports, http_port, requested
 from kube32.formats.call_rules import rules_of
 from kube32.formats.footprint import pool_overhead
@@ -16,7 +16,6 @@ from kube32.kubelet._sockets.table import Allowance, SocketTable
 from kube32.kubelet.inputs.config import ConfigError
 from kube32.wasm import Heap, NoMemory
 
-_MDNS_PORT = 5353
 _IPV4_FOR = {"::": "0.0.0.0", "::1": "127.0.0.1"}
 
 
@@ -90,9 +89,7 @@ class SocketPool:
         table.cleanup.callback(lambda: self._free.update(wanted))
 
     def _bind(self, port: HostPort, wake: Callable[[], None]) -> TcpPort | UdpPort:
-        is_node_port = CONSTANTS.node_port_min <= port.port <= CONSTANTS.node_port_max
-        is_mdns = port.is_udp and port.port == _MDNS_PORT
-        if is_node_port or is_mdns:
+        if port.is_reserved:
             raise ConfigError(text.sockets.port_in_use(port=port))
         address = (self._host, port.port)
         try:

@@ -9,6 +9,8 @@ namespace kube32::api {
 Value amounts(const Value &quantities);
 void add_amount(Value &total, std::string_view name, int64_t amount);
 void add_amounts(Value &total, const Value &more);
+// A limit is the default of a request.
+Value container_requests(const Value &container);
 // What the pod takes: the sum of its containers, or more if an init container needs more.
 Value pod_requests(const Value &pod);
 // What the pod takes of a pod budget at its start. A container without a memory limit counts as one page.

@@ -13,8 +13,11 @@ Value host_ports(const Value &container);
 // Those of all containers of a pod, each once.
 Value all_host_ports(const Value &pod);
 
-// An array of the parts of the annotation kube32.io/connect, valid or not.
-Value connect_entries(const Value &pod);
+// What the sockets and TLS sessions among these amounts take of a pod budget.
+int64_t charge(const Value &requested, int64_t socket_bytes, int64_t session_bytes);
+
+// Takes the next part, valid or not, from the value of the annotation kube32.io/connect; false at its end.
+bool next_entry(std::string_view &rest, std::string &entry);
 // Whether the text is HOST:PORT or HOST:PORT/udp. The host and the port may be "*".
 bool is_destination(std::string_view entry);
 
