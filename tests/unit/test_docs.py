@@ -31,6 +31,7 @@ NOT_FOR_PEOPLE = {
     NAMES.ann_cluster_pods,
     NAMES.ann_stored_programs,
     NAMES.ann_constant_segments,
+    NAMES.ann_sockets,
     NAMES.ann_firmware_board,
     NAMES.ann_firmware_kind,
     NAMES.ann_firmware_slot,

@@ -1033,6 +1033,12 @@ class Sockets:
         """host ports are TCP or UDP"""
     def too_few(self, *, name: object) -> str:
         """container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"""
+    def no_request(self) -> str:
+        """no container requests the resource kube32.io/sockets"""
+    def idle_request(self, *, name: object, resource: object) -> str:
+        """container {name} cannot use its {resource}: it lacks the capability SOCKETS"""
+    def own_port(self, *, port: object) -> str:
+        """host port {port} is reserved for Kube32, so the container cannot start; choose another port"""
 
 class Workloads:
     def base64_excess(self) -> str:

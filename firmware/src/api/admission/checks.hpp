@@ -62,6 +62,8 @@ void check_downward_source(const Cursor &source, WordList field_paths);
 // of `old`, so that an object that is already stored can still be updated.
 void check_bus_settings(const Cursor &pod, const Value &old);
 
+// An array of warnings about the sockets of a pod or a template.
+Value socket_warnings(const Value &pod);
 // Warns of fields and annotations without effect, except for those that `old` had.
 void warn_of_no_effect(const Resource &resource, const Value &old, const Value &object, Value &warnings);
 

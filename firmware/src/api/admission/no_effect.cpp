@@ -3,10 +3,12 @@
 
 #include "kube32/api/admission/modules.hpp"
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/api/formats/sockets.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
+#include "kube32/generated/messages_sockets.hpp"
 #include "kube32/hardware/allocation.hpp"
 #include "kube32/json/packed.hpp"
 
@@ -28,6 +30,7 @@ class IdleFinder {
     void check_annotations(const Value &carrier, bool has_template);
 
     const Value &known_;
+    bool may_listen_ = false; // the container that is being checked has the capability SOCKETS
 };
 
 void IdleFinder::warn(Arg message) {
@@ -50,6 +53,7 @@ void IdleFinder::check_command(const Cursor &command) {
 void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
     if (shape.name() == std::string_view("Container")) {
         check_command(object["command"]);
+        may_listen_ = sockets::is_granted(*object);
     }
     for (const SchemaField &field : shape.fields()) {
         if (field.idle().empty() && !field.shape()) {
@@ -59,7 +63,11 @@ void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
         if (!*member || *member == field.idle_unless()) {
             continue;
         }
-        if (!field.idle().empty()) {
+        if (may_listen_ && field.name() == std::string_view("hostPort")) {
+            if (object->is("protocol", "SCTP")) {
+                warn(member, text::sockets::no_sctp);
+            }
+        } else if (!field.idle().empty()) {
             warn(member, field.idle());
         } else if (field.type.is_list()) {
             for (const Cursor &item : Cursor::Items(member)) {
@@ -192,6 +200,9 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
     const bool has_own_pins = resource.id == Kind::Device || resource.id == Kind::Pod;
     if (uses_boot_driven_pin((has_own_pins ? object : pod_template)["spec"])) {
         warn(text::devices::driven_at_boot, devices::boot_driven_pin);
+    }
+    for (const Value &warning : socket_warnings(resource.id == Kind::Pod ? object : pod_template)) {
+        warn(warning);
     }
 }
 

@@ -7,11 +7,13 @@ from collections.abc import Iterator
 from functools import cache
 from typing import Any
 
+from kube32.api.admission import _sockets
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.contract.devices import BOOT_DRIVEN_PIN
 from kube32.formats import legacy
+from kube32.formats._sockets import has_sockets
 from kube32.formats.devices import driver_of, strapping_warnings, variable_name
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
@@ -39,6 +41,8 @@ POD_ANNOTATIONS = frozenset(
         NAMES.ann_uart_2,
         NAMES.ann_rmt_tx,
         NAMES.ann_hold_outputs,
+        NAMES.ann_connect,
+        NAMES.ann_http_socket,
     )
 )
 _POD_SECURITY = "pod-security.kubernetes.io/"
@@ -86,6 +90,8 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
     has_containers = resource.kind == "Pod" or len(carriers) > 1
     if (is_device or has_containers) and _uses_boot_driven_pin(carriers[-1].get("spec") or {}):
         found.append(text.devices.driven_at_boot(pin=BOOT_DRIVEN_PIN))
+    if has_containers:
+        found += _sockets.warnings(carriers[-1])
     return found + _of_networks(resource.kind, obj)
 
 
@@ -132,19 +138,25 @@ def _idle_annotation(name: str, value: str) -> str:
     return known.get(name) or known.get(f"{name}={value}") or known.get(name.rstrip("0123456789")) or ""
 
 
-def _idle(obj: Obj, shape: str, path: _Path) -> Iterator[tuple[_Path, str]]:
+def _idle(obj: Obj, shape: str, path: _Path, may_listen: bool = False) -> Iterator[tuple[_Path, str]]:
+    """`may_listen` tells that `obj` is part of a container with the capability SOCKETS."""
+    if shape == "Container":
+        may_listen = has_sockets(obj)
     if shape == "Container" and obj.get("command") and str(obj["command"][0]).rpartition("/")[2] in _SHELLS:
         yield (path, "command"), text.warnings.no_shell(shell=obj["command"][0].rpartition("/")[2])
     for field, inner in _branches(shape):
         value = obj.get(field.name)
         if not value:
             continue
-        if field.idle:
+        if may_listen and field.name == "hostPort":
+            if obj.get("protocol") == "SCTP":
+                yield (path, field.name), text.sockets.no_sctp()
+        elif field.idle:
             if value != field.idle_unless:
                 yield (path, field.name), field.idle
         elif isinstance(value, list):
             for index, item in enumerate(value):
-                yield from _idle(item, inner, ((path, field.name), index))
+                yield from _idle(item, inner, ((path, field.name), index), may_listen)
         else:
             yield from _idle(value, inner, (path, field.name))
 

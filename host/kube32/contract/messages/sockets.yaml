@@ -19,3 +19,6 @@ bad_entry:    "annotation kube32.io/connect: \"{entry}\" grants nothing; write H
 bad_port:     "it is not a port from 1 to 65535"
 no_sctp:      "host ports are TCP or UDP"
 too_few:      "container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"
+no_request:   "no container requests the resource kube32.io/sockets"
+idle_request: "container {name} cannot use its {resource}: it lacks the capability SOCKETS"
+own_port:     "host port {port} is reserved for Kube32, so the container cannot start; choose another port"

@@ -16,14 +16,14 @@ types:
       affinity: {type: Affinity, doc: Rules on where the pod may run.}
       automountServiceAccountToken: {type: bool, doc: Whether the pod's calls to the API server carry its ServiceAccount's token.}
       containers: {type: "[Container]!", merge: name, doc: The containers. Only a pod with one container can migrate.}
-      dnsConfig: {type: PodDNSConfig, doc: DNS settings., idle: "pods have no sockets"}
-      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: DNS settings., idle: "pods have no sockets", idle_unless: ClusterFirst}
+      dnsConfig: {type: PodDNSConfig, doc: DNS settings., idle: "pods do not resolve names themselves"}
+      dnsPolicy: {type: string, enum: [ClusterFirst, ClusterFirstWithHostNet, Default, None], doc: DNS settings., idle: "pods do not resolve names themselves", idle_unless: ClusterFirst}
       enableServiceLinks: {type: bool, doc: "Services as environment variables, true by default."}
       ephemeralContainers: {type: "[EphemeralContainer]", merge: name, doc: Containers added for debugging. Not supported.}
       evictionResponders: {type: "[EvictionResponder]", idle: evictions have no responders}
-      hostAliases: {type: "[HostAlias]", merge: ip, doc: Entries of /etc/hosts., idle: "pods have no sockets"}
+      hostAliases: {type: "[HostAlias]", merge: ip, doc: Entries of /etc/hosts., idle: "pods do not resolve names themselves"}
       hostIPC: {type: bool, doc: "Use the node's IPC.", idle: WebAssembly pods have no processes}
-      hostNetwork: {type: bool, doc: "Use the node's network.", idle: "pods have no sockets"}
+      hostNetwork: {type: bool, doc: "Use the node's network.", idle: "use a Service, or a hostPort with the capability SOCKETS"}
       hostPID: {type: bool, doc: Use the node's PID namespace., idle: WebAssembly pods have no processes}
       hostUsers: {type: bool, doc: No effect.}
       hostname: {type: string, doc: Hostname of the pod.}
@@ -217,7 +217,7 @@ types:
       terminationGracePeriodSeconds: {type: int64, doc: Grace period of a running call when the probe fails.}
       timeoutSeconds: {type: int32, doc: "Timeout in seconds, 1 by default."}
   ContainerPort:
-    doc: "A port that the container declares. Kube32 pods have no sockets: requests come through proxies."
+    doc: "A port that the container declares. HTTP requests come through proxies, and only a hostPort listens on the network."
     fields:
       containerPort: {type: "int32!", doc: Number of the port.}
       hostIP: {type: string, idle: "use a Service of type NodePort"}

@@ -216,7 +216,7 @@ async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
     assert answer.status == 201
     said = answer.headers["Warning"]
     for words in (
-        "spec.hostNetwork has no effect: pods have no sockets",
+        "spec.hostNetwork has no effect: use a Service, or a hostPort with the capability SOCKETS",
         "spec.containers[0].command has no effect: WebAssembly pods have no shell",
         "spec.containers[0].tty has no effect",
         "spec.containers[0].livenessProbe.exec has no effect",
