@@ -8,6 +8,7 @@ from pathlib import Path
 
 from kube32.formats import _findings
 from kube32.python import (
+    _absent,
     _adapting,
     _boot,
     _buffers,
@@ -193,6 +194,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls
+    warnings += _absent.notes(trees, file, set(map(_library.module_name, sources)))
     whole = Program(
         file,
         dict(sorted(modules.items())),
