@@ -296,7 +296,7 @@ def _missing_hardware(site: Site) -> Iterator[str]:
     """In a cluster, the planner has already checked this against the node's own pins and parts."""
     name, board, load = site.node, site.board, Load(())
     assert board
-    offered = [*NAMES.resources_everywhere, NAMES.resource_sd, NAMES.resource_psram]
+    offered = [*NAMES.resources_everywhere, NAMES.resource_sd, NAMES.resource_psram, *resources.OF_SOCKETS]
     offered += board.layout.capacity(board.pods) if board.layout else ()
     annotations = {NAMES.ann_hardware: board.layout.offer} if board.layout else {}
     node = {

@@ -12,7 +12,7 @@ from kube32.controllers.resources import requests
 from kube32.formats import _board_limits
 from kube32.formats._capacity import offers, resources
 from kube32.formats._capacity.fit import Usage, Users, fit
-from kube32.formats._capacity.needs import needs
+from kube32.formats._capacity.needs import needs, socket_charge
 from kube32.formats._capacity.resources import MEMORY, REQUESTS, Need, Offers
 from kube32.formats.footprint import pool_overhead
 from kube32.formats.objects import (
@@ -65,18 +65,31 @@ class Site:
     """Whether it is a board with the firmware of 0.6.0 or earlier."""
     others: list[tuple[str, list[Need]]] = field(default_factory=list)
     """The needs that the pods' manifests do not tell: those of their code, and of other objects."""
+    unit_bytes: Offers = field(default_factory=dict)
+    """What one socket and one TLS session take of the pod budget."""
 
     @property
     def users(self) -> Users:
         """For `fit`."""
         for start in self.pods:
-            yield start.title, needs(start.pod, self.overhead, memory=start.memory, held=start.held)
-            yield start.title, [Need(REQUESTS, requests(start.pod).get("memory", 0))]
+            yield (
+                start.title,
+                needs(
+                    start.pod, self.overhead, memory=start.memory, held=start.held, unit_bytes=self.unit_bytes
+                ),
+            )
+            requested = requests(start.pod).get("memory", 0) + socket_charge(start.pod, self.unit_bytes)
+            yield start.title, [Need(REQUESTS, requested)]
         yield from self.others
 
     def shortages(self, *among: resources.Resource) -> list[Usage]:
         """Of those resources, in their order."""
         return fit({each: self.offers[each] for each in among if each in self.offers}, self.users)
+
+    def socket_shortages(self) -> list[Usage]:
+        """Of sockets, TLS sessions and host ports."""
+        ports = offers.of_host_ports(start.pod for start in self.pods)
+        return self.shortages(resources.SOCKET_FUNCTIONS, *ports, resources.SOCKETS, resources.TLS_SESSIONS)
 
     @property
     def lacking_bytes(self) -> int:
@@ -106,16 +119,20 @@ def of_node(plan: Plan, name: str, budget: Obj, arriving: list[Start], gone: set
     ]
     found, overhead = offers.of_node(node, budget), budget.get("podOverheadBytes", 0)
     largest = offers.largest_budget(node) if resources.NODE_PORTS in found else 0
-    return Site(
-        name, f"node {name}", found, overhead, pods + arriving, None, largest, offers.is_old(node, budget)
-    )
+    pods += arriving
+    found |= offers.of_host_ports(start.pod for start in pods)
+    is_old, unit_bytes = offers.is_old(node, budget), offers.reported_unit_bytes(budget)
+    return Site(name, f"node {name}", found, overhead, pods, None, largest, is_old, unit_bytes=unit_bytes)
 
 
 def of_board(name: str, board: _board_limits.BoardLimits, pods: list[Start]) -> Site:
     """The physical board that a node stands for."""
     overhead = pool_overhead(board.limits)
     largest = CONSTANTS.cluster_own_memory_max_bytes if board.is_control_plane else 0
-    return Site(name, board.title, offers.offers(board), overhead, pods, board, largest)
+    found = offers.offers(board) | offers.of_host_ports(start.pod for start in pods)
+    return Site(
+        name, board.title, found, overhead, pods, board, largest, unit_bytes=offers.unit_bytes(board.limits)
+    )
 
 
 def message(plan: Plan, site: Site, shortage: Usage) -> str:

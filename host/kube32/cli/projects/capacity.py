@@ -130,8 +130,9 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
     """The firmware reports the memory of a crashed pod as free, but reserves it for the pod's next start."""
     if not (overhead := budget.get("podOverheadBytes")):
         return budget
+    unit_bytes = offers.reported_unit_bytes(budget)
     charges = {
-        "/".join(key): needs.charge(pod, overhead)
+        "/".join(key): needs.charge(pod, overhead) + needs.socket_charge(pod, unit_bytes)
         for key, pod in plan.inventory.pods.items()
         if budget["pods"].get("/".join(key)) == 0 and status_of(pod).get("phase") == "Running"
     }
@@ -289,6 +290,11 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         site = _sites.of_node(plan, name, budgets.get(name, {}), arriving, gone)
         return next((_sites.message(plan, site, each) for each in site.shortages(*among)), "")
 
+    def socket_shortage(name: str, arriving: list[_Start]) -> str:
+        site, titles = _sites.of_node(plan, name, {}, arriving, gone), {start.title for start in arriving}
+        own = [each for each in site.socket_shortages() if not titles.isdisjoint(each.users)]
+        return own[0].message(site.title) if own else ""
+
     all_pods = resources.Need(resources.CLUSTER_PODS, len(staying) + len(starts))
     if starts and (excess := fit.fit(offers.of_cluster([*nodes.values()]), [("", [all_pods])])):
         return excess[0].message("")
@@ -296,18 +302,25 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
         arriving = [start for start in starts if start.node == name]
         if plan.inventory.is_down(name):
             return f"{arriving[0].subject}: node {name} is not Ready; try again when it is back"
-        if cause := shortage(name, arriving, resources.PODS, resources.MEMORY):
+        if cause := socket_shortage(name, arriving) or shortage(
+            name, arriving, resources.PODS, resources.MEMORY
+        ):
             return cause
     load, placed = Load(staying.values()), dict[str, list[_Start]]()
     for start in sorted(starts, key=lambda start: not start.node):
         node, cause = _place(start, nodes, load)
         placed.setdefault(node, []).append(start)
+        if not node and nodes and all(causes := [socket_shortage(name, [start]) for name in sorted(nodes)]):
+            return causes[0]
         if cause:
             among = [resource for word, resource in _IN_REFUSALS.items() if word in cause and node]
             cause = shortage(node, placed[node], *among) or _explained(cause, start, nodes, staying)
             return f"{start.subject}: {cause}"
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
-    shortages = (shortage(name, arriving, resources.MEMORY) for name, arriving in placed.items())
+    shortages = (
+        socket_shortage(name, arriving) or shortage(name, arriving, resources.MEMORY)
+        for name, arriving in placed.items()
+    )
     return next(filter(None, shortages), "")
 
 

@@ -27,7 +27,8 @@ class Usage:
 
     def message(self, place: str) -> str:
         """Describes the shortage. `place` names the board or the node."""
-        return self.resource.shortage.format(
+        template = self.resource.shortage if self.offered else self.resource.absence or self.resource.shortage
+        return template.format(
             place=place,
             title=self.resource.title,
             offered=self._shown(self.offered),

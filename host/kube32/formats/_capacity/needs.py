@@ -1,6 +1,6 @@
 """What pods, their modules and other objects need of a board."""
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from functools import cache
 
 import orjson
@@ -8,7 +8,8 @@ import orjson
 from kube32.contract import CONSTANTS, K32S, NAMES
 from kube32.contract.devices import DESCRIPTIONS, NEEDS, driver_module
 from kube32.formats._capacity import resources
-from kube32.formats._capacity.resources import Need
+from kube32.formats._capacity.resources import Need, Resource
+from kube32.formats._sockets import has_sockets, host_ports, requested
 from kube32.formats.devices import variable_name
 from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.hardware.requests import Request, request_of
@@ -23,13 +24,23 @@ _METADATA_BYTES = 300  # of a stored Secret, so that its size is the same with a
 _FLASH_PER_MODULE_BYTE = 2.3  # the module and its translated code, as measured for the Python runtime
 
 
-def needs(pod: Obj, overhead: int, *, memory: int = 0, held: int | None = None) -> Iterator[Need]:
+def needs(
+    pod: Obj,
+    overhead: int,
+    *,
+    memory: int = 0,
+    held: int | None = None,
+    unit_bytes: Mapping[Resource, int] | None = None,
+) -> Iterator[Need]:
     """`overhead` is what the node charges each container. `memory` is what the pod reserves, if its limit does not
-    tell. `held` is its charge if its node reports that.
+    tell. `held` is its charge if its node reports that. `unit_bytes` is as for `socket_charge`.
     """
     annotations = metadata_of(pod).get("annotations") or {}
     yield Need(resources.PODS)
-    yield Need(resources.MEMORY, charge(pod, overhead, memory) if held is None else held)
+    if held is None:
+        held = charge(pod, overhead, memory) + socket_charge(pod, unit_bytes or {})
+    yield Need(resources.MEMORY, held)
+    yield from of_sockets(pod)
     yield Need(resources.TOPICS, len(topics_of(annotations)))
     yield Need(resources.STORAGE, any(volume_claims(pod)))
     settings = _settings_bytes(pod)
@@ -50,6 +61,21 @@ def charge(pod: Obj, overhead: int, memory: int = 0) -> int:
     if memory:
         return memory + overhead
     return sum(_reserved_by(container) + overhead for container in containers(pod))
+
+
+def of_sockets(pod: Obj) -> Iterator[Need]:
+    """Its requests count only with the capability SOCKETS."""
+    for container in filter(has_sockets, containers(pod)):
+        yield Need(resources.SOCKET_FUNCTIONS)
+        for name, resource in resources.OF_SOCKETS.items():
+            yield Need(resource, requested(container, name))
+        for port in host_ports(container):
+            yield Need(resources.host_port(str(port)))
+
+
+def socket_charge(pod: Obj, unit_bytes: Mapping[Resource, int]) -> int:
+    """What its sockets and TLS sessions take of a pod budget, if one of each takes its `unit_bytes`."""
+    return sum(need.amount * unit_bytes.get(need.resource, 0) for need in of_sockets(pod))
 
 
 def _reserved_by(container: Obj) -> int:

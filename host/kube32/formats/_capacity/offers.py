@@ -1,15 +1,18 @@
 """What a board offers, from its board file or from its Node."""
 
-from kube32.contract import CONSTANTS, NAMES, limits_for
+from collections.abc import Iterable
+
+from kube32.contract import CONSTANTS, NAMES, Limits, limits_for
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.formats import _flash_storage
 from kube32.formats._board_limits import BoardLimits
 from kube32.formats._capacity import resources
 from kube32.formats._capacity.resources import Offers
+from kube32.formats._sockets import host_ports
 from kube32.formats.footprint import allocatable_bytes
 from kube32.formats.hardware import allocation
 from kube32.formats.needs import amounts
-from kube32.formats.objects import Obj, annotation, labels_of, status_of
+from kube32.formats.objects import Obj, annotation, containers, labels_of, status_of
 from kube32.formats.quantity import whole_quantity
 
 # A new Cardputer receives a pod with 17 KB of settings, but one with a fragmented heap fails below 10 KB.
@@ -23,6 +26,7 @@ _WITHOUT_PSRAM: Offers = {
     resources.OBJECT_HEAP: limits_for("board").node_object_bytes,
 }
 _PERIPHERALS = {"pwmOutputs": resources.PWM_OUTPUTS, "pwmTimers": resources.PWM_TIMERS}
+_UNIT_BYTES = {"socketBytes": resources.SOCKETS, "tlsSessionBytes": resources.TLS_SESSIONS}
 _CEILINGS = {
     "moduleBytes": resources.MODULE_BYTES,
     "tableElements": resources.TABLE_ELEMENTS,
@@ -37,6 +41,8 @@ def offers(board: BoardLimits) -> Offers:
         resources.PODS: board.pods,
         resources.MEMORY: board.memory_bytes,
         resources.REQUESTS: allocatable_bytes(board.memory_bytes, limits),
+        resources.SOCKETS: limits.node_sockets,
+        resources.TLS_SESSIONS: limits.node_tls_sessions,
     }
     if layout := board.layout:
         has_ws2812 = "led" in layout.parts and not layout.has_plain_led
@@ -71,6 +77,10 @@ def of_node(node: Obj, budget: Obj) -> Offers:
         found[resources.MEMORY] = budget["freeBytes"] + sum(budget["pods"].values())
     if "memory" in allocatable:
         found[resources.REQUESTS] = allocatable["memory"]
+    if annotation(node, NAMES.ann_sockets):
+        found |= {resource: allocatable.get(name, 0) for name, resource in resources.OF_SOCKETS.items()}
+    else:
+        found[resources.SOCKET_FUNCTIONS] = 0
     if pins := allocation.offer_of(node):
         found |= _of_pins(pins, has_ws2812="LED" in pins.reserved)
     if not annotation(node, NAMES.ann_firmware_kind):
@@ -87,6 +97,22 @@ def of_node(node: Obj, budget: Obj) -> Offers:
             found[resources.FLASH] = budget["flashFreeBytes"]
     ceilings = budget.get("limits") or {}
     return found | {resource: ceilings[name] for name, resource in _CEILINGS.items() if name in ceilings}
+
+
+def of_host_ports(pods: Iterable[Obj]) -> Offers:
+    """What any node offers of the host ports that these pods have."""
+    ports = [port for pod in pods for container in containers(pod) for port in host_ports(container)]
+    return {resources.host_port(str(port)): 1 for port in ports}
+
+
+def unit_bytes(limits: Limits) -> Offers:
+    """What a board's pod budget charges for one socket and for one TLS session."""
+    return {resources.SOCKETS: limits.pod_socket_bytes, resources.TLS_SESSIONS: limits.pod_tls_session_bytes}
+
+
+def reported_unit_bytes(budget: Obj) -> Offers:
+    """As `unit_bytes`, from a node's response to GET /capacity."""
+    return {resource: budget[name] for name, resource in _UNIT_BYTES.items() if name in budget}
 
 
 def is_old(node: Obj, budget: Obj) -> bool:

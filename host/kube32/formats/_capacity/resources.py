@@ -1,19 +1,24 @@
 """The resources that a board has a limited amount of."""
 
 from dataclasses import dataclass
+from functools import cache
+
+from kube32.contract import NAMES
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Resource:
     """`title` names its row in the table, or is "". `shortage` is a template for `Usage.message`, or "".
 
-    The amounts of a resource that `is_per_user` do not add up: each user may have all of it.
+    The amounts of a resource that `is_per_user` do not add up: each user may have all of it. `absence` replaces
+    `shortage` where none is offered.
     """
 
     title: str
     shortage: str = ""
     is_bytes: bool = False
     is_per_user: bool = False
+    absence: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,6 +78,27 @@ FLASH = Resource(
     "Lower the memory limits of those pods",
     is_bytes=True,
 )
+SOCKETS = Resource(
+    "sockets",
+    _COUNT + "Each host port takes one. Lower sockets in devices.yaml, or move a program to another node",
+    absence="{user} needs network sockets, and {place} has none, like every board on the USB link. "
+    "Connect the board to Wi-Fi, or choose another node",
+)
+TLS_SESSIONS = Resource(
+    "TLS sessions",
+    _COUNT + "Use requests for HTTPS, lower tlsSessions in devices.yaml, or move a program to another node",
+    absence="{user} starts TLS on a socket, which {place} cannot do. Use requests for HTTPS, choose a board "
+    'with PSRAM, or add "tlsSessions: 0" to devices.yaml if the program works without TLS',
+)
+
+
+@cache
+def host_port(port: str) -> Resource:
+    """`port` is as in 53/udp. A node has one of each."""
+    shortage = "{place} has {title} only once, and {users} would need it. Choose another port or node"
+    return Resource(f"host port {port}", shortage)
+
+
 STORAGE = Resource("", is_bytes=True, is_per_user=True)  # for files, whose size no manifest tells
 
 
@@ -99,6 +125,9 @@ OBJECT_HEAP = Resource(
 LEGACY_ABI = _ceiling(
     "{user}: {place} does not run the legacy pod ABI; build the module with the current SDK"
 )
+SOCKET_FUNCTIONS = _ceiling(
+    "{user} uses sockets, which {place} lacks because it runs 0.6.0 or earlier; update it, or choose another node"
+)
 MODULE_BYTES = _ceiling("{user}: {place} loads modules of at most {offered} bytes, and this one has {used}")
 TABLE_ELEMENTS = _ceiling("{user}: {place} allows {offered} elements in a table, and the module has {used}")
 DEFAULT_MEMORY = Resource(
@@ -108,6 +137,8 @@ DEFAULT_MEMORY = Resource(
     is_per_user=True,
 )
 
+OF_SOCKETS = {NAMES.resource_sockets: SOCKETS, NAMES.resource_tls_sessions: TLS_SESSIONS}
+"""By the names with which a container requests them."""
 OF_DRIVERS = {
     "pwm_outputs": PWM_OUTPUTS,
     "pwm_timers": PWM_TIMERS,
