@@ -1,6 +1,8 @@
 """Programs with sockets, deployed as a user does it. Their peers are this test's own, on loopback."""
 
 import re
+import socket
+import ssl
 import threading
 import urllib.error
 import urllib.request
@@ -9,17 +11,55 @@ from contextlib import closing
 
 import pytest
 
-from tests.conftest import SimCluster
+from kube32.conformance.broker import self_signed
+from tests.conftest import SimCluster, own_port
+from tests.e2e.support.newcomer import Newcomer
 from tests.patience import PATIENCE_S
-from tests.python.cluster import pod_of, write
+from tests.python.cluster import ask, pod_of, write
 from tests.python.socket_programs import SERVERS
+
+ALLOW_LOOPBACK = ("--egress-allow", "127.0.0.1/32")
+CLIENTS = """
+    import socket, ssl
+    from kube32 import route
+
+    replies = []
+    route("/")(lambda request: replies)
+
+    udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+    udp.sendto(b"datagram", socket.getaddrinfo("127.0.0.1", {udp})[0][-1])
+    replies.append(udp.recv(64).decode())
+
+    tcp = socket.socket()
+    tcp.connect(("127.0.0.1", {tcp}))
+    tcp.write("plain")
+    replies.append(tcp.read(5).decode())
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.verify_mode = ssl.CERT_REQUIRED
+    context.load_verify_locations(cadata={root!r})
+    tcp = context.wrap_socket(tcp, server_hostname="127.0.0.1")
+    tcp.write("secret")
+    replies.append(tcp.read(6).decode())
+"""
+GREETER = """
+    import network, socket
+
+    server = socket.socket()
+    server.bind(("", {port}))
+    server.listen(1)
+    while True:
+        client, _ = server.accept()
+        client.write("{greeting} " + network.WLAN().ifconfig()[1])
+        client.close()
+"""
 
 
 @pytest.fixture(scope="module")
 def desk(tmp_path_factory):
     with closing(SimCluster(tmp_path_factory.mktemp("desk"), long_leases=True)) as cluster:
-        cluster.control_plane("control", "--egress-allow", "127.0.0.1/32")
-        cluster.worker("simulator", "--profile", "sim")
+        cluster.control_plane("control", *ALLOW_LOOPBACK)
+        cluster.worker("simulator", "--profile", "sim", *ALLOW_LOOPBACK)
         yield cluster
 
 
@@ -67,3 +107,79 @@ def test_a_web_server_migrates_under_requests(desk, node, tmp_path, style):
         client.result()
     assert counts == [str(number + 1) for number in range(len(counts))]
     desk.cli("remove", "web", "--yes")
+
+
+def test_tcp_udp_and_tls_clients_reach_what_their_code_names(desk, node, tmp_path):
+    root, key = self_signed("127.0.0.1")
+    (tmp_path / "pair.pem").write_text(root + key)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "pair.pem")
+    tcp_port, udp_port = own_port(), own_port()
+    main = CLIENTS.format(tcp=tcp_port, udp=udp_port, root=root)
+    with socket.create_server(("127.0.0.1", tcp_port)) as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
+        udp.bind(("127.0.0.1", udp_port))
+        tcp.settimeout(PATIENCE_S)
+        udp.settimeout(PATIENCE_S)
+        for edit in ("", "    edited = True"):  # the second pod needs the node's only TLS session
+            printed = desk.cli(
+                "deploy", write(tmp_path / "clients", {"main.py": main + edit}), "--node", node
+            )
+            assert f"may connect to 127.0.0.1:{udp_port}/udp, 127.0.0.1:{tcp_port}\n" in printed
+            data, sender = udp.recvfrom(64)
+            udp.sendto(data.upper(), sender)
+            with tcp.accept()[0] as plain:
+                plain.settimeout(PATIENCE_S)
+                plain.sendall(plain.recv(5).upper())
+                with context.wrap_socket(plain, server_side=True) as secure:
+                    secure.sendall(secure.recv(6).upper())
+                    desk.until("it has all replies", lambda: len(ask(desk, "clients")) == 3)
+            assert ask(desk, "clients") == ["DATAGRAM", "PLAIN", "SECRET"]
+    refusal = desk.cli(
+        "deploy", str(tmp_path / "clients"), "--name", "second", "--node", node, "--plan", "--strict", code=1
+    )
+    assert f"node {node} has 1 TLS sessions, and would need 2" in refusal
+    desk.cli("remove", "clients", "--yes")
+
+
+def greeting_at(port):
+    with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as link, link.makefile() as lines:
+        return lines.read()
+
+
+def test_a_host_port_is_added_rolled_out_and_removed(desk, node, tmp_path):
+    port = own_port()
+
+    def deploy(greeting, settings, *options, name="greeter", code=0):
+        files = {"main.py": GREETER.format(port=port, greeting=greeting), "devices.yaml": settings}
+        return desk.cli("deploy", write(tmp_path / name, files), "--node", node, *options, code=code)
+
+    assert f'for another protocol, add "listen: [{port}]"' in deploy("first", "timezone: UTC")
+    printed = deploy("second", f"listen: [{port}, {port}/udp]\nsockets: 3", "--prune")
+    assert "service/greeter deleted" in printed and f"listens at {port}, {port}/udp on its node" in printed
+    assert greeting_at(port) == "second 255.255.255.0"
+    deploy("third", f"listen: [{port}]")
+    assert greeting_at(port) == "third 255.255.255.0"
+    refusal = deploy("rival", f"listen: [{port}]", "--plan", "--strict", name="rival", code=1)
+    assert f"node {node} has host port {port} only once" in refusal
+
+    url = re.search("next: curl (.*)", deploy("fourth", "timezone: UTC"))[1]
+    desk.until("the Service has the new pod", lambda: get(url) == "fourth 255.0.0.0")
+    (container,) = pod_of(desk, "greeter")["spec"]["containers"]
+    assert not re.search("hostPort|kube32.io/sockets|NODE_IP", str(container))
+    with pytest.raises(ConnectionRefusedError):
+        greeting_at(port)
+    desk.cli("remove", "greeter", "--yes")
+
+
+def test_dev_reloads_a_server_and_names_a_new_destination(desk, node, tmp_path):
+    write(tmp_path / "live", {"main.py": GREETER.format(port=80, greeting="first")})
+    path = "/api/v1/namespaces/default/services/live/proxy/"
+    with Newcomer(desk, tmp_path / "live").develops("--node", node) as dev:
+        dev.until("Watching for changes")
+        uid = pod_of(desk, "live")["metadata"]["uid"]
+        dev.save("first", "second", "main.py")
+        desk.until("the edit runs", lambda: desk.http("GET", path)[2].startswith(b"second"))
+        assert pod_of(desk, "live")["metadata"]["uid"] == uid
+        dev.save("while True:", "if not server: server.connect(('127.0.0.1', 9))\nwhile True:", "main.py")
+        dev.until("deployment/live may connect to 127.0.0.1:9")
+    desk.cli("remove", "live", "--yes")

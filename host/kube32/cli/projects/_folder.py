@@ -57,7 +57,9 @@ def read(
     With `secrets`, secrets.yaml is not opened.
     """
     if not source.is_dir():
-        return Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
+        alone = Wanted("", node=flags.node, program=_program.read_compiled(source, name, flags))
+        alone.notes += _socket_findings.about(alone, _socket_settings.SocketSettings())
+        return alone
     files = files_of(source)
     used = {MANIFEST, _secrets.FILE}
     defaults = defaults or _release_defaults.chosen_in(source)

@@ -10,6 +10,7 @@ from kube32.cli.projects._program import Program
 from kube32.cli.projects._sockets import Grant
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import ABI
+from kube32.formats import _findings
 from kube32.formats._findings import Note
 from kube32.formats.objects import Obj
 from kube32.python._socket_use import Address, SocketUse
@@ -30,18 +31,18 @@ def about(wanted: Wanted, settings: SocketSettings) -> list[str]:
     elif program.script:
         found += _of_python(program.script.program, program.sockets, settings)
     else:
-        found += of_module(program, settings)
+        found += _of_module(program, settings)
     return list(dict.fromkeys(found))
 
 
 def of_nodes(wanted: Wanted) -> list[str]:
     """For `check`, which does not know the nodes."""
-    if not (wanted.program and (grant := wanted.program.sockets)):
+    if not (wanted.program and (grant := wanted.program.sockets)) or _findings.error_count():
         return []
-    nodes = "a node of 0.6.0 or earlier" + " or a board on the USB link" * bool(grant.count)
+    on_usb = ", nor can a board on the USB link" if grant.count else ""
     script = wanted.program.script
     place = (script and script.program.needs.sockets.first_place) or wanted.program.file
-    return [Note(f"{place}: the program uses sockets, so {nodes} cannot run it")]
+    return [Note(f"{place}: the program uses sockets, so a node of 0.6.0 or earlier cannot run it{on_usb}")]
 
 
 def _add_line(line: str) -> str:
@@ -64,7 +65,7 @@ def _of_driver(obj: Obj, code: "python.Program") -> Iterator[str]:
         yield Note(f"{place}: {_IN_DRIVERS}")
 
 
-def of_module(program: Program, settings: SocketSettings) -> Iterator[str]:
+def _of_module(program: Program, settings: SocketSettings) -> Iterator[str]:
     """For compiled code, whose imports tell only which functions it calls."""
     if (grant := program.sockets) is None:
         yield from _without_effect(settings, f"{program.file.name} imports no socket function")

@@ -122,6 +122,7 @@ class Loop:
             await self._deploy(version, quiet=before is not None)
             self._running = version
             if before:
+                _say_new_grants(before.wanted, version.wanted)
                 _say("deployed again")
         except _FAILURES as error:
             if isinstance(error, TransportError | TimeoutError) and not self._followed:
@@ -200,6 +201,13 @@ class Loop:
         if not changed:
             _say("nothing was restarted: the code is unchanged")
         return awaited <= self._started
+
+
+def _say_new_grants(before: Wanted, now: Wanted) -> None:
+    known = _program.socket_summary(before.program)
+    for line in _program.socket_summary(now.program):
+        if line not in known:
+            _say(line)
 
 
 def _say(line: str) -> None:

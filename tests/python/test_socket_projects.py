@@ -1,0 +1,364 @@
+"""What `deploy` and `check` make of a project with sockets, without a cluster."""
+
+import json
+from pathlib import Path
+
+import pytest
+import wasmtime
+
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder, _sites
+from kube32.cli.projects.inventory import Inventory
+from kube32.cli.projects.plan import Plan
+from kube32.contract import NAMES
+from kube32.formats._sockets import has_sockets, host_ports, http_port, requested
+from kube32.formats.objects import annotation
+from tests.python.cluster import write
+from tests.python.project_rig import App, project
+from tests.python.socket_programs import SERVERS
+from tests.support.checking import assert_marked, findings, run
+
+NODES = "# note: a node of 0.6.0 or earlier"
+CLIENT = "import socket\ns = socket.socket()\ns.connect(('db.example', 5432))\n"
+TLS = CLIENT + "import ssl\nssl.wrap_socket(s, cert_reqs=ssl.CERT_REQUIRED, server_hostname='db.example')\n"
+LIBRARY = """
+    import socket
+    class Client:
+        def __init__(self, server, port=1883, ssl=False):
+            self.sock, self.server, self.port, self.ssl = None, server, port, ssl
+        def connect(self):
+            self.sock = socket.socket()
+            self.sock.connect(socket.getaddrinfo(self.server, self.port)[0][-1])
+            if self.ssl:
+                import ussl
+                self.sock = ussl.wrap_socket(self.sock)
+"""
+
+
+def deployed(tmp_path, main, settings="", **files):
+    """The pod's sockets, without what is empty."""
+    files = {f"{name}.py": text for name, text in files.items()} | {"main.py": main}
+    return summary(write(tmp_path / "app", files | ({"devices.yaml": settings} if settings else {})))
+
+
+def summary(folder):
+    done = run("deploy", folder, "--dry-run", "-o", "json")
+    assert done.exit_code == 0, done.output
+    objects = {obj["kind"]: obj for obj in json.loads(done.stdout)["items"]}
+    pod = objects.get("Pod") or objects["Deployment"]["spec"]["template"]
+    (container,) = pod["spec"]["containers"]
+    if not has_sockets(container):
+        assert "ocket" not in json.dumps(container) and "Service" not in objects
+        return None
+    found = {
+        "http": http_port(pod),
+        "service": objects.get("Service", {}).get("spec", {}).get("type"),
+        "connect": annotation(pod, NAMES.ann_connect),
+        "listen": list(map(str, host_ports(container))),
+        "sockets": requested(container, NAMES.resource_sockets),
+        "tls": requested(container, NAMES.resource_tls_sessions),
+    }
+    if found["http"]:
+        assert container["ports"][0]["containerPort"] == found["http"]
+    return {key: value for key, value in found.items() if value}
+
+
+WEB_SERVERS = {
+    **SERVERS,
+    "tuple": "import socket\ns = socket.socket(socket.AF_INET, socket.SOCK_STREAM)\ns.bind(('', 80))",
+    "star": "from socket import *\ns = socket(AF_INET, SOCK_STREAM)\ns.bind(('', 80))",
+    "fallback": "try:\n import usocket as socket\nexcept:\n import socket\nsocket.socket().bind(('', 80))",
+    "default": """
+        import network, socket
+        def open_socket(ip, port=80):
+            address = (ip, port)
+            connection = socket.socket()
+            connection.bind(address)
+            return connection
+        wlan = network.WLAN(network.STA_IF)
+        wlan.connect("ssid", "password")
+        while not wlan.isconnected():
+            pass
+        open_socket(wlan.ifconfig()[0])
+    """,
+    "constant": """
+        import uasyncio
+        from micropython import const
+        PORT = const(80)
+        uasyncio.create_task(uasyncio.start_server(print, host="0.0.0.0", port=PORT))
+    """,
+    "class": """
+        import usocket
+        class Server:
+            def __init__(self, port=80):
+                self.port, self.sock = port, None
+            def start(self):
+                info = usocket.getaddrinfo("0.0.0.0", self.port)
+                self.sock = usocket.socket(info[0][0], info[0][1])
+                self.sock.bind(info[0][4])
+        Server().start()
+    """,
+}
+
+
+@pytest.mark.parametrize("form", WEB_SERVERS)
+def test_a_web_server_gets_a_service_and_no_network_socket(tmp_path, form):
+    assert deployed(tmp_path, WEB_SERVERS[form]) == {"http": 80, "service": "NodePort"}
+    assert run("check", tmp_path / "app", "--strict", "--board", "cardputer").exit_code == 0
+
+
+def test_a_boot_file_may_import_socket_for_the_main_file(tmp_path):
+    boot = "import esp\ntry:\n import usocket as socket\nexcept:\n import socket"
+    assert deployed(tmp_path, "socket.socket().bind(('', 80))", boot=boot)["http"] == 80
+
+
+def test_a_boot_file_that_0_6_0_left_out_stays_out(tmp_path):
+    assert deployed(tmp_path, "print(1)", boot=SERVERS["socket"]) is None
+    assert 'it has "import socket"' in findings(tmp_path / "app")[0]["message"]
+
+
+@pytest.mark.parametrize(
+    ("main", "connect", "sockets"),
+    [
+        (CLIENT, "db.example:5432", 1),
+        (LIBRARY + "\n    Client('Broker.example').connect()", "broker.example:1883", 1),
+        (LIBRARY + "\n    Client('a').connect(), Client('b').connect()", "a:1883,b:1883", 2),
+        (LIBRARY + "\n    Client('a', 1).connect(), Client('b', 2).connect()", None, 1),
+        ("import asyncio\nasyncio.run(asyncio.open_connection('db', '80'))", "db:80", 1),
+        (
+            "import socket\ns = socket.socket(2, socket.SOCK_DGRAM)\ns.sendto(b'', ('ntp', 123))",
+            "ntp:123/udp",
+            1,
+        ),
+        ("import socket\ns = socket.socket(type=2)\ns.connect((b'10.0.0.1', 53))", "10.0.0.1:53/udp", 1),
+        (CLIENT.replace("db.example", "*"), None, 1),
+        (CLIENT.replace("db.example", "a:1,b"), None, 1),
+        (CLIENT.replace("5432", "65536"), None, 1),
+        (CLIENT + "def unused(): s.connect(('other', 1))", "db.example:5432", 1),
+    ],
+)
+def test_only_certain_destinations_are_granted(tmp_path, main, connect, sockets):
+    found = deployed(tmp_path, main)
+    assert (found.pop("connect", None), found) == (connect, {"sockets": sockets})
+
+
+@pytest.mark.parametrize(
+    ("main", "settings", "sessions"),
+    [
+        (TLS, "", 1),
+        (TLS, "tlsSessions: 0", None),
+        (LIBRARY + "\n    Client('a').connect()", "", None),
+        (LIBRARY + "\n    Client('a', ssl=True).connect()", "", 1),
+        ("import asyncio\nasyncio.open_connection('a', 1, ssl=None)", "", None),
+        ("import asyncio\nasyncio.open_connection('a', 1, ssl=True)", "", 1),
+    ],
+)
+def test_only_code_that_starts_tls_requests_a_session(tmp_path, main, settings, sessions):
+    assert deployed(tmp_path, main, settings).get("tls") == sessions
+
+
+@pytest.mark.parametrize(
+    ("main", "settings", "expected"),
+    [
+        (CLIENT, 'connect: ["*:5432", x:1/udp]', {"connect": "*:5432,x:1/udp", "sockets": 2}),
+        (CLIENT, "connect: X:1/TCP\nsockets: 5", {"connect": "x:1,db.example:5432", "sockets": 5}),
+        (SERVERS["socket"], "listen: [80, 80/udp]", {"listen": ["80", "80/udp"], "sockets": 4}),
+        (SERVERS["socket"], "httpPort: none", {}),
+        (SERVERS["socket"], "httpPort: 81", {"http": 81, "service": "NodePort"}),
+        (
+            SERVERS["socket"],
+            "httpPort: 80\nlisten: 80",
+            {"http": 80, "service": "NodePort", "listen": ["80"], "sockets": 2},
+        ),
+        (WEB_SERVERS["tuple"] + "\nimport kube32\nkube32.route('/')", "", {"service": "NodePort"}),
+    ],
+)
+def test_the_fields_add_to_the_code(tmp_path, main, settings, expected):
+    assert deployed(tmp_path, main, settings) == expected
+
+
+def test_a_manifest_keeps_what_it_declares(tmp_path):
+    manifest = """
+        apiVersion: v1
+        kind: Pod
+        metadata: {name: app, annotations: {kube32.io/connect: "*:1"}}
+        spec:
+          containers:
+          - name: app
+            ports: [{containerPort: 21, hostPort: 2121}]
+            resources: {requests: {kube32.io/sockets: 7}}
+    """
+    folder = write(tmp_path / "app", {"main.py": CLIENT + "s.bind(('', 21))", "pod.yaml": manifest})
+    assert summary(folder) == {"connect": "*:1,db.example:5432", "listen": ["2121"], "sockets": 7}
+    assert run("check", folder, "--strict").exit_code == 0
+
+
+GUARDED = {
+    "try": "try:\n import socket\nexcept ImportError:\n socket = None\nif socket: socket.socket().bind(('', 80))",
+    "both": "try:\n import usocket\nexcept:\n try: import socket\n except: pass",
+    "function": "def send():\n import socket, ssl\n socket.socket().connect(('a', 1))\nsend()",
+    "condition": "import sys\nif sys.platform == 'linux':\n import socket",
+    "fallback": "try:\n import network\nexcept ImportError:\n import socket",
+    "module": "try:\n import client\nexcept Exception:\n pass",
+    "stream": "import asyncio\nasyncio.StreamReader(None)",
+    "exec": "exec('1')",
+}
+
+
+@pytest.mark.parametrize("form", GUARDED)
+def test_a_guarded_import_gets_no_socket_and_no_library(tmp_path, form):
+    assert deployed(tmp_path, GUARDED[form], **({"client": CLIENT} if form == "module" else {})) is None
+    program = _folder.read(tmp_path / "app", "", PodFlags()).program.script.program
+    assert program.library.keys().isdisjoint({"socket.py", "ssl.py", "_net.py", "_select.py"})
+    assert run("check", tmp_path / "app", "--strict").exit_code == 0
+
+
+@pytest.mark.parametrize(("settings", "log"), [("", "absent"), ("connect: []", "present")])
+def test_a_guarded_import_raises_import_error_unless_the_project_has_a_list(tmp_path, settings, log):
+    main = "try:\n import socket\n print('present')\nexcept ImportError:\n print('absent')"
+    assert App(project(tmp_path / "app", main, settings), tmp_path / "node").run(0).log[-1] == log
+
+
+def test_code_that_opens_no_socket_gets_none(tmp_path):
+    assert deployed(tmp_path, "import socket, ssl") is None
+    assert deployed(tmp_path, "from umqtt.simple import MQTTClient\nMQTTClient('a', 'b').connect()") is None
+    assert deployed(tmp_path, CLIENT, socket="class socket:\n def connect(self, address): pass") is None
+
+
+MAIN = f"""
+import socket, ssl
+from kube32 import env
+s = socket.socket()  {NODES}
+s.connect((env("HOST", ""), 5432))  # warning: add "connect: [HOST:5432]" to devices.yaml
+ssl.wrap_socket(s)  # note: TLS does not verify the server
+ssl.wrap_socket(s, server_side=True)  # note: TLS only as a client
+t = socket.socket()
+t.bind(("", int(env("PORT", ""))))  # warning: add "httpPort: PORT" to devices.yaml for a web server, or "listen
+u = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+u.bind(("", 53))  # warning: add "listen: [53/udp]" to devices.yaml
+data, peer = u.recvfrom(512)
+u.sendto(data, peer)
+"""
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        {"main.py": MAIN},
+        {
+            "main.py": f"import socket\ns = socket.socket()  {NODES}\ns.connect(input())\ns.bind(input())",
+            "devices.yaml": 'connect: ["*:*"]\nhttpPort: 80',
+        },
+        {
+            "main.py": f"import socket\ns = socket.socket()  {NODES}\ns.bind(('', 80))\n"
+            "s.bind(('', 21))  # warning: add \"listen: [21]\"\n"
+            "s.sendto(b'', ('255.255.255.255', 9))  # note: no broadcasts",
+        },
+        {
+            "main.py": 'def f():\n import socket\n s = socket.socket()  # note: add "connect: [a:1]"\n'
+            " s.connect(('a', 1))\nf()"
+        },
+        {"main.py": GUARDED["function"], "devices.yaml": "sockets: 0"},
+        {"devices.yaml": "devices: {}\nlisten: [21]  # note: only a project's program has sockets"},
+        {
+            "devices.yaml": "devices: {probe: {driver: probe.py}}",
+            "probe.py": "import socket\nfrom kube32 import driver\ndriver.output(print)\n"
+            "socket.socket()  # warning: a Device's driver has no sockets",
+        },
+    ],
+)
+def test_check_names_each_call_and_the_line_that_it_needs(tmp_path, files):
+    assert_marked(tmp_path, files)
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        "connect:\n- a:1\n- a  # error: 'a' in connect is not a destination\n- a: 1  # error: without spaces",
+        "connect: [http://a:1]  # error: write HOST:PORT",
+        "connect: [a:0]  # error: write HOST:PORT",
+        "connect: [239.1.1.1:9/udp]  # error: multicast",
+        "connect:  # error: connect must be a list",
+        "listen:\n- 0  # error: from 1 to 65535\n- 1/sctp  # error: PORT/udp\n- [1]  # error: an entry",
+        "listen: [30080]  # error: NodePort\nhttpPort: true  # error: or none",
+        "listen: [5353/udp]  # error: mDNS",
+        "listen: {21: ftp}  # error: listen must be a list",
+        "listen: [21, 22]\nsockets: 2  # error: sockets must be at least 3",
+        "sockets: 1.5  # error: a whole number from 0\ntlsSessions: [1]  # error: a whole number from 0",
+    ],
+)
+def test_a_mistake_in_a_field_has_its_line(tmp_path, settings):
+    assert_marked(tmp_path, {"devices.yaml": settings, "main.py": CLIENT})
+    assert "devices.yaml:" in run("deploy", tmp_path, "--dry-run").stderr
+
+
+def compiled(folder, settings):
+    wat = """(module
+        (import "env" "k32_net_connect" (func (param i32 i32 i32 i32 i32) (result i32)))
+        (import "env" "k32_net_accept" (func (param i32 i32 i32 i32 i32) (result i32)))
+        (memory (export "memory") 1) (func (export "k32_init") (result i32) (i32.const 0)))"""
+    write(folder, {"main.c": "", "devices.yaml": settings})
+    (folder / "build").mkdir()
+    (folder / "build/app.wasm").write_bytes(wasmtime.wat2wasm(wat))
+    return folder
+
+
+def test_the_fields_work_for_a_compiled_program(tmp_path):
+    found = summary(compiled(tmp_path / "app", "connect: [a:1]\nlisten: [2121]\nhttpPort: 80"))
+    assert found == {"http": 80, "service": "NodePort", "connect": "a:1", "listen": ["2121"], "sockets": 3}
+
+
+def test_a_compiled_program_without_grants_gets_a_warning(tmp_path):
+    folder = compiled(tmp_path / "app", "timezone: UTC")
+    for source in (folder, folder / "build/app.wasm"):
+        printed = run("deploy", source, "--dry-run").stderr
+        assert "connect: [HOST:PORT]" in printed and "listen: [PORT]" in printed
+
+
+def checked(tmp_path, main, settings, board):
+    folder = write(tmp_path / "app", {"main.py": main, "devices.yaml": settings})
+    done = run("check", folder, "--board", board, "--strict")
+    rows = [line.split("  ") for line in done.stderr.splitlines()[2:]]
+    cells = [[cell.strip() for cell in row if cell] for row in rows]
+    return done, {row[0]: row[1:3] for row in cells}
+
+
+@pytest.mark.parametrize(("board", "memory"), [("cardputer", "81Ki"), ("devkit", "102Ki")])
+def test_the_table_has_sockets_with_their_memory(tmp_path, board, memory):
+    done, table = checked(tmp_path, CLIENT, "listen: [53/udp]", board)
+    assert done.exit_code == 0, done.output
+    assert table["sockets"] == ["3", "3" if board == "cardputer" else "8"]
+    assert table["host port 53/udp"] == ["1", "1"]
+    assert table["memory"][0] == memory  # 60Ki, the pod's overhead, and three sockets
+
+
+@pytest.mark.parametrize(
+    ("main", "settings", "board", "problem"),
+    [
+        (TLS, "sockets: 1", "devkit", ""),
+        (TLS, "sockets: 1", "cardputer", "which a real cardputer cannot do. Use requests for HTTPS"),
+        (TLS, "tlsSessions: 2", "devkit", "has 1 TLS sessions, and would need 2"),
+        (CLIENT, "sockets: 4", "cardputer", "has 3 sockets, and would need 4"),
+        (CLIENT, "sockets: 4", "devkit", ""),
+    ],
+)
+def test_check_knows_the_sockets_of_a_board(tmp_path, main, settings, board, problem):
+    done, _ = checked(tmp_path, main, settings, board)
+    assert done.exit_code == bool(problem) and problem in done.stdout, done.output
+
+
+@pytest.mark.parametrize(
+    ("main", "annotations", "problem"),
+    [
+        (SERVERS["socket"], {}, "runs 0.6.0 or earlier"),
+        (SERVERS["socket"], {NAMES.ann_sockets: "v0.7.0"}, ""),
+        (CLIENT, {NAMES.ann_sockets: "v0.7.0"}, "the USB link"),
+    ],
+)
+def test_a_node_without_sockets_is_named_with_its_cause(tmp_path, main, annotations, problem):
+    wanted = _folder.read(Path(write(tmp_path / "app", {"main.py": main})), "", PodFlags())
+    start = _sites.Start("deployment/app", wanted.program.main["spec"]["template"], "shed")
+    nodes = {"shed": {"metadata": {"name": "shed", "annotations": annotations}}}
+    site = _sites.of_node(Plan("app", Inventory("default", {}, {}, {}, nodes)), "shed", {}, [start], set())
+    messages = [each.message(site.title) for each in site.socket_shortages()]
+    assert len(messages) == bool(problem) and problem in "".join(messages)
