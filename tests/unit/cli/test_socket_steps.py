@@ -157,6 +157,15 @@ async def test_a_peer_resets_refuses_and_returns_at_the_same_port(step, peers, p
         assert await reader.read() == b"\x02"
 
 
+async def test_a_peer_that_closes_still_reads_the_rest_of_a_request(step, peers, ports):
+    await peers.follow(step(f"peer: {{{DB}, format: text, replies: {{GET: ok}}, close: true}}"))
+    async with connected(ports) as (reader, writer):
+        writer.write(b"GET /")
+        assert await reader.read() == b"ok"
+        writer.write(b"Host: a GET")
+        await eventually(peers.use, step(f"wait: {{peer: {{{DB}, format: text, received: Host}}}}"))
+
+
 async def test_a_udp_peer_replies_once_to_each_datagram(step, peers, ports):
     await peers.follow(step(f"peer: {{{NTP}, replies: {{'1b': '1c'}}}}"))
     loop = asyncio.get_running_loop()

@@ -26,10 +26,12 @@ class Connection(asyncio.Protocol):
         self._on_open = on_open
         self._on_data = on_data
         self._transport: asyncio.Transport | None = None
+        self._has_ended = False
 
     @property
     def is_open(self) -> bool:
-        return self._transport is not None and not self._transport.is_closing()
+        """Whether it can send."""
+        return self._transport is not None and not (self._has_ended or self._transport.is_closing())
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast("asyncio.Transport", transport)
@@ -51,9 +53,11 @@ class Connection(asyncio.Protocol):
             self._transport.write(data)
 
     def close(self) -> None:
-        """Sends the remaining data first."""
-        if self._transport:
-            self._transport.close()
+        """Ends the stream, but reads until the pod closes too, whose further writes would otherwise be reset."""
+        if self._transport and self.is_open:
+            self._has_ended = True
+            with suppress(OSError):  # the pod has reset it
+                self._transport.write_eof()
 
     def reset(self) -> None:
         if self._transport:

@@ -31,6 +31,7 @@ class Clients:
     def __init__(self, ports: Mapping[str, int]) -> None:
         self._ports = ports
         self._channels: dict[str, Connection | Datagrams] = {}
+        self._closing: list[Connection | Datagrams] = []
 
     async def send(self, step: Send) -> None:
         """Raises NotYet if it cannot connect, and then has sent nothing."""
@@ -52,14 +53,15 @@ class Clients:
                 raise NotYet(problem)
             raise CliError(f"the pod closed the connection: {problem}", 1)
         if step.closes:
-            del self._channels[step.port]
+            self._closing.append(self._channels.pop(step.port))
             channel.close()
 
     def close(self) -> None:
         """Drops all clients, so that the next step connects again."""
-        while self._channels:
-            _, channel = self._channels.popitem()
+        for channel in (*self._channels.values(), *self._closing):
             channel.reset()
+        self._channels.clear()
+        self._closing.clear()
 
     async def _open(self, port: str) -> Connection | Datagrams:
         address = (PEER_HOST, self._ports[port])
