@@ -161,7 +161,8 @@ endif()
 # The node: where there are sockets, and mbedTLS of the same width.
 if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
   sources_of(NET src/async src/net)
-  add_library(kube32_net STATIC ${NET} platform/posix/lookup.cpp platform/posix/send_queue.cpp platform/posix/system.cpp)
+  add_library(kube32_net STATIC ${NET} platform/posix/addresses.cpp platform/posix/lookup.cpp
+    platform/posix/receive_window.cpp platform/posix/send_queue.cpp platform/posix/system.cpp)
   sources_below(NODE src/api src/client src/controllers src/hardware src/kubelet src/mqtt src/proxy node)
   list(FILTER NODE EXCLUDE REGEX "/src/kubelet/native/") # only a chip can run native code
   add_library(kube32_node STATIC ${NODE})
@@ -196,7 +197,7 @@ if(KUBE32_MBEDTLS OR NOT KUBE32_CAPPED)
       set_property(SOURCE platform/counted/wifi.cpp PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
       target_compile_definitions(k32node PRIVATE KUBE32_WIFI_MODEL)
       target_link_options(k32node PRIVATE
-        -Wl,--wrap=connect,--wrap=accept,--wrap=close,--wrap=poll,--wrap=recv,--wrap=send)
+        -Wl,--wrap=connect,--wrap=accept,--wrap=close,--wrap=poll,--wrap=recv,--wrap=recvmsg,--wrap=send)
     endif()
   else()
     target_sources(k32node PRIVATE ${UNCOUNTED} platform/common/new.cpp)

@@ -170,6 +170,7 @@ def _facts(board: Board) -> dict[str, object]:
         "may_have_psram": _may_have_psram(board),
         "has_large_data_cache": _has_large_data_cache(board),
         "tcp": tcp.receive_limits(board),
+        "descriptors": _descriptors(board),
         "platformio_board": PLATFORMIO_BOARDS[board.chip],
         "flash_mb": board.flash_bytes >> 20,
         "always_internal_bytes": ALWAYS_INTERNAL_BYTES,
@@ -180,6 +181,14 @@ def _facts(board: Board) -> dict[str, object]:
         },
         "options": {name: _option(value) for name, value in sorted(board.sdkconfig.items())},
     }
+
+
+def _descriptors(board: Board) -> int:
+    """The FD_SETSIZE that lwIP's sockets need beside eight files, or 0 if the default of 64 is enough."""
+    options = [*(all_components()[name].sdkconfig for name in board.components), board.sdkconfig]
+    counts = [one.get("CONFIG_LWIP_MAX_SOCKETS") for one in options]
+    needed = 8 + max((count for count in counts if isinstance(count, int)), default=0)
+    return needed if needed > 64 else 0
 
 
 def _may_have_psram(board: Board) -> bool:

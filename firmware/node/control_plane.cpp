@@ -211,6 +211,7 @@ struct ControlPlane::Life {
         options.place.port = server.port;
         options.place.pipe = &pipe;
         options.is_plain = true;
+        options.api_ports = {server.port, server.plain_port.value_or(0)};
         options.kubelet_pipe = &credentials.own_kubelet;
         options.port = options.port == 0 ? nominal_kubelet_port : options.port;
         options.open_cluster = [this](Options &own) { return open(own); };

@@ -6,6 +6,7 @@
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/client.hpp"
 
+#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -49,6 +50,7 @@ struct Options {
 
     // Only on the control plane's own node, which does not join: `secret` is its token.
     net::PipePort *kubelet_pipe = nullptr;
+    std::array<uint16_t, 2> api_ports = {}; // see kubelet::Options
     // Starts the API server once `node_ip` is set, and sets `server` and `secret`.
     std::function<async::Task<Error>(Options &)> open_cluster;
     std::function<async::Task<void>()> before_stop;

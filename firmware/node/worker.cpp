@@ -92,6 +92,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.cluster_pods = options.cluster_pods;
     made.pods = options.pods;
     made.pipe = options.kubelet_pipe;
+    made.api_ports = options.api_ports;
     made.labels = options.labels;
     made.operating_system = options.operating_system;
     made.architecture = options.architecture;

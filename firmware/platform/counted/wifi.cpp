@@ -3,7 +3,8 @@
 //
 // A received segment is charged until the node has read all of it. That is the worst case: a chip has slots
 // in RTC memory for twelve received frames. A sent one is charged until the next poll or, on a network with
-// the board's MTU, until it is acknowledged.
+// the board's MTU, until it is acknowledged. What a pod's socket receives is not charged: a chip copies it
+// to the pod's buffer at once, and admits no more than fits there.
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"
@@ -31,6 +32,7 @@ int __real_accept(int, sockaddr *, socklen_t *);
 int __real_close(int);
 int __real_poll(pollfd *, nfds_t, int);
 ssize_t __real_recv(int, void *, size_t, int);
+ssize_t __real_recvmsg(int, msghdr *, int);
 ssize_t __real_send(int, const void *, size_t, int);
 }
 
@@ -62,6 +64,7 @@ struct Segment {
 
 struct Connection {
     int socket = -1;
+    bool is_of_pod = false;
     size_t received_count = 0;
     size_t sent_count = 0;
     std::array<Segment, window_segments> received{};
@@ -86,6 +89,7 @@ void track(int socket) {
     Connection *unused = find(-1);
     if (board::wifi_buffer_bytes != 0 && domain == AF_INET && type == SOCK_STREAM && unused != nullptr) {
         unused->socket = socket;
+        unused->is_of_pod = false;
     }
 }
 
@@ -181,7 +185,7 @@ void receive_all() {
     slow_down();
     const std::lock_guard lock(mutex);
     for (Connection &connection : connections) {
-        if (connection.socket >= 0) {
+        if (connection.socket >= 0 && !connection.is_of_pod) {
             receive(connection);
         }
     }
@@ -233,6 +237,18 @@ ssize_t __wrap_recv(int socket, void *into, size_t size, int flags) {
         consume(*connection, size_t(got));
     }
     return got;
+}
+
+// Only platform::receive_held calls it.
+ssize_t __wrap_recvmsg(int socket, msghdr *message, int flags) {
+    {
+        const std::lock_guard lock(mutex);
+        if (Connection *connection = find(socket)) {
+            connection->is_of_pod = true;
+            consume(*connection, SIZE_MAX);
+        }
+    }
+    return __real_recvmsg(socket, message, flags);
 }
 
 ssize_t __wrap_send(int socket, const void *data, size_t size, int flags) {

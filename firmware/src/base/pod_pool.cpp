@@ -325,19 +325,19 @@ bool LinearMemory::reserve(uint64_t bytes) {
     const uint64_t promised_bytes =
         data_ != nullptr && pool.promised != nullptr ? pool.promised(pool.last_resort_context) : 0;
     const Guard guard(*pool.mutex);
-    const size_t others_bytes = pool.charged_bytes - size_t(data_ == nullptr ? 0 : charge_of(size_));
-    if (!admits_pod(bytes, pool.budget_bytes - others_bytes, promised_bytes) ||
+    const size_t others_bytes = pool.charged_bytes - (data_ == nullptr ? 0 : charged_bytes());
+    if (!admits_pod(bytes, pool.budget_bytes - others_bytes + waived_bytes(), promised_bytes) ||
         !pool.resize(*this, size_t(bytes) + padding_bytes)) {
         return false;
     }
     size_ = size_t(bytes);
-    pool.charged_bytes = others_bytes + size_t(charge_of(size_));
+    pool.charged_bytes = others_bytes + charged_bytes();
     return true;
 }
 
 void LinearMemory::release() {
     if (pool.contains(data_)) {
-        pool.charged_bytes -= size_t(charge_of(size_));
+        pool.charged_bytes -= charged_bytes();
     }
     give_back(std::exchange(data_, nullptr));
     size_ = 0;

@@ -110,6 +110,7 @@ class Container final : public Patient {
     async::Task<void> end_soon(Run &run, uint64_t grace_ms);
     void show(const Obstacle &obstacle);
     Obstacle memory_obstacle(const wasm::Module &module, std::optional<uint64_t> limit);
+    Obstacle socket_shortage() const;
     // Whether it has run here, and the pod budget still has its place.
     bool is_owed_memory() const;
     void on_end(Exit exit);

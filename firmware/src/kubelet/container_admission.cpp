@@ -7,6 +7,7 @@
 #include "pod.hpp"
 #include "roster.hpp"
 #include "settings.hpp"
+#include "sockets/pool.hpp"
 #include "words.hpp"
 
 #include "kube32/base/pod_pool.hpp"
@@ -43,22 +44,31 @@ uint64_t Container::promised_bytes() const {
         return 0;
     }
     Obstacle ignored;
-    const uint64_t bytes =
+    const uint64_t memory_bytes =
         reserved_bytes_ ? *reserved_bytes_
                         : settings_of(*pod_.pod(), spec(), ignored).memory_limit.value_or(wasm::page_bytes);
+    const uint64_t bytes = memory_bytes + SocketShare::of(spec()).bytes();
     // One that no longer fits at all must not keep the others from starting.
     return memory::admits_pod(bytes, memory::pod_pool_bytes(), 0) ? memory::charge_of(bytes) : 0;
 }
 
 bool Container::is_owed_memory() const {
     const uint64_t bytes = promised_bytes();
-    return precedence() >= Precedence::has_run && bytes != 0 && bytes <= memory::pod_pool_free_bytes();
+    const bool has_place = bytes != 0 && bytes <= memory::pod_pool_free_bytes() && !socket_shortage();
+    return precedence() >= Precedence::has_run && has_place;
+}
+
+Obstacle Container::socket_shortage() const {
+    return node_.sockets != nullptr ? node_.sockets->shortage(SocketShare::of(spec())) : Obstacle();
 }
 
 Obstacle Container::memory_obstacle(const wasm::Module &module, std::optional<uint64_t> limit) {
     const auto lacks = [](uint64_t free, uint64_t needed) {
         return Obstacle{Obstacle::Kind::memory, words(text::statuses::no_memory, free, needed), false, {}};
     };
+    if (Obstacle obstacle = socket_shortage()) {
+        return obstacle;
+    }
     if (memory::pod_pool_bytes() == 0) {
         const uint64_t wanted = uint64_t(module.memory.minimum) * wasm::page_bytes;
         const uint64_t needed = std::min(limit.value_or(wanted), wanted);
@@ -74,8 +84,9 @@ Obstacle Container::memory_obstacle(const wasm::Module &module, std::optional<ui
     if (node_.roster != nullptr && precedence() < Precedence::has_run) {
         promised += node_.roster->object_charge();
     }
-    if (!memory::admits_pod(plan.reserved_bytes, free, promised)) {
-        return lacks(free - std::min(free, promised), memory::charge_of(plan.reserved_bytes));
+    const uint64_t bytes = plan.reserved_bytes + SocketShare::of(spec()).bytes();
+    if (!memory::admits_pod(bytes, free, promised)) {
+        return lacks(free - std::min(free, promised), memory::charge_of(bytes));
     }
     if (node_.roster != nullptr) {
         node_.roster->expect_containers(pod_.waits_for_memory() ? 1 : 0);

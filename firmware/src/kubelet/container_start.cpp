@@ -5,6 +5,7 @@
 #include "files_reader.hpp"
 #include "pod.hpp"
 #include "settings.hpp"
+#include "sockets/pool.hpp"
 #include "storage/pod_storage.hpp"
 #include "words.hpp"
 
@@ -209,6 +210,9 @@ async::Task<std::optional<Exit>> Container::start_run(ModulePtr module) {
     }
     if (!obstacle && !failed) {
         obstacle = memory_obstacle(*module, limit); // others may have started meanwhile
+    }
+    if (!obstacle && !failed && node_.sockets != nullptr && run->has(abi::Grant::sockets)) {
+        obstacle = memory::as_records([&] { return run->open_sockets(*node_.sockets, spec()); });
     }
     if (!obstacle && !failed) {
         is_charged_ = true;

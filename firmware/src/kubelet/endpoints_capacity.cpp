@@ -45,7 +45,7 @@ uint64_t pool_bytes(const PodWorker &pod) {
     uint64_t sum = 0;
     for (const auto &container : pod.containers()) {
         if (Run *run = container->run()) {
-            sum += memory::charge_of(run->instance().reserved_bytes());
+            sum += run->charged_bytes();
         }
     }
     return sum;
@@ -102,6 +102,8 @@ async::Task<void> Endpoints::capacity(Request request) {
     if (has_pool) {
         put(text, "largestBytes", memory::largest_for_pod());
         put(text, "podOverheadBytes", limits::pod_pool_overhead_bytes);
+        put(text, "socketBytes", limits::pod_socket_bytes);
+        put(text, "tlsSessionBytes", limits::pod_tls_session_bytes);
     }
     if (node_.hardware != nullptr && node_.hardware->has_layout()) {
         put(text, "pwmOutputs", hardware::pwm_outputs);

@@ -12,6 +12,7 @@
 #include "pool_demand.hpp"
 #include "roster.hpp"
 #include "saved_states.hpp"
+#include "sockets/pool.hpp"
 #include "speed.hpp"
 
 #include "kube32/async/wait_for.hpp"
@@ -78,6 +79,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
   public:
     State(async::Loop &loop, client::Api &api, Options options)
         : ready(loop), options_(within_heap(std::move(options))), loop_(loop), api_(api),
+          sockets_(loop, api, options_),
           modules_(loop, api, options_.folder + "/modules", options_.pipe != nullptr,
                    {options_.folder + std::string(cache_folder),
                     options_.firmware != nullptr ? options_.firmware->state().running.sha256 : ""}),
@@ -112,6 +114,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;
+        node_.sockets = &sockets_;
         node_.max_pods = options_.pods;
         node_.is_safe_boot = options_.is_safe_boot;
         memory::set_last_resort(end_largest, this, promised_bytes);
@@ -267,6 +270,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     wasm::Stack stack_{size_t(limits::pod_stack_bytes)};
     async::Loop &loop_;
     client::Api &api_;
+    SocketPool sockets_; // it outlasts the pods
     Modules modules_;
     wasm::ChannelHub channels_;
     Registry registry_;

@@ -14,6 +14,7 @@
 namespace kube32::kubelet {
 
 class Roster;
+class SocketPool;
 
 struct Node {
     async::Loop &loop;
@@ -32,6 +33,7 @@ struct Node {
     std::string reset_reason = {}; // only a chip has one
     wasm::Stack *stack = nullptr;  // which all pods share
     Roster *roster = nullptr;
+    SocketPool *sockets = nullptr;
     uint32_t max_pods = 0;
     bool is_safe_boot = false;
     Throttle starts = {};

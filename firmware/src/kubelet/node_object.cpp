@@ -2,6 +2,7 @@
 #include "node_object.hpp"
 
 #include "native_code.hpp"
+#include "sockets/pool.hpp"
 #include "status.hpp"
 
 #include "kube32/base/words.hpp"
@@ -82,6 +83,14 @@ void write_hardware_resources(JsonText &text, JsonView old, const Options &optio
     put_or_remove(text, old, names::resource_sd, has_microsd(options) ? decimal(options.pods) : "");
 }
 
+void write_socket_resources(JsonText &text, JsonView old) {
+    const SocketShare offered = SocketShare::offered();
+    for (const auto &[name, count] : {std::pair(names::resource_sockets, offered.sockets),
+                                      {names::resource_tls_sessions, offered.tls_sessions}}) {
+        put_or_remove(text, old, name, count != 0 ? decimal(count) : "");
+    }
+}
+
 void write_status(JsonText &text, const client::ObjectPtr &before, const Options &options, const NodeNow &now,
                   const std::string &time) {
     const auto resources = [&](std::string_view name) {
@@ -99,6 +108,7 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
             text.put(names::resource_psram, memory + "Ki");
         }
         write_hardware_resources(text, with_hardware(before)["status"][name], options);
+        write_socket_resources(text, before != nullptr ? (*before)["status"][name] : JsonView());
         text.json.end_object();
     };
     resources("capacity");
@@ -230,6 +240,7 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     text.begin("annotations");
     text.put(names::ann_stored_programs, names::version);
     text.put(names::ann_constant_segments, names::version);
+    text.put(names::ann_sockets, names::version);
     text.put(names::ann_storage, has_card(options) ? "true" : "false");
     put_or_remove(text, old["annotations"], names::ann_flash_storage, flash_storage_of(options));
     put_or_remove(text, old["annotations"], names::ann_hardware, layout.offer);

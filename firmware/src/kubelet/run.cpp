@@ -3,10 +3,12 @@
 
 #include "native_code.hpp"
 #include "saved_states.hpp"
+#include "sockets/table.hpp"
 #include "words.hpp"
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/signal_calls.hpp"
@@ -56,6 +58,31 @@ Error Run::prepare(Trap *trap) {
         settings_.tick_ms = pod_->takes_ticks() ? settings_.tick_ms : 0;
     }
     return error;
+}
+
+uint64_t Run::charged_bytes() {
+    return memory::charge_of(instance_.reserved_bytes()) + (sockets_ ? sockets_->charged_bytes() : 0);
+}
+
+// --- sockets
+
+Obstacle Run::open_sockets(SocketPool &pool, JsonView container) {
+    const client::Object &pod = **settings_.object;
+    sockets_ = std::make_unique<SocketTable>(pool, pod, container, stir_, log_);
+    return sockets_->open(pod, container, settings_.request_bytes);
+}
+
+PodSockets *Run::sockets() {
+    return sockets_.get();
+}
+
+RequestPort *Run::request_port() const {
+    return sockets_ ? sockets_->requests() : nullptr;
+}
+
+bool Run::owes_response() const {
+    const bool may_continue = !is_frozen() && !holds(fence) && !interrupted_;
+    return may_continue && request_port() != nullptr && request_port()->is_serving();
 }
 
 // --- clocks
@@ -132,7 +159,10 @@ Trap Run::poll() {
 
 void Run::hold(Holder holder) {
     holders_ = uint8_t(holders_ | holder);
-    if (running_.empty() && has_begun() && !ended_ && !has_lost_memory_) {
+    if (RequestPort *port = request_port()) {
+        port->refuse_waiting(Refused::frozen);
+    }
+    if (running_call().empty() && has_begun() && !ended_ && !has_lost_memory_) {
         enter_freeze();
     }
 }
@@ -230,7 +260,9 @@ Refused Run::check() const {
     if (!takes_requests()) {
         return Refused::no_handler;
     }
-    return requests_.size() >= limits::pod_request_queue ? Refused::busy : Refused::no;
+    const bool is_full =
+        request_port() != nullptr ? request_port()->is_full() : requests_.size() >= limits::pod_request_queue;
+    return is_full ? Refused::busy : Refused::no;
 }
 
 void Run::submit(const CallPtr &call) {
@@ -238,11 +270,18 @@ void Run::submit(const CallPtr &call) {
         call->finish(why);
         return;
     }
+    if (RequestPort *port = request_port()) {
+        port->add(call);
+        return;
+    }
     requests_.push_back(call);
     stir_.set();
 }
 
 void Run::refuse_waiting(Refused why) {
+    if (RequestPort *port = request_port()) {
+        port->refuse_waiting(why);
+    }
     for (const CallPtr &call : std::exchange(requests_, {})) {
         call->finish(why);
     }
@@ -287,7 +326,14 @@ bool Run::is_allowed() {
     if (settings_.is_guarded && !node_.lease_is_fresh()) {
         holders_ = uint8_t(holders_ | fence);
     }
-    return holders_ == 0;
+    return holders_ == 0 || owes_response();
+}
+
+// Whether an edge or a socket needs an early tick.
+bool Run::take_news() {
+    const bool has_edges = signals_ != nullptr && signals_->take_news();
+    const bool has_socket_news = sockets_ != nullptr && sockets_->take_news();
+    return has_edges || has_socket_news;
 }
 
 // Until something may have changed.
@@ -437,6 +483,7 @@ Exit Run::end(std::optional<Exit> &exit) {
     release_outputs();
     running_ = {};
     refuse_waiting(Refused::not_delivered);
+    sockets_.reset();
     rest_.set();
     return std::move(*exit);
 }
@@ -445,11 +492,11 @@ Exit Run::end(std::optional<Exit> &exit) {
 async::Task<Exit> Run::live() {
     std::optional<Exit> exit;
     co_await begin(exit);
-    while (!exit && !stopping_ && !has_lost_memory_) {
-        if (holders_ != 0) {
+    while (!exit && (!stopping_ || owes_response()) && !has_lost_memory_) {
+        if (holders_ != 0 && !owes_response()) {
             enter_freeze();
         }
-        if (signals_ != nullptr && !is_frozen() && signals_->take_news()) {
+        if (!is_frozen() && take_news()) {
             next_tick_ms_ = loop_.now_ms();
         }
         if (is_frozen() || pick() == Next::nothing || !is_allowed()) {

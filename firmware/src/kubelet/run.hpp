@@ -3,6 +3,9 @@
 // Everything happens on the node's one loop. A pod that computes gives way after `slice_ms`, so that others,
 // the network and the Lease go on; one that waits costs nothing. A freeze takes effect between two calls.
 // From then on the pod's clock stands still, events are held, and requests are refused as not delivered.
+//
+// A pod that accepts its requests at a socket responds over several calls. Those continue despite a freeze or
+// a stop, until the accepted requests have their responses. The fence does not wait for that.
 #pragma once
 
 #include "call.hpp"
@@ -26,7 +29,11 @@
 namespace kube32::kubelet {
 
 class PodStorage;
+class RequestPort;
 class SavedStates;
+class SocketPool;
+class SocketTable;
+struct Obstacle;
 
 struct Event {
     std::string topic;
@@ -94,6 +101,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
         environment_ = PackedVariables(environment);
         files_ = std::move(files);
     }
+    // For a container with the capability SOCKETS, before `prepare`. The pool must have its share.
+    Obstacle open_sockets(SocketPool &pool, JsonView container);
     // Makes the instance; its start function may wait, which `live` goes on with. Error as Instance::start.
     Error prepare(wasm::Trap *trap = nullptr);
     // The end of a container whose `prepare` has trapped.
@@ -107,7 +116,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool has_ended() const { return ended_; }
     bool is_starting() const { return settings_.restored && (!has_begun() || (holders_ & start)); }
     std::string_view entry_point() const { return wasm::entry_point(*module_); }
-    bool takes_requests() const { return pod_ && pod_->takes_requests(); }
+    bool takes_requests() const { return pod_ && (pod_->takes_requests() || request_port() != nullptr); }
     bool takes_events() const { return pod_ && pod_->takes_events(); }
     const wasm::Module &module() const { return *module_; }
     void set_guarded(bool on) { settings_.is_guarded = on; }
@@ -161,7 +170,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     void stop();
     // Ends the call that runs.
     void interrupt();
-    std::string_view running_call() const { return running_; }
+    // The call that runs, or the one that took a request which has no response yet.
+    std::string_view running_call() const { return owes_response() ? "k32_net_accept" : running_; }
     // How often it gave way to others in the middle of a call.
     uint64_t turns() const { return turns_; }
 
@@ -173,6 +183,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
 
     uint64_t processor_ns() const { return spent_ns_; }
     uint64_t memory_bytes() { return instance_.memory().size; }
+    // What it takes from the pod budget.
+    uint64_t charged_bytes();
 
     // --- wasm::PodServices ---
     void log(std::string_view line) override { log_.write(line); }
@@ -191,6 +203,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     int32_t load_state(std::string &value) override;
     wasm::ChannelTable &channels() override { return channels_; }
     wasm::FileTable &files() override { return files_; }
+    wasm::PodSockets *sockets() override;
     uint32_t request_bytes() override { return settings_.request_bytes; }
     std::optional<int32_t> chip_milli_degrees() override;
     bool has_device(abi::Grant grant) override;
@@ -226,6 +239,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     std::list<Event>::const_iterator event_at(size_t place) const {
         return std::next(events_.begin(), ptrdiff_t(place));
     }
+    RequestPort *request_port() const;
+    bool owes_response() const;
+    bool take_news();
     void hold(Holder holder);
     void enter_freeze();
     void leave_freeze();
@@ -284,6 +300,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     async::Task<int32_t> device_call_; // not yet begun
     uint64_t outputs_ = 0;             // the pins that it has set, as bits
     std::unique_ptr<hardware::SignalCalls> signals_;
+    std::unique_ptr<SocketTable> sockets_;
     bool stopping_ = false;
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory

@@ -307,6 +307,11 @@ async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_
     return connect_for(usb_link::Purpose::other, loop, std::move(host), port);
 }
 
+Error not_bound(std::string_view host, uint16_t port, int number) {
+    return failed(host, port, std::strerror(number))
+        .with_cause(number == EADDRINUSE ? ErrorCause::address_in_use : ErrorCause::none);
+}
+
 Error Listener::open(const std::string &host, uint16_t port) {
     if (SerialLink::current() != nullptr) {
         socket_ = Socket(link_sockets().listen(port));
@@ -325,7 +330,7 @@ Error Listener::open(const std::string &host, uint16_t port) {
     if (!made || bind(made.number(), place, size) != 0 ||
         listen(made.number(), std::min<int>(backlog, limits::api_connections)) != 0 ||
         getsockname(made.number(), place, &size) != 0) {
-        return failed(host, port, std::strerror(errno));
+        return not_bound(host, port, errno);
     }
     fcntl(made.number(), F_SETFL, O_NONBLOCK);
     port_ = ntohs(own.sin_port);

@@ -28,6 +28,7 @@ enum class ErrorKind : uint8_t {
 enum class ErrorCause : uint8_t {
     none,
     connection_refused,
+    address_in_use,
     tls,                   // a handshake failed for another cause than the next
     untrusted_certificate, // the peer is not of a trusted CA, or has another name
     truncated_json,

@@ -45,7 +45,11 @@ class LinearMemory {
     // Loads may read, but not use, this many bytes after the end.
     static constexpr size_t padding_bytes = 8;
 
+    // A container's socket buffers move in the same way, but are charged without a second overhead.
+    enum class Use : uint8_t { pod, buffers };
+
     LinearMemory() = default;
+    explicit LinearMemory(Use use) : use_(use) {}
     LinearMemory(const LinearMemory &) = delete;
     LinearMemory &operator=(const LinearMemory &) = delete;
     ~LinearMemory() { release(); }
@@ -62,9 +66,13 @@ class LinearMemory {
 
   private:
     friend struct Pool;
+    size_t waived_bytes() const { return use_ == Use::buffers ? size_t(limits::pod_pool_overhead_bytes) : 0; }
+    size_t charged_bytes() const { return size_t(charge_of(size_)) - waived_bytes(); }
+
     uint8_t *data_ = nullptr;
     size_t size_ = 0;
-    uint32_t pins_ = 0;
+    uint16_t pins_ = 0;
+    Use use_ = Use::pod;
 };
 
 class Pin {

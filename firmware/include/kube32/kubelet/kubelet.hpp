@@ -8,6 +8,7 @@
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/tls.hpp"
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -27,6 +28,8 @@ struct Options {
     std::string ingress_host;
     uint16_t ingress_port = 0;
     bool any_ingress_port = false; // if that one is in use
+    // On the control plane's own node: the ports of the API server, which no pod may take. 0: none.
+    std::array<uint16_t, 2> api_ports = {};
     // Where programs on this machine ask for pods by name; nowhere without one, 0: any.
     std::optional<uint16_t> pod_port;
     uint64_t memory_bytes = 0;

@@ -105,12 +105,16 @@ class TcpStream final : public Stream {
 // Connects to a host, by name or number.
 async::Task<Result<Socket>> connect(async::Loop &loop, std::string host, uint16_t port);
 
+// The error of a `bind` that failed with this errno.
+Error not_bound(std::string_view host, uint16_t port, int number);
+
 class Listener {
   public:
     explicit Listener(async::Loop &loop) : loop_(loop) {}
     // Port 0: any that is free.
     Error open(const std::string &host, uint16_t port);
     uint16_t port() const { return port_; }
+    int number() const { return socket_.number(); }
     // Waits until somebody wants in.
     async::Task<void> called();
     async::Task<Socket> accept();

@@ -47,6 +47,9 @@ class Client {
     virtual void answer(uint32_t status, std::string_view body) = 0;
 };
 
+// Responds to a request that exceeds the pod's limit of `most_bytes`.
+void refuse_as_too_large(Client &client, uint32_t most_bytes);
+
 // A call of k32_http_call. Everything leads into the pod's memory and holds until the call goes on.
 struct ServiceCall {
     std::string_view method;

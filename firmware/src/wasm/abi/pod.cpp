@@ -91,6 +91,10 @@ std::string too_large(uint32_t most) {
 
 } // namespace
 
+void refuse_as_too_large(Client &client, uint32_t most_bytes) {
+    client.answer(abi::too_large.status, too_large(most_bytes));
+}
+
 Pod::Pod(Instance &instance, PodHost &host, bool restored)
     : instance_(instance), host_(host), restored_(restored),
       step_(instance.paused() ? Step::start : Step::none) {}
@@ -124,7 +128,7 @@ Pod::Progress Pod::handle(const Request &request, Client &client) {
     client_ = &client;
     const uint32_t most = host_.services().request_bytes();
     if (length > most) {
-        client.answer(abi::too_large.status, too_large(most));
+        refuse_as_too_large(client, most);
         return Progress::done;
     }
     request_ = &request;

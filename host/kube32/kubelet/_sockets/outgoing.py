@@ -1,6 +1,7 @@
 """Opens a container's outgoing sockets: the control plane's review, the connection, and the TLS handshake."""
 
 import asyncio
+import errno
 import ssl
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
@@ -139,7 +140,10 @@ class Outgoing:
             await self._connection.connect((verdict["address"], verdict["port"]))
         except ConnectionRefusedError:
             raise _Failed(_ERRORS["K32_ERR_CONNREFUSED"], text.egress.refused()) from None
-        except OSError:
+        except OSError as error:
+            is_broadcast = self._target.is_udp and error.errno == errno.EACCES
+            if is_broadcast:
+                raise _Failed(_ERRORS["K32_ERR_PERM"], text.sockets.reserved()) from None
             raise _Failed(_ERRORS["K32_ERR_HOSTUNREACH"], text.egress.unreachable()) from None
 
     async def _secure(self, stream: Stream, request: TlsRequest) -> None:
