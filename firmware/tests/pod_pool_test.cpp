@@ -199,3 +199,23 @@ TEST_CASE("a shrinking pool forgets pods that have left, also while others come 
     memory::let_pod_pool_shrink(0);
     memory::open_pod_pool(0);
 }
+
+TEST_CASE("socket buffers are charged without a second overhead, and move with the memories") {
+    constexpr size_t memory_bytes = 8192;
+    constexpr size_t buffer_bytes = 5120;
+    const OpenPool pool(memory_bytes + pod_overhead + buffer_bytes);
+    memory::LinearMemory pod;
+    memory::LinearMemory buffers(memory::LinearMemory::Use::buffers);
+    REQUIRE(pod.reserve(memory_bytes));
+    CHECK(!buffers.reserve(buffer_bytes + 1));
+    REQUIRE(buffers.reserve(buffer_bytes));
+    CHECK(memory::pod_pool_free_bytes() == 0);
+
+    std::fill_n(buffers.data(), buffers.size(), 7);
+    const uint8_t *before = buffers.data();
+    pod.release();
+    void *scratch = ScratchAllocator::resize(nullptr, 0, memory::largest_for_pod());
+    CHECK(buffers.data() != before);
+    CHECK(is_filled_with(buffers, 7));
+    ScratchAllocator::release(scratch);
+}
