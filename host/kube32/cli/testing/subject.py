@@ -131,8 +131,15 @@ def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
 
 
 def _move_host_ports(wanted: Wanted) -> dict[str, int]:
-    pod = manifests.pod_of(wanted.program.main) if wanted.program else None
-    return _host_ports.move_to_free_ports(pod) if pod else {}
+    program = wanted.program
+    pod = manifests.pod_of(program.main) if program else None
+    if program is None or pod is None:
+        return {}
+    moved = _host_ports.move_to_free_ports(pod)
+    if program.sockets:  # deploy applies this grant again
+        listen = tuple(replace(port, port=moved.get(str(port), port.port)) for port in program.sockets.listen)
+        program.sockets = replace(program.sockets, listen=listen)
+    return moved
 
 
 def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:
