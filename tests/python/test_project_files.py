@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kube32.cli import _socket_settings
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.sdk.new import new_project
@@ -89,8 +88,7 @@ def test_each_field_works_without_devices(tmp_path, field):
     code = "from machine import Timer\nTimer(period=100, callback=print)"
     files = {"devices.yaml": f"{field}: {value}", "main.py": code, "a.txt": ""}
     assert effect in json.dumps(list(printed(tmp_path / "app", files).values()), indent=1)
-    about_nodes = ["the program uses sockets"] * (field in _socket_settings.FIELDS)
-    assert [each["message"].partition(",")[0] for each in findings(tmp_path / "app")] == about_nodes
+    assert not findings(tmp_path / "app")
 
 
 @pytest.mark.parametrize("field", ["name", "node", "programNode", "timezone"])

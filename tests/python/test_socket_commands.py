@@ -137,7 +137,7 @@ def test_tcp_udp_and_tls_clients_reach_what_their_code_names(desk, node, tmp_pat
     refusal = desk.cli(
         "deploy", str(tmp_path / "clients"), "--name", "second", "--node", node, "--plan", "--strict", code=1
     )
-    assert f"node {node} has 1 TLS sessions, and would need 2" in refusal
+    assert f"node {node} offers 1 of the 2 TLS sessions" in refusal
     desk.cli("remove", "clients", "--yes")
 
 

@@ -13,12 +13,13 @@ from kube32.cli.projects.plan import Plan
 from kube32.contract import NAMES
 from kube32.formats._sockets import has_sockets, host_ports, http_port, requested
 from kube32.formats.objects import annotation
+from kube32.python import _limits
 from tests.python.cluster import write
 from tests.python.project_rig import App, project
 from tests.python.socket_programs import SERVERS
+from tests.python.socket_rig import SocketPod
 from tests.support.checking import assert_marked, findings, run
 
-NODES = "# note: a node of 0.6.0 or earlier"
 CLIENT = "import socket\ns = socket.socket()\ns.connect(('db.example', 5432))\n"
 TLS = CLIENT + "import ssl\nssl.wrap_socket(s, cert_reqs=ssl.CERT_REQUIRED, server_hostname='db.example')\n"
 LIBRARY = """
@@ -149,6 +150,12 @@ def test_only_certain_destinations_are_granted(tmp_path, main, connect, sockets)
         (TLS, "tlsSessions: 0", None),
         (LIBRARY + "\n    Client('a').connect()", "", None),
         (LIBRARY + "\n    Client('a', ssl=True).connect()", "", 1),
+        (LIBRARY.replace("if self.ssl", "if self.ssl is True") + "\n    Client('a').connect()", "", None),
+        (
+            LIBRARY.replace("if self.ssl", "if self.ssl is True") + "\n    Client('a', 1, True).connect()",
+            "",
+            1,
+        ),
         ("import asyncio\nasyncio.open_connection('a', 1, ssl=None)", "", None),
         ("import asyncio\nasyncio.open_connection('a', 1, ssl=True)", "", 1),
     ],
@@ -164,6 +171,13 @@ def test_only_code_that_starts_tls_requests_a_session(tmp_path, main, settings, 
         (CLIENT, "connect: X:1/TCP\nsockets: 5", {"connect": "x:1,db.example:5432", "sockets": 5}),
         (SERVERS["socket"], "listen: [80, 80/udp]", {"listen": ["80", "80/udp"], "sockets": 4}),
         (SERVERS["socket"], "httpPort: none", {}),
+        (SERVERS["socket"].replace("80", "23"), "", {}),
+        (SERVERS["socket"].replace("80", "81"), "", {"http": 81, "service": "NodePort"}),
+        (
+            WEB_SERVERS["tuple"].replace("80", "21") + "\ns.bind(('', 1333))",
+            "listen: 21",
+            {"listen": ["21"], "sockets": 2},
+        ),
         (SERVERS["socket"], "httpPort: 81", {"http": 81, "service": "NodePort"}),
         (
             SERVERS["socket"],
@@ -191,6 +205,22 @@ def test_a_manifest_keeps_what_it_declares(tmp_path):
     folder = write(tmp_path / "app", {"main.py": CLIENT + "s.bind(('', 21))", "pod.yaml": manifest})
     assert summary(folder) == {"connect": "*:1,db.example:5432", "listen": ["2121"], "sockets": 7}
     assert run("check", folder, "--strict").exit_code == 0
+
+
+@pytest.mark.parametrize(
+    ("metadata", "ports", "error"),
+    [
+        ("", "[80]", "ports must be a list"),
+        ("", "[{hostPort: 21}]", "ports must be a list"),
+        ("annotations: {kube32.io/connect: [a:1]}", "[]", "must be text"),
+    ],
+)
+def test_a_malformed_manifest_is_refused(tmp_path, metadata, ports, error):
+    spec = f"spec: {{containers: [{{name: app, ports: {ports}}}]}}"
+    manifest = f"apiVersion: v1\nkind: Pod\nmetadata: {{name: app, {metadata}}}\n{spec}"
+    files = {"main.py": CLIENT, "pod.yaml": manifest, "devices.yaml": "listen: 2121"}
+    done = run("check", write(tmp_path / "app", files))
+    assert done.exit_code == 1 and error in done.stdout, done.output
 
 
 GUARDED = {
@@ -225,10 +255,21 @@ def test_code_that_opens_no_socket_gets_none(tmp_path):
     assert deployed(tmp_path, CLIENT, socket="class socket:\n def connect(self, address): pass") is None
 
 
-MAIN = f"""
+@pytest.mark.parametrize("limit", [_limits.default, _limits.for_code])
+@pytest.mark.parametrize("style", SERVERS)
+def test_the_default_and_the_lowest_memory_cover_the_library(tmp_path, style, limit):
+    code = project(tmp_path / "app", SERVERS[style]).program.script.program
+    pod = SocketPod(SERVERS[style], memory=limit(code, is_device=False))
+    for number in range(1, 20):
+        peer = pod.arrive(80, b"GET / HTTP/1.1\r\n" + b"Cookie: a\r\n" * 40 + b"\r\n")
+        pod.run(100)
+        assert peer.received.endswith(str(number).encode()), pod.log
+
+
+MAIN = """
 import socket, ssl
 from kube32 import env
-s = socket.socket()  {NODES}
+s = socket.socket()
 s.connect((env("HOST", ""), 5432))  # warning: add "connect: [HOST:5432]" to devices.yaml
 ssl.wrap_socket(s)  # note: TLS does not verify the server
 ssl.wrap_socket(s, server_side=True)  # note: TLS only as a client
@@ -246,17 +287,21 @@ u.sendto(data, peer)
     [
         {"main.py": MAIN},
         {
-            "main.py": f"import socket\ns = socket.socket()  {NODES}\ns.connect(input())\ns.bind(input())",
+            "main.py": "import socket\ns = socket.socket()\ns.connect(input())\ns.bind(input())",
             "devices.yaml": 'connect: ["*:*"]\nhttpPort: 80',
         },
         {
-            "main.py": f"import socket\ns = socket.socket()  {NODES}\ns.bind(('', 80))\n"
+            "main.py": "import socket\ns = socket.socket()\ns.bind(('', 80))\n"
             "s.bind(('', 21))  # warning: add \"listen: [21]\"\n"
             "s.sendto(b'', ('255.255.255.255', 9))  # note: no broadcasts",
         },
         {
             "main.py": 'def f():\n import socket\n s = socket.socket()  # note: add "connect: [a:1]"\n'
             " s.connect(('a', 1))\nf()"
+        },
+        {
+            "main.py": "import socket\ns = socket.socket()\n"
+            "s.bind(('', 21))  # warning: listen: [21, 1333]\ns.bind(('', 1333))  # warning: listen: [21, 1333]"
         },
         {"main.py": GUARDED["function"], "devices.yaml": "sockets: 0"},
         {"devices.yaml": "devices: {}\nlisten: [21]  # note: only a project's program has sockets"},
@@ -315,12 +360,19 @@ def test_a_compiled_program_without_grants_gets_a_warning(tmp_path):
         assert "connect: [HOST:PORT]" in printed and "listen: [PORT]" in printed
 
 
+@pytest.mark.parametrize(("main", "has_network"), [(SERVERS["socket"], False), (CLIENT, True)])
+def test_check_names_the_grants_and_the_nodes_that_cannot_run_the_pod(tmp_path, main, has_network):
+    done = run("check", write(tmp_path / "app", {"main.py": main}), "--strict")
+    assert done.exit_code == 0 and "a node of 0.6.0 or earlier cannot run it" in done.stderr
+    assert ("USB link" in done.stderr) == ("may connect to db.example:5432" in done.stderr) == has_network
+
+
 def checked(tmp_path, main, settings, board):
     folder = write(tmp_path / "app", {"main.py": main, "devices.yaml": settings})
     done = run("check", folder, "--board", board, "--strict")
     rows = [line.split("  ") for line in done.stderr.splitlines()[2:]]
     cells = [[cell.strip() for cell in row if cell] for row in rows]
-    return done, {row[0]: row[1:3] for row in cells}
+    return done, {row[0]: row[1:3] for row in cells if row[1:]}
 
 
 @pytest.mark.parametrize(("board", "memory"), [("cardputer", "81Ki"), ("devkit", "102Ki")])
@@ -337,7 +389,7 @@ def test_the_table_has_sockets_with_their_memory(tmp_path, board, memory):
     [
         (TLS, "sockets: 1", "devkit", ""),
         (TLS, "sockets: 1", "cardputer", "which a real cardputer cannot do. Use requests for HTTPS"),
-        (TLS, "tlsSessions: 2", "devkit", "has 1 TLS sessions, and would need 2"),
+        (TLS, "tlsSessions: 2", "devkit", "offers 1 of the 2 TLS sessions"),
         (CLIENT, "sockets: 4", "cardputer", "has 3 sockets, and would need 4"),
         (CLIENT, "sockets: 4", "devkit", ""),
     ],

@@ -132,7 +132,7 @@ Timer(1, mode=Timer.PERIODIC, period=0, callback=print)  # note: always fails
 Timer(2, mode=Timer.ONE_SHOT, period=0, callback=print)
 Timer(3, period=1, callback=print)
 Timer(4, period=5, tick_hz=1, callback=print)
-asyncio.run(asyncio.start_server(print, "0.0.0.0", 80))  # note: a node of 0.6.0 or earlier cannot
+asyncio.run(asyncio.start_server(print, "0.0.0.0", 80))
 WDT(timeout=5000)  # note: a pod has no machine.WDT: use a liveness probe
 machine.deepsleep(1000)  # note: a pod has no machine.deepsleep: use time.sleep
 """

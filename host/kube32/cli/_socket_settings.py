@@ -22,7 +22,6 @@ from kube32.sdk._project_files import files_of
 
 FIELDS = ("connect", "listen", "httpPort", "sockets", "tlsSessions")
 _MOST_ENTRIES = 32
-_MDNS_PORT = 5353
 _PORT = re.compile(r"([0-9]{1,5})(?:/(tcp|udp))?", re.ASCII | re.IGNORECASE)
 _MULTICAST_AND_ABOVE = ipaddress.ip_network("224.0.0.0/3")
 T = TypeVar("T")
@@ -139,9 +138,9 @@ def _host_port(node: yaml.Node) -> HostPort:
             node, f"{entry} in listen is not a port; write PORT or PORT/udp, from 1 to {LAST_PORT}"
         )
     port = HostPort(int(found[1]), int(found[1]), is_udp=(found[2] or "").lower() == "udp")
-    least, most = CONSTANTS.node_port_min, CONSTANTS.node_port_max
-    if least <= port.port <= most:
-        raise error_at(node, f"listen has {port}, but the ports {least} to {most} are for NodePort Services")
-    if port.is_udp and port.port == _MDNS_PORT:
-        raise error_at(node, f"listen has {port}, but the node uses that port for mDNS")
+    if port.is_reserved:
+        node_ports = f"{CONSTANTS.node_port_min} to {CONSTANTS.node_port_max}"
+        raise error_at(
+            node, f"listen has {port}, but a node keeps {node_ports} for NodePorts, and 5353/udp for mDNS"
+        )
     return port

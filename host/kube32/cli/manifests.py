@@ -7,7 +7,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, needs_of
 from kube32.contract import LIMITS, NAMES
 from kube32.formats import topics
-from kube32.formats._sockets import host_ports
+from kube32.formats._sockets import has_sockets, host_ports
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.images import module_of
 from kube32.formats.objects import Obj, containers
@@ -118,7 +118,19 @@ def avoid_rolling_update(obj: Obj, is_node_small: bool = False) -> None:
 
 
 def _is_exclusive(pod: Obj) -> bool:
-    return bool(request_of(pod)) or any(map(host_ports, containers(pod)))
+    with_sockets = list(filter(has_sockets, containers(pod)))
+    for container in with_sockets:
+        _check_ports(container)
+    return bool(request_of(pod)) or any(map(host_ports, with_sockets))
+
+
+def _check_ports(container: Obj) -> None:
+    """Raises CliError unless its host ports can be read."""
+    rows = container.get("ports") or []
+    if not (isinstance(rows, list) and all(isinstance(row, dict) and "containerPort" in row for row in rows)):
+        raise CliError(
+            f"container {container.get('name')}: ports must be a list, such as [{{containerPort: 80}}]"
+        )
 
 
 def container_of(pod: Obj, name: str) -> Obj:

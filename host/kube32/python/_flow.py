@@ -251,12 +251,19 @@ class Flow:
         self, test: ast.expr, body: list[ast.stmt], otherwise: list[ast.stmt], scope: Scope
     ) -> None:
         was_possible = self._is_possible
-        self._is_possible &= any(self._evaluate(test, scope) or ANYTHING)
+        self._is_possible &= self._may_hold(test, scope)
         with self._branch(test, True, scope):
             self._visit_all(body, scope)
         self._is_possible = was_possible
         with self._branch(test, False, scope):
             self._visit_all(otherwise, scope)
+
+    def _may_hold(self, test: ast.expr, scope: Scope) -> bool:
+        """Evaluates a condition."""
+        match test:
+            case ast.Compare(left, [ast.Is() | ast.Eq()], [ast.Constant(True)]):
+                test = left
+        return any(self._evaluate(test, scope) or ANYTHING)
 
     @contextmanager
     def _looping(

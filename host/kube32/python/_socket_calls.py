@@ -1,5 +1,6 @@
 """Finds the ports and destinations of a program's sockets, as far as they are constants."""
 
+import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from itertools import product
@@ -47,7 +48,9 @@ def result_of(flow: Flow, name: str, call: Call) -> Values | None:
     if name == _SOCKET:
         return one(Handle(_SOCKET, _has_constant(call.get(1, "type"), "SOCK_DGRAM", _SOCK_DGRAM)))
     if name == "socket.getaddrinfo":
-        address = one(Handle(_ADDRESS, _Pair(call.get(0, "host"), call.get(1, "port"))))
+        # One variable may hold the host first, and then its address.
+        hosts = frozenset(value for value in call.get(0, "host") if not isinstance(value, Handle))
+        address = one(Handle(_ADDRESS, _Pair(hosts, call.get(1, "port"))))
         items = {0: ANYTHING, 1: call.get(3, "type") or ANYTHING, 2: ANYTHING, 3: ANYTHING}
         entry = flow._container((call.node, "entry"), items | {4: address, -1: address})
         return flow._container(call.node, {UNKNOWN: entry})
@@ -138,8 +141,7 @@ def _host(value: object) -> str:
 
 
 def _port(value: object) -> int:
-    is_numeric_text = isinstance(value, str) and value.isascii() and value.isdigit()
-    number = int(str(value)[:6]) if is_numeric_text else value
+    number = int(value) if isinstance(value, str) and re.fullmatch("[0-9]{1,5}", value) else value
     return number if type(number) is int and 0 < number <= LAST_PORT else 0
 
 

@@ -33,7 +33,8 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
         findings = [each for each in findings if "kube32-cli build" not in each.text]
         findings.append(Finding(failure, is_error=True))
     rows = report.rows_of(findings, folder)
-    report.show(rows, result.board, result.table if board else (), as_json=as_json)
+    table = result.table if board else ()
+    report.show(rows, result.board, [*table, *result.remarks], as_json=as_json)
     failing = ("error", "warning") if strict else ("error",)
     return int(any(row.severity in failing for row in rows))
 

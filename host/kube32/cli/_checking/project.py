@@ -20,7 +20,6 @@ from kube32.cli.projects import (
     _output_settings,
     _program,
     _service_name,
-    _socket_findings,
     capacity,
     planning,
 )
@@ -47,11 +46,12 @@ _OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """`board` is the one whose limits were checked, or "". `table` shows their use."""
+    """`board` is the one whose limits were checked, or "". `table` shows their use. `remarks` need no action."""
 
     findings: list[Finding]
     board: str = ""
     table: Sequence[str] = ()
+    remarks: Sequence[str] = ()
 
 
 def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Finding]:
@@ -74,7 +74,7 @@ def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
         if test:
             checker.check_test(test)
         board, table = checker.check_board(board, test)
-        return Result(found + of_test, board, table)
+        return Result(found + of_test, board, table, checker.remarks())
     return Result(found + of_test)
 
 
@@ -111,7 +111,6 @@ class _Checker:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
         plan.warnings += _environment.warnings(wanted, self._valid)
-        plan.warnings += _socket_findings.of_nodes(wanted)
         for obj, code in wanted.python_programs:
             plan.warnings += _output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
@@ -186,6 +185,10 @@ class _Checker:
                 if found[1] in lines.devices:
                     return lines.place_of(device, f"spec.config[{found[2]}]")
         return ""
+
+    def remarks(self) -> list[str]:
+        program = None if _findings.error_count() else self._wanted.program
+        return _program.socket_summary(program) + _program.socket_requirements(program)
 
     def check_module(self) -> None:
         if (program := self._wanted.program) and not program.script:

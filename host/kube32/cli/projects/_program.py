@@ -204,6 +204,14 @@ def socket_summary(program: Program | None) -> list[str]:
     return _sockets.summary(title, manifests.pod_of(program.main) or {})
 
 
+def socket_requirements(program: Program | None) -> list[str]:
+    """For `check`, which does not know the nodes."""
+    if program is None or program.sockets is None:
+        return []
+    on_usb = ", nor can a board on the USB link" if program.sockets.count else ""
+    return [f"The program uses sockets, so a node of 0.6.0 or earlier cannot run it{on_usb}."]
+
+
 def limit_of(program: Program, obj: Obj) -> int | None:
     """The memory limit of the object's pods. None if it has none, or an invalid one, which the API server reports."""
     try:

@@ -10,7 +10,6 @@ from kube32.cli.projects._program import Program
 from kube32.cli.projects._sockets import Grant
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import ABI
-from kube32.formats import _findings
 from kube32.formats._findings import Note
 from kube32.formats.objects import Obj
 from kube32.python._socket_use import Address, SocketUse
@@ -33,16 +32,6 @@ def about(wanted: Wanted, settings: SocketSettings) -> list[str]:
     else:
         found += _of_module(program, settings)
     return list(dict.fromkeys(found))
-
-
-def of_nodes(wanted: Wanted) -> list[str]:
-    """For `check`, which does not know the nodes."""
-    if not (wanted.program and (grant := wanted.program.sockets)) or _findings.error_count():
-        return []
-    on_usb = ", nor can a board on the USB link" if grant.count else ""
-    script = wanted.program.script
-    place = (script and script.program.needs.sockets.first_place) or wanted.program.file
-    return [Note(f"{place}: the program uses sockets, so a node of 0.6.0 or earlier cannot run it{on_usb}")]
 
 
 def _add_line(line: str) -> str:
@@ -94,8 +83,10 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
     if has_routes and grant.http_port:
         place = settings.places.get("httpPort", code.file)
         yield f"{place}: the routes get no request, because all go to port {grant.http_port}"
-    for address in use.bound:
-        yield from _of_port(address, grant, use, has_routes=has_routes)
+    closed = [address for address in use.bound if not _is_open(address, grant)]
+    ports = dict.fromkeys([*map(str, grant.listen), *(_port_text(each) for each in closed if each.port)])
+    for address in closed:
+        yield from _of_closed_port(address, grant, use, ", ".join(ports), has_routes=has_routes)
     for address in use.reached:
         yield from _of_destination(address, grant)
     yield from _of_tls(use, grant)
@@ -125,18 +116,23 @@ def _destination_text(address: Address) -> str:
     return f"{address.host if has_host else 'HOST'}:{_port_text(address)}"
 
 
-def _of_port(address: Address, grant: Grant, use: SocketUse, *, has_routes: bool) -> Iterator[str]:
-    port = _port_text(address)
+def _is_open(address: Address, grant: Grant) -> bool:
     is_http = not address.is_udp and address.port == grant.http_port != 0
-    if is_http or _sockets.is_listed(address, grant.listen):
-        return
+    return is_http or _sockets.is_listed(address, grant.listen)
+
+
+def _of_closed_port(
+    address: Address, grant: Grant, use: SocketUse, ports: str, *, has_routes: bool
+) -> Iterator[str]:
+    """`ports` are all that `listen` should have."""
+    port = _port_text(address)
     # A UDP client gets its replies at any port, and one server beside another may be optional.
     may_be_client = address.is_udp and any(each.is_udp for each in use.reached)
     has_chosen = grant.settings.listen is not None or grant.settings.http_port is not None
     kind = Note if may_be_client or has_chosen else str
     may_be_web_server = not (address.is_udp or has_routes or grant.http_port)
     if address.port:
-        remedy = _add_line(f"listen: [{', '.join([*map(str, grant.listen), port])}]")
+        remedy = _add_line(f"listen: [{ports}]")
         yield kind(f"{address.place}: no peer can reach port {port}; to open it on the node, {remedy}")
     elif not has_chosen:
         remedy = _port_remedy(port) if may_be_web_server else _add_line(f"listen: [{port}]")

@@ -3,6 +3,7 @@
 from contextlib import suppress
 from dataclasses import dataclass, replace
 
+from kube32.cli import manifests
 from kube32.cli._socket_settings import SocketSettings, is_group_address
 from kube32.contract import ABI, NAMES
 from kube32.formats import _destinations
@@ -14,6 +15,7 @@ from kube32.python._socket_use import Address, SocketUse
 
 WEB_PORTS = (80, 8080, 8000, 5000, 3000, 8081, 8888)
 """In the order of preference."""
+_OTHER_PORTS = (21, 22, 23, 25, 53, 502, 1883)  # FTP, SSH, Telnet, SMTP, DNS, Modbus and MQTT
 _MOST_OUTGOING = 3  # by default, so that a client fits a board without PSRAM
 _NODE_IP = "KUBE32_NODE_IP"  # as in the library's network.py
 _CAPABILITY = ABI.grants["sockets"].capabilities[0]
@@ -77,9 +79,13 @@ def for_python(settings: SocketSettings, use: SocketUse, *, has_routes: bool) ->
 
 
 def _web_port(use: SocketUse, listen: tuple[HostPort, ...]) -> int:
-    ports = [each.port for each in use.bound if each.port and not (each.is_udp or is_listed(each, listen))]
-    usual = [port for port in WEB_PORTS if port in ports]
-    return next(iter(usual + ports), 0)
+    """A usual port of a web server, or else the only TCP port. It is 0 if there is neither."""
+    bound = [each for each in use.bound if each.port and not each.is_udp]
+    unlisted = {each.port for each in bound if not is_listed(each, listen)}
+    candidates = [port for port in WEB_PORTS if port in unlisted]
+    if len({each.port for each in bound}) == 1:
+        candidates += unlisted.difference(_OTHER_PORTS)
+    return next(iter(candidates), 0)
 
 
 def for_module(settings: SocketSettings, info: ModuleInfo) -> Grant | None:
@@ -105,7 +111,8 @@ def _grant(
 
 
 def apply(grant: Grant, pod: Obj, container: Obj) -> None:
-    """Changes a pod or a template in place. A second call has no further effect."""
+    """Changes a pod or a template in place. A second call has no further effect. Raises CliError."""
+    manifests._check_ports(container)
     if not has_sockets(container):
         security = container.get("securityContext") or {}
         capabilities = security.get("capabilities") or {}
@@ -114,8 +121,9 @@ def apply(grant: Grant, pod: Obj, container: Obj) -> None:
     annotations = pod["metadata"]["annotations"]
     if grant.http_port:
         annotations[NAMES.ann_http_socket] = str(grant.http_port)
-    listed = _destinations.entries(str(annotations.get(NAMES.ann_connect) or ""))
-    if entries := dict.fromkeys([*listed, *map(str, grant.connect)]):
+    listed = annotations.get(NAMES.ann_connect) or ""
+    if grant.connect and isinstance(listed, str):  # the API server refuses any other
+        entries = dict.fromkeys([*_destinations.entries(listed), *map(str, grant.connect)])
         annotations[NAMES.ann_connect] = ",".join(entries)
     _request(container, NAMES.resource_sockets, grant.count)
     _request(container, NAMES.resource_tls_sessions, grant.tls_sessions)
@@ -164,6 +172,6 @@ def summary(title: str, pod: Obj) -> list[str]:
         lines.append(f"{title} accepts HTTP requests at port {port}{hint}")
     if ports := [str(port) for container in containers(pod) for port in host_ports(container)]:
         lines.append(f"{title} listens at {', '.join(ports)} on its node, for anybody on that network")
-    if entries := _destinations.entries(annotation(pod, NAMES.ann_connect) or ""):
+    if entries := _destinations.entries(str(annotation(pod, NAMES.ann_connect) or "")):
         lines.append(f"{title} may connect to {', '.join(entries)}")
     return lines

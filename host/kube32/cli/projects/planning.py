@@ -121,7 +121,8 @@ async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: O
         raise CliError("\n".join(problems), 1)
     warn = options.warn_of_limit or plan.warnings.append
     for problem in problems:
-        warn(problem)
+        if not any(warning.endswith(f": {problem}") for warning in plan.warnings):
+            warn(problem)
 
 
 async def _preview_again(cluster: Cluster, plan: Plan, edited: list[Obj]) -> None:

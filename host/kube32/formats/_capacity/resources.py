@@ -86,7 +86,8 @@ SOCKETS = Resource(
 )
 TLS_SESSIONS = Resource(
     "TLS sessions",
-    _COUNT + "Use requests for HTTPS, lower tlsSessions in devices.yaml, or move a program to another node",
+    "{place} offers {offered} of the {used} TLS sessions that {users} would need. "
+    "Use requests for HTTPS, lower tlsSessions in devices.yaml, or move a program to another node",
     absence="{user} starts TLS on a socket, which {place} cannot do. Use requests for HTTPS, choose a board "
     'with PSRAM, or add "tlsSessions: 0" to devices.yaml if the program works without TLS',
 )
