@@ -24,6 +24,15 @@ PROJECTS = {
         - request: {path: /, contains: "5", eventually: true}
         """,
     ),
+    "server.accept()": (
+        "main.py",
+        "",
+        """
+        - request: {path: /, contains: Hello}
+        - migrate
+        - request: {path: /, contains: Hello}
+        """,
+    ),
     "home/fan/limit": (
         "main.py",
         ROOM,
