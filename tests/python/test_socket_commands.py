@@ -18,7 +18,7 @@ from tests.patience import PATIENCE_S
 from tests.python.cluster import ask, pod_of, write
 from tests.python.socket_programs import SERVERS
 
-ALLOW_LOOPBACK = ("--egress-allow", "127.0.0.1/32")
+LOOPBACK = "127.0.0.1/32"
 CLIENTS = """
     import socket, ssl
     from kube32 import route
@@ -58,12 +58,18 @@ GREETER = """
 @pytest.fixture(scope="module")
 def desk(tmp_path_factory):
     with closing(SimCluster(tmp_path_factory.mktemp("desk"), long_leases=True)) as cluster:
-        cluster.control_plane("control", *ALLOW_LOOPBACK)
-        cluster.worker("simulator", "--profile", "sim", *ALLOW_LOOPBACK)
+        if cluster.control_plane_kind == "firmware":
+            cluster.control_plane()
+            allow = f"--from-literal=allow={LOOPBACK}"
+            cluster.kubectl("-n", "kube-system", "create", "configmap", "kube32-egress", allow)
+        else:
+            cluster.control_plane("control", "--egress-allow", LOOPBACK)
+        cluster.worker("simulator", "--profile", "sim", "--egress-allow", LOOPBACK)
+        cluster.board("firmware", "--profile", "board-psram")
         yield cluster
 
 
-@pytest.fixture(params=["simulator"])
+@pytest.fixture(params=["simulator", "firmware"])
 def node(request):
     return request.param
 
