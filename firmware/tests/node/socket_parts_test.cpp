@@ -50,10 +50,11 @@ TEST_CASE("a socket's response is the same however the pod splits its writes") {
         {"HTTP/1.1 2000\n\n", "invalid"},
         {"HTTP/1.1 200 OK\n\n" + large, "200 1 " + large},
     };
-    for (const auto &[written, expected] : rows) {
+    for (const auto &row : rows) {
+        const std::string &written = row.first;
         for (const size_t piece_bytes : {size_t(1), size_t(3), size_t(4096), written.size()}) {
             CAPTURE(written.substr(0, 80));
-            CHECK((parsed_in_pieces(written, piece_bytes) == expected));
+            CHECK((parsed_in_pieces(written, piece_bytes) == row.second));
         }
     }
 }

@@ -368,10 +368,12 @@ pbuf *pbuf_alloced_custom(pbuf_layer layer, uint16_t length, pbuf_type type, pbu
                           void *payload, uint16_t payload_bytes);
 uint16_t pbuf_copy_partial(const pbuf *buffer, void *into, uint16_t length, uint16_t offset);
 uint8_t pbuf_free(pbuf *buffer);
+pbuf *pbuf_free_header(pbuf *buffer, uint16_t bytes);
 
 // --- lwip/netif.h
 using err_t = int8_t;
-enum { ERR_OK = 0, ERR_MEM = -1, ERR_INPROGRESS = -5 };
+enum { ERR_OK = 0, ERR_MEM = -1, ERR_INPROGRESS = -5, ERR_CLSD = -15 };
+int err_to_errno(err_t error);
 struct netif {
     uint16_t mtu;
     err_t (*input)(struct pbuf *frame, netif *interface);
@@ -382,6 +384,9 @@ struct ip4_addr_t {
 using ip_addr_t = ip4_addr_t;
 const ip4_addr_t *ip_2_ip4(const ip_addr_t *address);
 const ip4_addr_t *netif_ip4_gw(const netif *interface);
+const ip4_addr_t *netif_ip4_addr(const netif *interface);
+uint8_t ip4_addr_isbroadcast_u32(uint32_t address, const netif *interface);
+extern netif *netif_default;
 
 // --- lwip/tcpip.h
 err_t tcpip_input(pbuf *frame, netif *interface);
@@ -394,6 +399,9 @@ struct tcp_pcb {
     uint32_t lastack;
     uint32_t snd_lbb;
 };
+struct tcp_pcb_listen {
+    uint8_t backlog;
+};
 
 // --- lwip/api.h
 struct netconn {
@@ -401,10 +409,17 @@ struct netconn {
         tcp_pcb *tcp;
     } pcb;
 };
+#define NETCONN_DONTBLOCK 0x04
+#define NETCONN_NOAUTORCVD 0x08
+err_t netconn_recv_tcp_pbuf_flags(netconn *connection, pbuf **into, uint8_t flags);
+err_t netconn_tcp_recvd(netconn *connection, size_t bytes);
 
 // --- lwip/priv/sockets_priv.h
 struct lwip_sock {
     netconn *conn;
+    union {
+        struct pbuf *pbuf;
+    } lastdata;
 };
 lwip_sock *lwip_socket_dbg_get_socket(int socket);
 

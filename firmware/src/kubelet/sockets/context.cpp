@@ -30,6 +30,10 @@ void SocketContext::linger(std::unique_ptr<Connection> connection) {
     }
 }
 
+std::vector<std::unique_ptr<Connection>> SocketContext::take_lingering() {
+    return std::exchange(lingering_, {});
+}
+
 bool SocketContext::is_affordable() {
     constexpr size_t connection_heap_bytes = 2048; // lwIP's control blocks, and our own
     for (size_t index = 0; index < lingering_.size();) {

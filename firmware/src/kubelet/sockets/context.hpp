@@ -4,6 +4,7 @@
 #include "../log.hpp"
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/bytes.hpp"
 #include "kube32/base/pod_pool.hpp"
 
 #include <memory>
@@ -27,7 +28,7 @@ class SocketContext {
 
     // Keeps a closed connection until it has delivered its data.
     void linger(std::unique_ptr<Connection> connection);
-    std::vector<std::unique_ptr<Connection>> take_lingering() { return std::exchange(lingering_, {}); }
+    std::vector<std::unique_ptr<Connection>> take_lingering();
     // Waits until a TCP connection may begin. The lingering ones count among the container's sockets.
     async::Task<void> until_affordable();
 
