@@ -7,7 +7,7 @@ import pytest
 import wasmtime
 
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _sites
+from kube32.cli.projects import _folder, _program, _sites, _sockets, _workloads
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan
 from kube32.contract import NAMES
@@ -343,7 +343,7 @@ def compiled(folder, settings):
         (import "env" "k32_net_accept" (func (param i32 i32 i32 i32 i32) (result i32)))
         (memory (export "memory") 1) (func (export "k32_init") (result i32) (i32.const 0)))"""
     write(folder, {"main.c": "", "devices.yaml": settings})
-    (folder / "build").mkdir()
+    (folder / "build").mkdir(exist_ok=True)
     (folder / "build/app.wasm").write_bytes(wasmtime.wat2wasm(wat))
     return folder
 
@@ -351,6 +351,22 @@ def compiled(folder, settings):
 def test_the_fields_work_for_a_compiled_program(tmp_path):
     found = summary(compiled(tmp_path / "app", "connect: [a:1]\nlisten: [2121]\nhttpPort: 80"))
     assert found == {"http": 80, "service": "NodePort", "connect": "a:1", "listen": ["2121"], "sockets": 3}
+
+
+def test_the_fields_replace_the_grants_of_a_stored_deployment(tmp_path):
+    def updated(deployment, settings):
+        program = _program.read_compiled(compiled(tmp_path / "app", settings), "", PodFlags())
+        return _workloads.with_module(deployment, program)
+
+    def grants(deployment):
+        return _sockets.summary("it", deployment["spec"]["template"])
+
+    template = {"metadata": {"annotations": {}}, "spec": {"containers": [{"name": "app"}]}}
+    stored = {"kind": "Deployment", "spec": {"template": template}}
+    stored = updated(stored, "connect: [a:1, b:2]\nlisten: [2121]\nhttpPort: 80")
+    assert len(grants(stored)) == 3
+    assert grants(updated(stored, "timezone: UTC")) == grants(stored)
+    assert grants(updated(stored, "connect: [b:2]\nlisten: []\nhttpPort: none")) == ["it may connect to b:2"]
 
 
 def test_a_compiled_program_without_grants_gets_a_warning(tmp_path):

@@ -135,6 +135,17 @@ def apply(grant: Grant, pod: Obj, container: Obj) -> None:
         container["env"] = [*variables, {"name": _NODE_IP, "valueFrom": source}]
 
 
+def revoke(settings: SocketSettings, pod: Obj, container: Obj) -> None:
+    """Removes from a stored template the grants that the fields of devices.yaml replace."""
+    annotations = pod["metadata"]["annotations"]
+    for name, key in (("connect", NAMES.ann_connect), ("httpPort", NAMES.ann_http_socket)):
+        if name in settings.places:
+            annotations.pop(key, None)
+    if "listen" in settings.places:
+        for row in container.get("ports") or ():
+            row.pop("hostPort", None)
+
+
 def _request(container: Obj, resource: str, count: int) -> None:
     resources = container.get("resources") or {}
     for amounts in (resources.get("requests"), resources.get("limits")):

@@ -8,7 +8,7 @@ from http import HTTPStatus
 from kube32.cli import _delivery, earlier, manifests, memory
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _alias, _deletions, _objects, _placement, _program, _service_name
+from kube32.cli.projects import _alias, _deletions, _objects, _placement, _program, _service_name, _sockets
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._ownership import claim, other_owners
 from kube32.cli.projects._program import Program
@@ -43,9 +43,11 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 def with_module(deployment: Obj, program: Program) -> Obj:
     """A copy of a stored Deployment that runs the module."""
     changed = copy.deepcopy(deployment)
-    manifests.run_module(changed["spec"]["template"], program.name, program.data, program.info, program.flags)
+    template = changed["spec"]["template"]
+    manifests.run_module(template, program.name, program.data, program.info, program.flags)
     if program.sockets and program.sockets.settings.places:
-        _program.grant_sockets(program, changed["spec"]["template"])
+        _sockets.revoke(program.sockets.settings, template, manifests.container_of(template, program.name))
+        _program.grant_sockets(program, template)
     manifests.avoid_rolling_update(changed)
     return changed
 
