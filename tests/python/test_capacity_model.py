@@ -91,7 +91,7 @@ def test_the_pwm_outputs_of_a_program_are_counted(tmp_path, code, expected):
 
 def test_each_named_node_is_a_board_of_its_own(tmp_path):
     def checked(*devices, **fields):
-        files = listed(*devices, **fields) | {"main.py": "from kube32 import screen\nscreen.show()"}
+        files = listed(*devices, **fields) | {"main.py": "from kube32 import screen\nscreen.clear()"}
         done = run("check", write(tmp_path / "app", files), "--board", "devkit")
         return done.stdout.splitlines()[:-1], done.stderr
 
