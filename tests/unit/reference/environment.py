@@ -26,6 +26,7 @@ DESCRIPTIONS = {
     "KUBE32_MDNS": "For tests: an `ADDRESS:PORT` that replaces the mDNS multicast group.",
     "KUBE32_MOCKS": "Internal: a file in which `kube32-cli test` stores the responses of its `mock` steps.",
     "KUBE32_MOCKS_PORT": "Internal: the port on which `kube32-cli test` serves its mocks to `k32node`.",
+    "KUBE32_NODE_IP": "Internal: `deploy` sets it in a pod with a host port, for Python's `ifconfig`.",
     "KUBE32_POD_CLOCK": "Internal: a file in which `kube32-cli test` stores the offset of the pods' clock, in ms.",
     "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
     "KUBE32_CHIP": "For tests: a file through which `k32node` models a chip's crashes, hangs, Wi-Fi and pins.",
