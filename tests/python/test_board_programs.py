@@ -144,3 +144,38 @@ def test_a_boot_file_that_0_5_left_out_runs_only_if_it_is_needed(build, imports,
 def test_a_guarded_import_of_esp_fails_if_the_program_needs_more_than_its_stub(build, use, others, printed):
     main = f"import other\ntry:\n import esp as chip\n print({use})\nexcept ImportError:\n print('absent')"
     assert log_of(build(main, **{"other": ""} | others)) == [printed]
+
+
+def test_a_library_that_imports_thread_has_its_locks(build):
+    worker = """\
+import _thread
+lock = _thread.allocate_lock()
+def work(in_background):
+    with lock:
+        print(lock.locked(), lock.acquire(0))
+    if in_background:
+        _thread.start_new_thread(print, ())
+"""
+    built = build(
+        "import worker\nworker.work(False)\nprint(worker.lock.locked())\nworker.work(True)", worker=worker
+    )
+    log = log_of(built)
+    assert log[:2] == ["True False", "False"]
+    assert log[-1] == "NotImplementedError: a pod has no threads: use asyncio"
+    assert "worker.py:7: this call always fails, because a pod has no threads" in built.warnings[0]
+
+
+@pytest.mark.parametrize(("unix_ms", "last_line"), [(1_800_000_000_500, "1800000000"), (0, "ETIMEDOUT")])
+def test_ntptime_reads_the_clock_of_the_node(build, unix_ms, last_line):
+    built = build("import ntptime\nntptime.host = 'a.example'\nntptime.settime()\nprint(ntptime.time())")
+    pod = Pod("", k32_unix_time_ms=lambda _: unix_ms)
+    pod.files["/python/code"] = built.packed().encode()
+    assert pod.run(2000).log[-1].endswith(last_line)
+
+
+@pytest.mark.parametrize("module", ["_thread", "ntptime"])
+def test_a_substitute_does_not_change_a_program_that_worked_without_it(build, module):
+    guarded = build(f"try:\n    import {module}\nexcept ImportError:\n    print('fallback')")
+    assert log_of(guarded) == ["fallback"]
+    beside_boot = build("print(1)", boot=f"import {module}\nprint(0)")
+    assert log_of(beside_boot) == ["1"] and "boot.py is left out" in beside_boot.warnings[0]

@@ -26,7 +26,7 @@ spec:
       value: 1  # error: put it in quotes
 """
 MAIN = """
-import _thread  # error: a pod has no threads
+import threading  # error: a pod has no threads
 import helper
 from kube32 import Device, env, rout  # error: did you mean route?
 air = Device("aire")  # warning: did you mean 'air'?

@@ -138,7 +138,7 @@ def test_codeberg_gives_every_file_in_the_same_version(site, monkeypatch):
             None,
         ),
         ("time", b"def strftime(): pass\ndef strptime(): pass", "the built-in time has no strptime\n"),
-        ("a", b"\nimport _thread", "a.py:2: there is no module _thread; a pod has no threads"),
+        ("a", b"\nimport threading", "a.py:2: there is no module threading; a pod has no threads"),
         ("a", b"import uos\ndef f(): uos.mount()", "uses os.mount will fail"),
         ("a", b"@micropython.viper\ndef f(): pass", "a.py:2: a call of f will fail"),
         ("a", b"def f(:", "a.py:1: SyntaxError"),

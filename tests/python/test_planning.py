@@ -96,7 +96,7 @@ def test_only_imported_modules_are_deployed(project):
         ("match 1:\n    case 1: pass", "main.py:1: SyntaxError"),
         ("\nimport numpy", "main.py:2: there is no module numpy; copy"),
         ("import logging", "kube32-cli install logging"),
-        ("import _thread", "a pod has no threads"),
+        ("import threading", "a pod has no threads"),
         ("open('bad.py')", "main.py:1: only the project's Python files are deployed"),
         (
             "from kube32 import route\n@route('/')\nasync def f(r): pass",

@@ -7,7 +7,7 @@ import ast
 from collections.abc import Callable
 from pathlib import Path
 
-from kube32.python import _socket_imports, _undefined
+from kube32.python import _socket_imports, _substitutes, _undefined
 from kube32.sdk import _loader
 
 _Sources = dict[str, _loader.Source]
@@ -16,9 +16,8 @@ _Sources = dict[str, _loader.Source]
 def why_left_out(boot: Path, main: Path) -> str:
     """The cause with its remedy, or "" if the file runs."""
     of_boot, of_main = _loader.load(boot), _loader.load(main)
-    statement = _only_in(of_boot, of_main, _newly_supported_import) or _only_in(
-        of_boot, of_main, _socket_import
-    )
+    finders = (_newly_supported_import, _socket_import, _substitute_import)
+    statement = next(filter(None, (_only_in(of_boot, of_main, find) for find in finders)), "")
     if not statement:
         return ""
     tree = of_main[_loader.MAIN_PATH].tree
@@ -38,9 +37,17 @@ def _only_in(of_boot: _Sources, of_main: _Sources, find: Callable[[_Sources], st
 
 
 def _socket_import(sources: _Sources) -> str:
+    return _certain_import(sources, _socket_imports.MODULES)
+
+
+def _substitute_import(sources: _Sources) -> str:
+    return _certain_import(sources, _substitutes.MODULES)
+
+
+def _certain_import(sources: _Sources, modules: frozenset[str]) -> str:
     always_run = _loader.always_run(sources, [_loader.MAIN_PATH])
     required = {name for path in always_run for name in sources[path].required}
-    return next((f"import {name}" for name in sorted(required & _socket_imports.MODULES)), "")
+    return next((f"import {name}" for name in sorted(required & modules)), "")
 
 
 def _newly_supported_import(sources: _Sources) -> str:

@@ -15,14 +15,16 @@ PATHS = frozenset(f"{name}.py" for name in MODULES)
 _CATCHING_IMPORT_ERRORS = {"ImportError", "Exception", "BaseException"}
 
 
-def built_in(paths: Iterable[str]) -> frozenset[str]:
-    """Those of MODULES that none of the project's files replaces."""
-    return MODULES - set(map(_library.module_name, paths))
+def built_in(paths: Iterable[str], modules: frozenset[str] = MODULES) -> frozenset[str]:
+    """Those of the modules that none of the project's files replaces."""
+    return modules - set(map(_library.module_name, paths))
 
 
-def is_certain(sources: Mapping[str, _loader.Source], first: Iterable[str]) -> bool:
-    """Whether the `first` files, or the modules that they always import, fail without the library."""
-    modules = built_in(sources)
+def is_certain(
+    sources: Mapping[str, _loader.Source], first: Iterable[str], modules: frozenset[str] = MODULES
+) -> bool:
+    """Whether the `first` files, or the modules that they always import, fail without one of the `modules`."""
+    modules = built_in(sources, modules)
     paths = {_library.module_name(path): path for path in sources}
     files = [path for path in first if path in sources]
     first_count = len(files)

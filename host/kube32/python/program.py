@@ -25,6 +25,7 @@ from kube32.python import (
     _optional,
     _reading_heap,
     _socket_imports,
+    _substitutes,
     _undefined,
     _variables,
     archive,
@@ -158,7 +159,9 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     sources = _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED)
     warnings = _adapting.adapt(sources)
     always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
-    importable = {*available(), *(_library.module_name(path).partition(".")[0] for path in sources)}
+    left_out = _substitutes.left_out(sources, (_loader.MAIN_PATH, _BOOT_PATH))
+    built_in = available() - left_out
+    importable = {*built_in, *(_library.module_name(path).partition(".")[0] for path in sources)}
     for path, source in sources.items():
         is_first = source.file in (file, boot)
         with _findings.tolerated():
@@ -168,7 +171,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
             trees[source.file] = source.tree
         if source.file and path in always_run:
             warnings += _failing.import_notes(source.file, source.tree, importable)
-        for problem in _missing_modules(source):
+        for problem in _missing_modules(source, built_in):
             if path in always_run:
                 _findings.report(SdkError(problem, 1))
             else:
@@ -184,6 +187,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         needs.sockets = SocketUse()
     has_sockets = _has_sockets(sources, needs, settings)
     without = frozenset() if has_sockets else _socket_imports.PATHS
+    without |= {f"{name}.py" for name in left_out}
     library = _library.modules_for(references, without)
     if _esp_stub.PATH in library and _esp_stub.is_unwanted(trees.values()):
         del library[_esp_stub.PATH]
@@ -270,13 +274,13 @@ def _undefined_names(trees: dict[Path, ast.Module], main: Path, boot: Path | Non
     return found
 
 
-def _missing_modules(source: _loader.Source) -> list[str]:
+def _missing_modules(source: _loader.Source, built_in: frozenset[str]) -> list[str]:
     if source.parse_error:  # its imports are only guessed
         return []
     return [
         f"{source.file}:{line}: there is no module {name}; {advice_for(name)}"
         for name, line in source.required.items()
-        if name not in available()
+        if name not in built_in
     ]
 
 
@@ -286,7 +290,7 @@ def _compacted(
     library = _compaction.library_for(
         whole.library, trees, whole.modules.values(), is_tight=False, is_basic=is_basic
     )
-    without = _socket_imports.PATHS - whole.library.keys()
+    without = (_socket_imports.PATHS | _substitutes.PATHS) - whole.library.keys()
     heap_bytes = _memory.other_heap_bytes(references, trees, library, without)
     if is_basic:  # it is slightly larger than in 0.5.0, and more frequent collections make up for that
         heap_bytes -= _BASIC_GROWTH_BYTES * _memory.is_output(trees)
