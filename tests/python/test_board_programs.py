@@ -7,7 +7,7 @@ import pytest
 
 from kube32.python import program
 from kube32.sdk.errors import SdkError
-from tests.python.rig import AGAIN, Pod
+from tests.python.rig import AGAIN, Pod, http_server
 
 
 @pytest.fixture
@@ -179,3 +179,12 @@ def test_a_substitute_does_not_change_a_program_that_worked_without_it(build, mo
     assert log_of(guarded) == ["fallback"]
     beside_boot = build("print(1)", boot=f"import {module}\nprint(0)")
     assert log_of(beside_boot) == ["1"] and "boot.py is left out" in beside_boot.warnings[0]
+
+
+def test_only_a_program_that_streams_a_response_pays_for_it(build):
+    source = "from urequests import get\nraw = get('http://a.example/'%s).raw\nprint(raw.read(2), raw.read())"
+    built = build(source % ", stream=True")
+    pod = Pod("", k32_http_call=http_server([], lambda _: (200, b"abc")))
+    pod.files["/python/code"] = built.packed().encode()
+    assert pod.run(100).log[-1] == "b'ab' b'c'"
+    assert len(build(source % "").library["requests.py"]) < len(built.library["requests.py"])

@@ -1,6 +1,7 @@
 """The library modules that only a project's settings add, so that no other program pays for them."""
 
-from collections.abc import Collection, Mapping
+import ast
+from collections.abc import Collection, Iterable, Mapping
 
 from kube32.contract import ABI
 from kube32.python import _library, archive, runtime
@@ -13,6 +14,8 @@ _ENABLED = "# deploy may enable: "
 _OS = "os/__init__.py"
 _NET, _NETWORK = "_net.py", "network.py"
 _SELECT, _SELECT_REST = "select.py", "_select.py"
+_REQUESTS = "requests.py"
+_REQUEST_FUNCTIONS = ("request", "get", "post", "put", "patch", "delete")
 _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
 
@@ -53,6 +56,21 @@ def _names_select(file: References) -> bool:
     names = {name for _, name in file.bindings}
     names |= {f"{name}.select" for variable, name in file.bindings if (variable, "select") in file.attributes}
     return not names.isdisjoint({"select.select", "uselect.select"})
+
+
+def for_streamed_responses(library: Collection[str], trees: Iterable[ast.Module]) -> dict[str, bytes]:
+    """A `requests` with the argument `stream` and with `raw`, for a program that passes that argument."""
+    is_needed = _REQUESTS in library and any(
+        _passes_stream(node) for tree in trees for node in ast.walk(tree)
+    )
+    return _variant(_REQUESTS) if is_needed else {}
+
+
+def _passes_stream(node: ast.AST) -> bool:
+    match node:
+        case ast.Call(ast.Name(name) | ast.Attribute(_, name), _, keywords) if name in _REQUEST_FUNCTIONS:
+            return any(each.arg == "stream" for each in keywords)
+    return False
 
 
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:

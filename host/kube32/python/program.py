@@ -221,6 +221,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         whole = replace(whole, declarations=_description.declared_in(trees[file], trees.values()))
         whole = replace(whole, reading_heap_bytes=_reading_heap.bytes_for(trees.values()))
     added = _optional_modules(whole, references)
+    if "requests.py" not in sources:
+        added |= _optional.for_streamed_responses(library, trees.values())
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
     parsed, basic = list(trees.values()), None

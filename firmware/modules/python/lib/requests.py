@@ -20,6 +20,7 @@ class Response:
         self.status_code = status_code
         self.content = content
         self.ok = status_code < 400
+        # deploy may enable: self.raw = __import__("io").BytesIO(content)
 
     @property
     def text(self) -> str:
@@ -53,6 +54,7 @@ def request(
     auth: tuple[str, str] | None = None,
     timeout: float = 5,
     max_bytes: int = 2048,
+    # deploy may enable: stream: bool | None = None,
 ) -> Response:
     """Blocks until the response has arrived. Raises OSError if there is none, or if its body exceeds max_bytes."""
     fields = {}
