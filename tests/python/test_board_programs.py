@@ -188,3 +188,17 @@ def test_only_a_program_that_streams_a_response_pays_for_it(build):
     pod.files["/python/code"] = built.packed().encode()
     assert pod.run(100).log[-1] == "b'ab' b'c'"
     assert len(build(source % "").library["requests.py"]) < len(built.library["requests.py"])
+
+
+def test_an_unused_demonstration_requests_no_pin_that_every_board_refuses(build):
+    driver = """\
+from machine import I2C, Pin
+def demo():
+    Pin(19, Pin.IN), Pin(33, Pin.OUT), Pin(0), Pin(5, Pin.OUT)
+    I2C(0, scl=Pin(22), sda=Pin(23))
+"""
+    unused = build("import driver", driver=driver).needs
+    assert (unused.outputs, unused.inputs) == ({5}, {0})
+    assert not unused.buses["i2c-0"].keys() & {"scl", "sda"}
+    used = build("import driver\ndriver.demo()", driver=driver).needs
+    assert (used.outputs, used.inputs) == ({0, 5, 33}, {19})

@@ -4,6 +4,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
+from kube32.python import _board_pins
 from kube32.python._flow import Flow
 from kube32.python._values import ANYTHING, UNKNOWN, Call, Handle, Named, Values, one
 
@@ -89,7 +90,7 @@ class Hardware:
                 self._uart(name, call)
             case _ if name in _OUTPUT_USERS:
                 parameter, grant = _OUTPUT_USERS[name]
-                self._driven |= _numbers(self._pins(call, call.get(0, parameter)))
+                self._drive(call, _numbers(self._pins(call, call.get(0, parameter))))
                 self._needs.grants.update([grant] if grant and call.is_live else [])
             case _ if call.is_live:
                 self._note_family(name, call)
@@ -99,7 +100,7 @@ class Hardware:
             case "machine.SPI" | "machine.SoftSPI" | "machine.SPI.init":
                 self._needs.grants.add("spi")
                 self._pins(call, call.get(None, "miso"))
-                self._driven |= _numbers(self._pins(call, call.get(None, "sck") | call.get(None, "mosi")))
+                self._drive(call, _numbers(self._pins(call, call.get(None, "sck") | call.get(None, "mosi"))))
             case "machine.Pin.irq" | "?.irq":
                 self._needs.grants.add("edges")
             case "machine.time_pulse_us":
@@ -116,9 +117,14 @@ class Hardware:
             )
 
     def _pins(self, call: Call, values: Values, resource: str = "gpio-N") -> set[object]:
-        """A Pin object was noted where it was created. A number that no chip has, such as 255, means "none"."""
+        """A Pin object was noted where it was created. A number that no chip has, such as 255, means "none".
+
+        A driver's unused demonstration often has the pins of another chip, which must not keep the pod from running.
+        """
         given = _keys(frozenset(value for value in values if not isinstance(value, Handle)))
         absent = {pin for pin in _numbers(_keys(values)) if not 0 <= pin < HARDWARE_LIMITS.pin_count}
+        if not call.is_live and (numbers := _numbers(_keys(values))):
+            absent |= numbers - _board_pins.offered(as_outputs=False)
         self._named |= _numbers(given) - absent
         for pin in sorted(absent & given) if call.is_live else ():
             self._needs.dropped_pins[call.place, pin] = None
@@ -126,14 +132,19 @@ class Hardware:
             self._unresolved(call, "the pin", resource)
         return _keys(values) - absent
 
+    def _drive(self, call: Call, pins: set[int]) -> None:
+        if pins and not call.is_live:
+            pins = pins & _board_pins.offered(as_outputs=True)
+        self._driven |= pins
+
     def _pin(self, call: Call, pins: Values, modes: Values) -> None:
         numbers = _numbers(self._pins(call, pins))
         if modes - _OMITTED or call.get(None, "pull"):
             self._with_mode |= numbers
         if modes - _OMITTED - _INPUT_MODES:
-            self._driven |= numbers
+            self._drive(call, numbers)
         elif not modes - _OMITTED:  # whoever gets it may make it an output
-            self._driven |= _numbers(set(pins))
+            self._drive(call, _numbers(set(pins)))
 
     def _bus(self, kind: str, call: Call, objects: Values, settings: dict[str, set[object]]) -> None:
         for number in _keys(objects):
@@ -142,7 +153,8 @@ class Hardware:
             elif number != _OF_DEVICE:
                 for key, values in settings.items():
                     self._buses[f"{kind}-{number}"][key] |= values
-        self._driven.update(*(_numbers(settings.get(role, set())) for role in PIN_ROLES))
+        for role in PIN_ROLES:
+            self._drive(call, _numbers(settings.get(role, set())))
 
     def _i2c(self, name: str, call: Call) -> None:
         first = int(name == _I2C)
@@ -156,7 +168,7 @@ class Hardware:
         settings = {"baud": _keys(call.get(1, "baudrate")) if name == _UART else set()}
         settings |= {role: self._pins(call, call.get(None, role)) for role in ("tx", "rx")}
         settings["buffer"] = _keys(call.get(None, "rxbuf"))
-        self._driven |= _numbers(self._pins(call, call.get(None, "de")))
+        self._drive(call, _numbers(self._pins(call, call.get(None, "de"))))
         self._bus("uart", call, _objects(name, call), settings)
 
     def _transmitter(self, call: Call) -> None:

@@ -1,0 +1,21 @@
+"""The GPIOs that at least one known board gives to pods."""
+
+from functools import cache
+from pathlib import Path
+
+from kube32.formats import boards
+
+
+def offered(*, as_outputs: bool) -> frozenset[int]:
+    """The user's own boards count too."""
+    return _offered(boards.user_folder(), as_outputs)
+
+
+@cache
+def _offered(own: Path | None, as_outputs: bool) -> frozenset[int]:
+    try:
+        layouts = boards.layouts(own).values()
+    except boards.BoardError:  # the commands that use the faulty board report it
+        layouts = boards.layouts().values()
+    outputs = frozenset(pin for layout in layouts for pin in layout.free)
+    return outputs if as_outputs else outputs.union(*(layout.input for layout in layouts))
