@@ -14,17 +14,21 @@ extern "C" { // the header declares its function outside its own such block
 
 namespace kube32::platform {
 
-// The rest of a frame stays where `recv` and `poll` look for it.
+// The rest of a frame stays where `recv` and `poll` look for it. The peer's FIN is left pending: once that is
+// read, a `shutdown` detaches the connection from its socket, and nothing could drop its unsent data.
 ssize_t receive_held(int socket, MutableBytes into) {
     lwip_sock &state = *lwip_socket_dbg_get_socket(socket);
     pbuf *&frame = state.lastdata.pbuf;
     if (frame == nullptr) {
         pbuf *arrived = nullptr;
-        const err_t error =
-            netconn_recv_tcp_pbuf_flags(state.conn, &arrived, NETCONN_NOAUTORCVD | NETCONN_DONTBLOCK);
+        constexpr uint8_t flags = NETCONN_NOAUTORCVD | NETCONN_DONTBLOCK | NETCONN_NOFIN;
+        const err_t error = netconn_recv_tcp_pbuf_flags(state.conn, &arrived, flags);
+        if (netconn_is_flag_set(state.conn, NETCONN_FIN_RX_PENDING)) {
+            return 0;
+        }
         if (error != ERR_OK) {
             errno = err_to_errno(error);
-            return error == ERR_CLSD ? 0 : -1;
+            return -1;
         }
         frame = arrived;
     }

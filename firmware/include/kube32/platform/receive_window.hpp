@@ -12,6 +12,7 @@
 namespace kube32::platform {
 
 // Like `recv` without waiting, but the peer may send no more in its place until `reopen_window`.
+// It must not be called again after it has returned 0.
 ssize_t receive_held(int socket, MutableBytes into);
 void reopen_window(int socket, size_t bytes);
 // Whether a listener's backlog takes one peer, or none. A peer that is not admitted repeats its SYN.

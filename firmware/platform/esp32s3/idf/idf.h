@@ -372,7 +372,7 @@ pbuf *pbuf_free_header(pbuf *buffer, uint16_t bytes);
 
 // --- lwip/netif.h
 using err_t = int8_t;
-enum { ERR_OK = 0, ERR_MEM = -1, ERR_INPROGRESS = -5, ERR_CLSD = -15 };
+enum { ERR_OK = 0, ERR_MEM = -1, ERR_INPROGRESS = -5 };
 int err_to_errno(err_t error);
 struct netif {
     uint16_t mtu;
@@ -411,6 +411,9 @@ struct netconn {
 };
 #define NETCONN_DONTBLOCK 0x04
 #define NETCONN_NOAUTORCVD 0x08
+#define NETCONN_NOFIN 0x10
+#define NETCONN_FIN_RX_PENDING 0x80
+bool netconn_is_flag_set(const netconn *connection, uint8_t flag);
 err_t netconn_recv_tcp_pbuf_flags(netconn *connection, pbuf **into, uint8_t flags);
 err_t netconn_tcp_recvd(netconn *connection, size_t bytes);
 

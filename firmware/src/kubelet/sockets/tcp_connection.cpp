@@ -56,13 +56,17 @@ void TcpConnection::read_arrived() {
     for (size_t total = 0; got > 0 && total < limits::pod_socket_bytes && received_.free_bytes() != 0;
          total += size_t(got)) {
         if (is_closed()) {
-            got = net::socket_receive(number_, discarded);
+            got = platform::receive_held(number_, discarded);
+            platform::reopen_window(number_, size_t(std::max<ssize_t>(got, 0)));
         } else {
             got = platform::receive_held(number_, received_.space());
             received_.commit(size_t(std::max<ssize_t>(got, 0)));
         }
     }
     has_ended_ = got == 0;
+    if (has_ended_ && is_closed()) {
+        wake_in(0); // lwIP may reclaim a connection in TIME_WAIT without telling its socket
+    }
     const bool is_broken = got < 0 && !is_retryable(errno);
     fail(is_broken ? int32_t(abi::K32_ERR_CONNRESET) : 0);
 }
