@@ -65,7 +65,6 @@ int32_t SocketTable::accept(uint32_t id, wasm::SocketPort port, MutableBytes pee
         return abi::K32_ERR_EXIST;
     }
     int32_t result = port_status(port) < 0 ? abi::K32_ERR_PERM : abi::K32_ERR_AGAIN;
-    bool has_tcp_peer = false;
     for (const auto &[number, candidate] : ports_) {
         if (number != port || !candidate->has_peer()) {
             continue;
@@ -73,7 +72,6 @@ int32_t SocketTable::accept(uint32_t id, wasm::SocketPort port, MutableBytes pee
         const bool is_request = candidate.get() == requests_;
         if (!may_accept(*candidate)) {
             result = abi::K32_ERR_MFILE;
-            has_tcp_peer = has_tcp_peer || (!is_request && !port.is_udp);
             continue;
         }
         Entry &entry = add(id, is_request);
@@ -84,10 +82,11 @@ int32_t SocketTable::accept(uint32_t id, wasm::SocketPort port, MutableBytes pee
         }
         return 0;
     }
-    // The other limits need no advice: a UDP server then forgets an older peer, and requests wait.
-    return has_tcp_peer ? none_left() : result;
+    return result;
 }
 
+// It logs why a TCP client waits. The other limits need no advice: a UDP server then forgets an older peer,
+// and requests have their turn soon.
 int32_t SocketTable::port_status(wasm::SocketPort port) {
     bool is_declared = false;
     for (const auto &[number, candidate] : ports_) {
@@ -96,6 +95,9 @@ int32_t SocketTable::port_status(wasm::SocketPort port) {
         }
         if (candidate->has_peer() && may_accept(*candidate)) {
             return abi::K32_NET_READABLE;
+        }
+        if (candidate->has_peer() && candidate.get() != requests_ && !port.is_udp) {
+            none_left();
         }
         is_declared = true;
     }

@@ -302,8 +302,16 @@ async def host_ports(s: Session) -> None:
         ((_ACCEPT, 2, 21, _UDP, 0, 0), Errors.MFILE),
         ((_STATUS, 0, 21 + _UDP), 0),
         ((_SEND, 1, "220 hello"), 9),
-        ((_CLOSE, 1), 0),
     )
+    _, waiting_client = await asyncio.open_connection(address, port)
+    s.cleanup.callback(waiting_client.transport.abort)
+
+    async def log_after_status() -> str:
+        s.expect("status while no socket is free", await pod.result(_STATUS, 0, 21), 0)
+        return str(await containers.log(s, "server"))
+
+    await s.until("a log line about the waiting client", log_after_status, lambda log: "all 3 sockets" in log)
+    await pod.expect("close", ((_CLOSE, 1), 0))
     s.expect("what the client reads", await _read(s, reader), b"220 hello")
     writer.close()
     for peer, data in ((first, b"first"), (second, b"second")):

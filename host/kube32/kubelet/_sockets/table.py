@@ -86,7 +86,12 @@ class SocketTable:
     def port_status(self, port: int, is_udp: bool) -> int:
         if (port, is_udp) not in self._ports:
             return self._undeclared(port, is_udp)
-        return READABLE if any(map(self._is_ready, self._ports[port, is_udp])) else 0
+        ports = self._ports[port, is_udp]
+        if any(map(self._is_ready, ports)):
+            return READABLE
+        if any(isinstance(one, TcpPort) and one.has_peer() for one in ports):
+            self._none_left()
+        return 0
 
     def status(self, id_: int) -> int:
         return self._error(id_) or self._connections[id_].status()
