@@ -160,11 +160,14 @@ def test_a_host_port_is_added_rolled_out_and_removed(desk, node, tmp_path):
         return desk.cli("deploy", write(tmp_path / name, files), "--node", node, *options, code=code)
 
     assert f'for another protocol, add "listen: [{port}]"' in deploy("first", "timezone: UTC")
+    assert "next: curl" not in deploy("first", f"listen: [{port}]")  # its Service no longer leads anywhere
     printed = deploy("second", f"listen: [{port}, {port}/udp]\nsockets: 3", "--prune")
     assert "service/greeter deleted" in printed and f"listens at {port}, {port}/udp on its node" in printed
     assert greeting_at(port) == "second 255.255.255.0"
     deploy("third", f"listen: [{port}]")
     assert greeting_at(port) == "third 255.255.255.0"
+    unpinned = desk.cli("deploy", str(tmp_path / "greeter"), "--plan", code=None)
+    assert f"its host ports may leave node {node}" in unpinned
     refusal = deploy("rival", f"listen: [{port}]", "--plan", "--strict", name="rival", code=1)
     assert f"node {node} has host port {port} only once" in refusal
 

@@ -171,6 +171,11 @@ def test_only_code_that_starts_tls_requests_a_session(tmp_path, main, settings, 
         (CLIENT, "connect: X:1/TCP\nsockets: 5", {"connect": "x:1,db.example:5432", "sockets": 5}),
         (SERVERS["socket"], "listen: [80, 80/udp]", {"listen": ["80", "80/udp"], "sockets": 4}),
         (SERVERS["socket"], "httpPort: none", {}),
+        (
+            "import asyncio\nasyncio.run(asyncio.start_server(print, '', 2323))",
+            "listen: 2323",
+            {"listen": ["2323"], "sockets": 3},
+        ),
         (SERVERS["socket"].replace("80", "23"), "", {}),
         (SERVERS["socket"].replace("80", "81"), "", {"http": 81, "service": "NodePort"}),
         (
@@ -304,6 +309,14 @@ u.sendto(data, peer)
             "s.bind(('', 21))  # warning: listen: [21, 1333]\ns.bind(('', 1333))  # warning: listen: [21, 1333]"
         },
         {"main.py": GUARDED["function"], "devices.yaml": "sockets: 0"},
+        {
+            "main.py": "import socket\nsocket.socket().bind(('', 80))",
+            "devices.yaml": "httpPort: 8080  # warning: httpPort is 8080, but the program binds only port 80",
+        },
+        {
+            "main.py": "import socket\nfor port in (1, 2, 3, 4):\n"
+            " socket.socket().connect(('a', port))  # note: 4 destinations, but only 3 sockets"
+        },
         {"devices.yaml": "devices: {}\nlisten: [21]  # note: only a project's program has sockets"},
         {
             "devices.yaml": "devices: {probe: {driver: probe.py}}",

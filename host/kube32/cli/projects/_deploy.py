@@ -179,10 +179,17 @@ async def _earlier_version(cluster: Cluster, deployment: Obj) -> str:
     return "; no version is running" if is_edit and not ready else ""
 
 
+def _may_take_requests(plan: Program) -> bool:
+    """A Python program whose sockets are not for HTTP may still have the Service of an earlier version."""
+    if not (plan.script and plan.sockets):
+        return True
+    return bool(plan.sockets.http_port) or "kube32.route" in plan.script.program.needs.names
+
+
 async def _next(cluster: Cluster, plan: Program, done: Obj) -> str:
     """The command that shows the pod at work."""
     name = next((obj["metadata"]["name"] for obj in plan.objects if obj["kind"] == "Service"), plan.name)
-    service = await cluster.found("Service", name)
+    service = await cluster.found("Service", name) if _may_take_requests(plan) else None
     if service is not None and service["spec"].get("type") == "NodePort":
         address, port = await _node_address(cluster, done), service["spec"]["ports"][0]["nodePort"]
         if address:

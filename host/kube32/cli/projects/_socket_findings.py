@@ -26,7 +26,7 @@ def about(wanted: Wanted, settings: SocketSettings) -> list[str]:
     found = [each for obj, code in wanted.python_programs for each in _of_driver(obj, code)]
     program = wanted.program
     if program is None or program.main["kind"] == "Device":
-        found += _without_effect(settings, "only a project's program has sockets")
+        found += _without_effect(settings, "only a project's program has sockets, and this one has none")
     elif program.script:
         found += _of_python(program.script.program, program.sockets, settings)
     else:
@@ -40,7 +40,7 @@ def _add_line(line: str) -> str:
 
 def _without_effect(settings: SocketSettings, cause: str) -> Iterator[str]:
     for name, place in settings.places.items():
-        yield Note(f"{place}: {name} has no effect, because {cause}; remove it")
+        yield Note(f"{place}: {name} has no effect, because {cause}")
 
 
 def _of_driver(obj: Obj, code: "python.Program") -> Iterator[str]:
@@ -84,6 +84,9 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
         place = settings.places.get("httpPort", code.file)
         yield f"{place}: the routes get no request, because all go to port {grant.http_port}"
     closed = [address for address in use.bound if not _is_open(address, grant)]
+    if mistake := _wrong_http_port(use, closed, grant):
+        yield f"{settings.places.get('httpPort', code.file)}: {mistake}"
+        closed = [address for address in closed if address.is_udp]
     ports = dict.fromkeys([*map(str, grant.listen), *(_port_text(each) for each in closed if each.port)])
     for address in closed:
         yield from _of_closed_port(address, grant, use, ", ".join(ports), has_routes=has_routes)
@@ -92,6 +95,24 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
     yield from _of_tls(use, grant)
     if use.reached and grant.count <= len(grant.listen):
         yield f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}"
+    elif use.reached and grant.settings.count is None and len(grant.connect) > grant.count:
+        yield Note(
+            f"{use.reached[0].place}: the program has {len(grant.connect)} destinations, but only {grant.count} "
+            f"sockets at a time; if it needs more, {_add_line(f'sockets: {len(grant.connect)}')}"
+        )
+
+
+def _wrong_http_port(use: SocketUse, closed: list[Address], grant: Grant) -> str:
+    """Why no request can reach a program that binds only other TCP ports than its HTTP port, or ""."""
+    bound = {address.port for address in use.bound if not address.is_udp}
+    unreachable = sorted({address.port for address in closed if not address.is_udp})
+    may_bind_it = not bound.isdisjoint({0, grant.http_port})
+    if not (grant.http_port and unreachable) or may_bind_it:
+        return ""
+    ports = ", ".join(map(str, sorted(bound)))
+    return (
+        f"httpPort is {grant.http_port}, but the program binds only port {ports}; set it to {unreachable[0]}"
+    )
 
 
 def _about_guarded_import(use: SocketUse) -> str:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 from kube32.cli import manifests
 from kube32.cli._socket_settings import SocketSettings, is_group_address
-from kube32.contract import ABI, NAMES
+from kube32.contract import ABI, NAMES, limits_for
 from kube32.formats import _destinations
 from kube32.formats._destinations import Target
 from kube32.formats._sockets import HostPort, has_sockets, host_ports, http_port, requested
@@ -16,7 +16,7 @@ from kube32.python._socket_use import Address, SocketUse
 WEB_PORTS = (80, 8080, 8000, 5000, 3000, 8081, 8888)
 """In the order of preference."""
 _OTHER_PORTS = (21, 22, 23, 25, 53, 502, 1883)  # FTP, SSH, Telnet, SMTP, DNS, Modbus and MQTT
-_MOST_OUTGOING = 3  # by default, so that a client fits a board without PSRAM
+_SMALL_BOARD_SOCKETS = limits_for("board").node_sockets  # the defaults keep within it where they can
 _NODE_IP = "KUBE32_NODE_IP"  # as in the library's network.py
 _CAPABILITY = ABI.grants["sockets"].capabilities[0]
 _WITH_CAPABILITY = {"securityContext": {"capabilities": {"add": [_CAPABILITY]}}}
@@ -75,7 +75,11 @@ def for_python(settings: SocketSettings, use: SocketUse, *, has_routes: bool) ->
         port = 0 if has_routes else _web_port(use, settings.listen or ())
     known = tuple(filter(None, map(target_of, use.reached)))
     calls = len({address.place for address in use.reached})
-    return _grant(settings, port, known, calls, has_tls=bool(use.tls))
+    grant = _grant(settings, port, known, calls, has_tls=bool(use.tls))
+    has_concurrent_clients = use.has_streams and any(not each.is_udp for each in grant.listen)
+    if has_concurrent_clients and settings.count is None:
+        return replace(grant, count=max(grant.count, _SMALL_BOARD_SOCKETS))
+    return grant
 
 
 def _web_port(use: SocketUse, listen: tuple[HostPort, ...]) -> int:
@@ -105,7 +109,7 @@ def _grant(
     added = [target for target in known if not any(each.covers(target) for each in declared)]
     connect = tuple(dict.fromkeys([*declared, *added]))
     sessions = int(has_tls) if settings.tls_sessions is None else settings.tls_sessions
-    outgoing = max(min(max(calls, len(connect)), _MOST_OUTGOING), sessions)
+    outgoing = max(min(max(calls, len(connect)), _SMALL_BOARD_SOCKETS), sessions)
     count = 2 * len(listen) + outgoing if settings.count is None else settings.count
     return Grant(settings, port, listen, connect, count, sessions)
 

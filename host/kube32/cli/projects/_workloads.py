@@ -124,6 +124,12 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
         memory.check_capacity(pod, nodes, advice)
     elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):
         plan.warnings.append(f"the pod will stay Pending: it {shortage}")
+    earlier_node = node_of((manifests.pod_of(main.before) if main.before else None) or {})
+    if program.sockets and program.sockets.listen and earlier_node and not node_of(pod):
+        plan.warnings.append(
+            f"the program is no longer tied to a node, so its host ports may leave node {earlier_node}. "
+            f'To keep them there, add "programNode: {earlier_node}" to devices.yaml'
+        )
     if not program.script and "k32_event" in program.info.exports and not manifests.topics_of(main.after):
         plan.warnings.append(
             f"{program.file} exports k32_event, but the pod gets no events: subscribe to topics "
