@@ -3,12 +3,21 @@
 
 #include "kube32/platform/send_queue.hpp"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <algorithm>
 
 namespace kube32::kubelet {
 
+// The node's own connections give up after three keep-alive probes, which a bad link soon loses in a row.
+// A peer whose window is closed responds only to lwIP's window probes, which are 24 s apart.
 StreamConnection::StreamConnection(SocketContext &context, int number)
-    : Connection(context), number_(number), received_(context), has_space_(loop_), tasks_(loop_) {}
+    : Connection(context), number_(number), received_(context), has_space_(loop_), tasks_(loop_) {
+    const int keepalive_probes = 16;
+    setsockopt(number_, IPPROTO_TCP, TCP_KEEPCNT, &keepalive_probes, sizeof keepalive_probes);
+}
 
 int32_t StreamConnection::receive(MutableBytes into) {
     if (!is_readable() && !into.empty()) {
