@@ -79,8 +79,8 @@ struct HostCall {
     // files
     int32_t path(uint32_t pointer, uint32_t length, bool root, std::string &found) const;
     int32_t any_path(uint32_t pointer, uint32_t length, std::string &found) const;
-    // sockets: null if the pod may use none
-    PodSockets *sockets();
+    // sockets: 0, or why the pod may use none
+    int32_t find_sockets(PodSockets *&table);
     // device
     uint64_t device();
     // Pauses the call if the node's storage takes it. What the function returns then does not count.

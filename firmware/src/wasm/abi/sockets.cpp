@@ -28,14 +28,18 @@ std::optional<SocketPort> socket_port(uint32_t number, uint32_t flags) {
 
 } // namespace
 
-PodSockets *HostCall::sockets() {
-    return denied() ? nullptr : services().sockets();
+int32_t HostCall::find_sockets(PodSockets *&table) {
+    if (denied()) {
+        return K32_ERR_PERM;
+    }
+    table = services().sockets();
+    return table == nullptr ? int32_t(K32_ERR_NODEV) : 0;
 }
 
 uint64_t HostCall::k32_net_connect() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (!memory.holds(a[1], a[2])) {
         return result(K32_ERR_FAULT);
@@ -50,9 +54,9 @@ uint64_t HostCall::k32_net_connect() {
 }
 
 uint64_t HostCall::k32_net_accept() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (!memory.holds(a[3], a[4])) {
         return result(K32_ERR_FAULT);
@@ -66,9 +70,9 @@ uint64_t HostCall::k32_net_accept() {
 }
 
 uint64_t HostCall::k32_net_send() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (!memory.holds(a[1], a[2])) {
         return result(K32_ERR_FAULT);
@@ -77,9 +81,9 @@ uint64_t HostCall::k32_net_send() {
 }
 
 uint64_t HostCall::k32_net_recv() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (!memory.holds(a[1], a[2])) {
         return result(K32_ERR_FAULT);
@@ -88,9 +92,9 @@ uint64_t HostCall::k32_net_recv() {
 }
 
 uint64_t HostCall::k32_net_status() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (a[0] != 0) {
         return result(table->status(a[0]));
@@ -101,9 +105,9 @@ uint64_t HostCall::k32_net_status() {
 }
 
 uint64_t HostCall::k32_net_tls() {
-    PodSockets *table = sockets();
-    if (table == nullptr) {
-        return result(K32_ERR_PERM);
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
     }
     if (!memory.holds(a[1], a[2]) || !memory.holds(a[3], a[4])) {
         return result(K32_ERR_FAULT);
@@ -122,8 +126,11 @@ uint64_t HostCall::k32_net_tls() {
 }
 
 uint64_t HostCall::k32_net_close() {
-    PodSockets *table = sockets();
-    return result(table == nullptr ? int32_t(K32_ERR_PERM) : table->close(a[0]));
+    PodSockets *table = nullptr;
+    if (const int32_t error = find_sockets(table)) {
+        return result(error);
+    }
+    return result(table->close(a[0]));
 }
 
 } // namespace kube32::wasm
