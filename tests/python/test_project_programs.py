@@ -19,7 +19,7 @@ from kube32.cli.command import app
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.python import dev
-from kube32.formats.objects import is_true
+from kube32.formats.objects import is_deleting, is_true
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support import cardputer
@@ -164,13 +164,13 @@ def test_the_same_files_from_another_folder_share_their_objects(house, tmp_path)
     cli, first = house.cluster.cli, project(tmp_path / "v1", "node: control")
     write(tmp_path / "v1", {"rules.yaml": RULES, "secrets.yaml": "TOKEN: a"})
     cli("deploy", first)
-    pods = {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
+    pods = uids(house)
     cli("deploy", str(shutil.copytree(first, tmp_path / "v2")))
     assert [item["programs"] for item in listed(house).values()] == [["v1"], ["v1"]]
     second = project(tmp_path / "v2", "node: control", version=2)
     assert "deployment/v1 belongs to project v1" in house.refusal("deploy", second)
     assert "deleted" not in cli("remove", "v1", "--yes")
-    assert {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()} == pods
+    assert uids(house) == pods
     cli("deploy", second)
     assert ask(house.cluster, "v1") == [2, "a", 2] and listed(house).keys() == {"v2"}
 
@@ -228,7 +228,9 @@ def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
 
 
 def uids(house):
-    return {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
+    """Without the pods that an earlier command has deleted, which go by themselves."""
+    pods = house.items(f"{CORE}/pods").values()
+    return {pod["metadata"]["uid"] for pod in pods if not is_deleting(pod)}
 
 
 def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
