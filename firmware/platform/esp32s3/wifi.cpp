@@ -2,6 +2,7 @@
 #include "network.hpp"
 
 #include "frame_memory.hpp"
+#include "mss_clamp.hpp"
 #include "reset.hpp"
 #include "rtc_memory.hpp"
 #include "settings.hpp"
@@ -85,6 +86,7 @@ err_t receive_copy(pbuf *frame, netif *interface) {
     copy->block_bytes = block_bytes;
     copy->buffer.custom_free_function = free_copy;
     pbuf_copy_partial(frame, copy + 1, frame->tot_len, 0);
+    clamp_mss({reinterpret_cast<uint8_t *>(copy + 1), frame->tot_len}, small_mtu - 40);
     pbuf *buffer =
         pbuf_alloced_custom(PBUF_RAW, frame->tot_len, PBUF_REF, &copy->buffer, copy + 1, frame->tot_len);
     const err_t error = tcpip_input(buffer, interface);

@@ -7,7 +7,8 @@ endforeach()
 add_executable(k32card EXCLUDE_FROM_ALL
   tests/main.cpp tests/card/card_test.cpp tests/card/esp_idf_model.cpp platform/esp32s3/driver_card.cpp
   tests/chip/platform_test.cpp platform/esp32s3/memmove.cpp platform/esp32s3/network.cpp platform/esp32s3/reset.cpp
-  tests/chip/frame_memory_test.cpp platform/esp32s3/frame_memory.cpp ${UNCOUNTED})
+  tests/chip/frame_memory_test.cpp platform/esp32s3/frame_memory.cpp
+  tests/chip/mss_clamp_test.cpp platform/esp32s3/mss_clamp.cpp ${UNCOUNTED})
 target_include_directories(k32card PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/idf)
 target_link_libraries(k32card PRIVATE kube32_node)
 target_compile_options(k32card PRIVATE -O0)
