@@ -22,7 +22,7 @@ def test_replacements_take_over_the_pods_of_a_full_firmware_site(tmp_path):
     with Lab(tmp_path, own_port) as lab:
         lab.kubernetes.start_controllers()
         lab.public = lab.registry()
-        lab.site("shed", "--control-plane", "--enable-flash", node=firmware)
+        lab.site("shed", "--control-plane", "--enable-flash", "--memory", "279Ki", node=firmware)
         account = lab.account("shed")
         lab.bridge("shed", account)
         for plural, replicas in WORKLOADS.items():
