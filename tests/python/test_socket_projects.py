@@ -340,6 +340,7 @@ def test_check_names_each_call_and_the_line_that_it_needs(tmp_path, files):
         "listen:\n- 0  # error: from 1 to 65535\n- 1/sctp  # error: PORT/udp\n- [1]  # error: an entry",
         "listen: [30080]  # error: NodePort\nhttpPort: true  # error: or none",
         "listen: [5353/udp]  # error: mDNS",
+        "listen: [68/udp]  # error: DHCP",
         "listen: {21: ftp}  # error: listen must be a list",
         "listen: [21, 22]\nsockets: 2  # error: sockets must be at least 3",
         "sockets: 1.5  # error: a whole number from 0\ntlsSessions: [1]  # error: a whole number from 0",

@@ -140,7 +140,6 @@ def _host_port(node: yaml.Node) -> HostPort:
     port = HostPort(int(found[1]), int(found[1]), is_udp=(found[2] or "").lower() == "udp")
     if port.is_reserved:
         node_ports = f"{CONSTANTS.node_port_min} to {CONSTANTS.node_port_max}"
-        raise error_at(
-            node, f"listen has {port}, but a node keeps {node_ports} for NodePorts, and 5353/udp for mDNS"
-        )
+        kept = f"{node_ports} for NodePorts, 68/udp for DHCP, and 5353/udp for mDNS"
+        raise error_at(node, f"listen has {port}, but a node keeps {kept}")
     return port

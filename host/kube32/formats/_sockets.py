@@ -8,7 +8,7 @@ from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, containers
 
 LAST_PORT = 65535
-_MDNS_PORT = 5353
+_OWN_UDP_PORTS = (68, 5353)  # DHCP and mDNS
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,9 +24,9 @@ class HostPort:
 
     @property
     def is_reserved(self) -> bool:
-        """Whether every node keeps it for NodePorts or mDNS."""
+        """Whether every node keeps it for NodePorts, DHCP or mDNS."""
         is_node_port = CONSTANTS.node_port_min <= self.port <= CONSTANTS.node_port_max
-        return is_node_port or (self.is_udp and self.port == _MDNS_PORT)
+        return is_node_port or (self.is_udp and self.port in _OWN_UDP_PORTS)
 
 
 def has_sockets(container: Obj) -> bool:

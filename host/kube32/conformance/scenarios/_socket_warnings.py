@@ -11,7 +11,7 @@ from kube32.formats.objects import Obj
 _CONNECT, _HTTP = NAMES.ann_connect, NAMES.ann_http_socket
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions
 _HOST_PORT = "spec.containers[0].ports[0].hostPort"
-_MDNS_PORT = 5353
+_DHCP_PORT, _MDNS_PORT = 68, 5353
 _GRANT = {"capabilities": {"add": ["SOCKETS"]}}
 
 
@@ -77,6 +77,7 @@ async def containers(s: Session) -> None:
     for port, protocol, shown in (
         (CONSTANTS.node_port_min, "TCP", CONSTANTS.node_port_min),
         (CONSTANTS.node_port_max, "UDP", f"{CONSTANTS.node_port_max}/udp"),
+        (_DHCP_PORT, "UDP", f"{_DHCP_PORT}/udp"),
         (_MDNS_PORT, "UDP", f"{_MDNS_PORT}/udp"),
     ):
         await _expect(s, _pod(_container(2, port, protocol)), text.sockets.own_port(port=shown))
