@@ -1,10 +1,11 @@
 // Charges the counted heap for the frames that the Wi-Fi driver and lwIP hold on a board without PSRAM. The
 // linker puts these functions around the node's socket calls.
 //
-// A received segment is charged until the node has read all of it. That is the worst case: a chip has slots
-// in RTC memory for twelve received frames. A sent one is charged until the next poll or, on a network with
-// the board's MTU, until it is acknowledged. What a pod's socket receives is not charged: a chip copies it
-// to the pod's buffer at once, and admits no more than fits there.
+// A received segment takes one of the slots in RTC memory, or else is charged, until the node has read all of
+// it. A sent one is charged until the next poll or, on a network with the board's MTU, until it is
+// acknowledged. What a pod's socket receives is not charged: a chip copies it to the pod's buffer at once,
+// and admits no more than fits there.
+#include "../esp32s3/frame_memory.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/board_heap.hpp"
@@ -58,7 +59,7 @@ constexpr size_t copy_bytes(size_t payload_bytes) {
 }
 
 struct Segment {
-    void *block;
+    void *block; // nullptr in a slot
     size_t unread_bytes;
 };
 
@@ -74,6 +75,7 @@ struct Connection {
 constinit std::mutex mutex;
 constinit std::array<Connection, 32> connections;
 constinit size_t received_total = 0;
+constinit size_t free_slots = board::frame_slots;
 
 Connection *find(int socket) {
     const auto found = std::ranges::find(connections, socket, &Connection::socket);
@@ -104,15 +106,20 @@ void receive(Connection &connection) {
     while (arrived_bytes != 0 && connection.received_count < window_segments &&
            received_total < most_received) {
         const size_t bytes = std::min(arrived_bytes, segment_bytes);
-        void *volatile frame = std::malloc(driver_bytes(bytes)); // the compiler must not remove the call
+        const bool is_large = driver_bytes(bytes) == board::driver_buffer_bytes;      // it lies in RTC memory
+        void *volatile frame = is_large ? nullptr : std::malloc(driver_bytes(bytes)); // not optimized away
+        const bool has_frame = is_large || frame != nullptr;
         const bool is_admitted =
-            received_total < window_segments + 2 ||
+            received_total < std::max(window_segments + 2, board::frame_slots) ||
             memory::has_free(memory::Work::queues, copy_bytes(bytes) + memory::ordinary_text_bytes);
-        void *block = frame != nullptr && is_admitted ? std::malloc(copy_bytes(bytes)) : nullptr;
+        const bool is_copied = has_frame && is_admitted;
+        const bool has_slot = is_copied && free_slots != 0;
+        void *block = is_copied && !has_slot ? std::malloc(copy_bytes(bytes)) : nullptr;
         std::free(frame);
-        if (block == nullptr) {
+        if (block == nullptr && !has_slot) {
             return;
         }
+        free_slots -= has_slot;
         connection.received[connection.received_count++] = {block, bytes};
         received_total++;
         arrived_bytes -= bytes;
@@ -126,6 +133,7 @@ void consume(Connection &connection, size_t bytes) {
         bytes -= taken;
         first.unread_bytes -= taken;
         if (first.unread_bytes == 0) {
+            free_slots += first.block == nullptr;
             std::free(first.block);
             std::shift_left(connection.received.begin(), connection.received.end(), 1);
             connection.received_count--;
@@ -140,16 +148,20 @@ void release_sent(Connection &connection, size_t kept_count) {
     }
 }
 
+bool has_small_mtu(int socket) {
+    int largest = 0;
+    socklen_t size = sizeof largest;
+    getsockopt(socket, IPPROTO_TCP, TCP_MAXSEG, &largest, &size);
+    return size_t(largest) <= segment_bytes;
+}
+
 // With a larger MTU, Linux would delay acknowledgments that a board gets at once.
 void acknowledge(Connection &connection) {
     if (connection.sent_count == 0) {
         return;
     }
-    int largest = 0;
-    socklen_t size = sizeof largest;
-    getsockopt(connection.socket, IPPROTO_TCP, TCP_MAXSEG, &largest, &size);
     const size_t bytes =
-        size_t(largest) <= segment_bytes ? platform::unacknowledged_bytes(connection.socket) : 0;
+        has_small_mtu(connection.socket) ? platform::unacknowledged_bytes(connection.socket) : 0;
     release_sent(connection, (bytes + segment_bytes - 1) / segment_bytes);
 }
 
@@ -253,6 +265,9 @@ ssize_t __wrap_recvmsg(int socket, msghdr *message, int flags) {
 
 ssize_t __wrap_send(int socket, const void *data, size_t size, int flags) {
     receive_all();
+    if (has_small_mtu(socket)) { // a paced sender sees acknowledgments between two polls
+        acknowledge_all();
+    }
     const ssize_t sent = __real_send(socket, data, size, flags);
     const std::lock_guard lock(mutex);
     Connection *connection = find(socket);
