@@ -26,7 +26,7 @@ namespace {
 constexpr uint32_t answer_ms = 30000;
 constexpr uint32_t memory_wait_ms = 2000;
 constexpr uint32_t memory_poll_ms = 20;
-constexpr uint32_t borrow_wait_ms = 1000;
+constexpr uint32_t borrow_wait_ms = 2000;
 
 bool lacks_heap_for_session() {
     return !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes);
@@ -144,6 +144,7 @@ Api::Api(async::Loop &loop, net::Place place, std::string token, std::string_vie
     if (place.reuse_wait_ms != 0) {
         place.reuse_wait_ms = 0;
         place.most_idle = 1;
+        watch_client_.emplace(loop, place);
         lease_client_.emplace(loop, std::move(place));
     }
 }
@@ -154,8 +155,13 @@ async::Task<void> Api::turn_of(async::Slot &writer) {
                                                limits::api_handshake_ms);
 }
 
+// The watch opens its own connection. If it took the only one, the next request would need a handshake just
+// when the listed pods have filled the heap.
 // The Lease borrows an idle connection. Once it finds none, it opens one that no other request can take.
 net::Client &Api::client_for(Lane lane) {
+    if (lane == Lane::watch && watch_client_) {
+        return *watch_client_;
+    }
     const bool is_apart =
         lane == Lane::lease && lease_client_ && (lease_client_->has_idle() || !client_.has_idle());
     return is_apart ? *lease_client_ : client_;
@@ -177,18 +183,21 @@ async::Task<Result<net::Response>> Api::open(std::string_view method, std::strin
         lane == Lane::lease ? uint32_t(limits::node_lease_renew_ms) : uint32_t(limits::node_response_ms);
     net::WorkTicket ticket;
     if (lane == Lane::lease && lease_client_) {
-        if (!ticket.take(loop_, net::WorkTicket::request_bytes, net::WorkTicket::Priority::urgent)) {
-            co_await ticket.wait(loop_);
+        async::Waiter borrower;
+        if (!lease_client_->has_idle()) {
+            client_.reserve_idle(borrower);
         }
-        // The last request may still be reading its response. A further session would cost more than this
-        // wait.
+        // A further session would cost more than this wait. A ticket would hold up the request that has the
+        // connection.
         const auto has_idle = [this] { return client_.has_idle() || lease_client_->has_idle(); };
         for (uint32_t waited_ms = 0; waited_ms < borrow_wait_ms && !has_idle() && lacks_heap_for_session();
              waited_ms += memory_poll_ms) {
             co_await loop_.sleep(memory_poll_ms);
         }
-        if (!has_idle()) {
-            ticket.release(); // a handshake takes its own
+        const bool needs_ticket = has_idle(); // a handshake takes its own
+        if (needs_ticket &&
+            !ticket.take(loop_, net::WorkTicket::request_bytes, net::WorkTicket::Priority::urgent)) {
+            co_await ticket.wait(loop_);
         }
     }
     auto response = co_await client_for(lane).ask(request);

@@ -144,8 +144,9 @@ async::Task<void> Watch::follow() {
         const std::string from = version_.empty()
                                      ? "&sendInitialEvents=true&resourceVersionMatch=NotOlderThan"
                                      : "&resourceVersion=" + version_;
-        auto response = co_await async::within(
-            loop_, silence_ms, api_.open("GET", query("watch=true&allowWatchBookmarks=true" + from)));
+        auto opening =
+            api_.open("GET", query("watch=true&allowWatchBookmarks=true" + from), {}, {}, Api::Lane::watch);
+        auto response = co_await async::within(loop_, silence_ms, std::move(opening));
         if (!response || !*response) {
             co_return;
         }

@@ -12,7 +12,6 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 namespace kube32::net {
 
@@ -152,23 +151,17 @@ async::Task<Result<std::unique_ptr<Response::Connection>>> Client::reuse_or_conn
                             : memory::has_free(memory::Work::queues, limits::tls_handshake_bytes) ? 4
                                                                                                   : 12;
     uint64_t until_ms = loop_.now_ms() + uint64_t(place_.reuse_wait_ms) * factor;
-    // Once only streams have connections, a handshake is likely. Modules that load meanwhile leave its
-    // memory.
-    std::optional<WorkTicket> placeholder;
-    for (uint64_t now_ms; idle_.empty() && (now_ms = loop_.now_ms()) < until_ms;) {
+    const auto must_wait = [this] { return idle_.empty() || !borrowers_.empty(); };
+    for (uint64_t now_ms; must_wait() && (now_ms = loop_.now_ms()) < until_ms;) {
         constexpr uint64_t look_ms = 20;
-        if (factor == 1 && timed_.empty() && !placeholder) {
-            placeholder.emplace().take(loop_, limits::tls_handshake_bytes);
-        }
         has_idle_.clear();
         co_await async::within(loop_, std::min(until_ms - now_ms, look_ms), wait(has_idle_));
         // A request with a timeout will release its connection, or its memory.
-        if (!timed_.empty() && !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
+        const bool is_freed_soon = !timed_.empty() || !borrowers_.empty();
+        if (is_freed_soon && !memory::has_free(memory::Work::grows, limits::tls_handshake_bytes)) {
             until_ms = loop_.now_ms() + place_.reuse_wait_ms;
-            placeholder.reset();
         }
     }
-    placeholder.reset();
     if (auto connection = take_idle()) {
         co_return std::move(connection);
     }
@@ -267,8 +260,8 @@ async::Task<Result<Response>> Client::ask(Request request) {
         if (!request.is_urgent && !ticket.take(loop_, WorkTicket::request_bytes)) {
             co_await ticket.wait(loop_);
         }
-        std::unique_ptr<Response::Connection> connection =
-            in_line_.empty() || request.is_urgent ? take_idle() : nullptr;
+        const bool is_next = request.is_urgent || (in_line_.empty() && borrowers_.empty());
+        std::unique_ptr<Response::Connection> connection = is_next ? take_idle() : nullptr;
         const bool has_waited = !connection;
         if (has_waited) {
             ticket.release(); // a handshake takes its own

@@ -72,6 +72,35 @@ Task<void> check_spares_of_server(Loop &loop, Server &server) {
     CHECK(clients[1]->is_quiet());
 }
 
+Task<void> ask_once(Client &client, bool &is_answered) {
+    const auto response = co_await client.ask({});
+    is_answered = bool(response);
+}
+
+Task<void> check_reservation(Loop &loop, uint16_t port) {
+    Place place{"127.0.0.1", port, nullptr, ""};
+    Client join(loop, place);
+    bool is_answered = false;
+    co_await ask_once(join, is_answered);
+    place.reuse_wait_ms = 1'000'000;
+    Client client(loop, place);
+    client.take_connections(join);
+
+    async::Waiter borrower;
+    client.reserve_idle(borrower);
+    is_answered = false;
+    async::Tasks tasks(loop);
+    tasks.spawn(ask_once(client, is_answered));
+    co_await loop.sleep(100);
+    CHECK(!is_answered);
+    CHECK(client.has_idle());
+
+    borrower.leave();
+    while (!is_answered) {
+        co_await loop.sleep(5);
+    }
+}
+
 } // namespace
 
 TEST_CASE("a client closes its second idle connection only when memory is short") {
@@ -87,4 +116,12 @@ TEST_CASE("a server closes a spare idle connection and keeps the last one") {
     Server server(loop, handler, nullptr);
     REQUIRE(!server.open("127.0.0.1", 0));
     loop.run(check_spares_of_server(loop, server));
+}
+
+TEST_CASE("a request leaves a reserved connection to its borrower") {
+    Loop loop;
+    EmptyResponses handler;
+    Server server(loop, handler, nullptr);
+    REQUIRE(!server.open("127.0.0.1", 0));
+    loop.run(check_reservation(loop, server.port()));
 }

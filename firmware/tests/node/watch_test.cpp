@@ -53,3 +53,25 @@ TEST_CASE("the summary of an event has only its identity, wherever its pieces en
                                 R"("deletionGracePeriodSeconds":3},"status":{}}})");
     }
 }
+
+TEST_CASE("where connections are scarce, the watch leaves the idle one to requests") {
+    using namespace kube32;
+    async::Loop loop;
+    kubelet::testing::ApiServer server(loop);
+    net::Place place = server.place();
+    place.reuse_wait_ms = 1'000'000; // so a request without an idle connection times out
+    client::Api api(loop, place, "", "test");
+    const auto test = [&]() -> async::Task<void> {
+        net::Place at_once = place;
+        at_once.reuse_wait_ms = 0;
+        client::Api join(loop, at_once, "", "test");
+        const client::Answer joined = co_await join.get("/");
+        REQUIRE(joined.ok());
+        api.take_connections(join);
+        const auto watch = co_await api.open("GET", "/", {}, {}, client::Api::Lane::watch);
+        REQUIRE(bool(watch));
+        const client::Answer request = co_await api.get("/");
+        CHECK(request.ok());
+    };
+    loop.run(test());
+}

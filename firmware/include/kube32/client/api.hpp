@@ -92,6 +92,7 @@ class Api {
         shared, // waits for one of `node_request_slots`
         own,    // the caller has a slot of its own
         lease,  // waits for nothing
+        watch,  // as `own`, for a response that does not end
     };
 
     // `token` proves who we are; empty when a certificate does.
@@ -149,6 +150,7 @@ class Api {
     std::string authorization_;
     std::string_view agent_;
     std::optional<net::Client> lease_client_; // where requests wait in line for a connection
+    std::optional<net::Client> watch_client_; // likewise
     async::Slots requests_;
     async::Slots calls_;
 };

@@ -81,6 +81,8 @@ class Client {
     // destroyed.
     void take_connections(Client &other) { idle_.swap(other.idle_); }
     bool has_idle() const { return !idle_.empty(); }
+    // Only urgent requests take an idle connection, until `borrower` leaves.
+    void reserve_idle(async::Waiter &borrower) { borrowers_.add(borrower); }
     // Whether a request has exceeded its `response_ms` since the last call.
     bool take_timeout() { return std::exchange(has_timed_out_, false); }
 
@@ -102,6 +104,7 @@ class Client {
     async::Turn connecting_{loop_};
     async::Waiters in_line_; // requests that wait for a connection
     async::Waiters timed_;   // requests with a `response_ms` that have one
+    async::Waiters borrowers_;
     uint64_t spare_until_ms_ = 0;
     bool has_timed_out_ = false;
 };
