@@ -354,9 +354,15 @@ async::Task<ModulePtr> Modules::load(std::string image, std::string &digest, Obs
         }
         loaded->file = platform::KeptFile(file_of(digest));
     }
+    const size_t heap_bytes = load_bytes(loaded->file.content().size());
     if (!reservation.is_granted()) {
-        co_await net::WorkTicket::until_affordable(loop_, load_bytes(loaded->file.content().size()),
-                                                   load_budget_wait_ms);
+        co_await net::WorkTicket::until_affordable(loop_, heap_bytes, load_budget_wait_ms);
+    }
+    // A large module is translated over many turns of the loop, in which requests would begin.
+    net::WorkTicket ticket;
+    const bool is_large = heap_bytes > net::WorkTicket::request_bytes;
+    if (is_large && !ticket.take(loop_, net::WorkTicket::request_bytes, net::WorkTicket::Priority::urgent)) {
+        co_await ticket.wait(loop_);
     }
     reservation.free_block();
     const Error error = co_await translate(*loaded, digest);

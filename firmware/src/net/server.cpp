@@ -19,6 +19,8 @@ constexpr uint32_t look_ms = 250;
 constexpr uint64_t forever_ms = uint64_t(1) << 60;
 constexpr size_t session_bytes = 3072; // of heap for an idle TLS connection
 constexpr uint64_t safe_ms = 1000;     // a client that was silent for less keeps its place
+// A further client waits this long for another's session to close, which a stream's does not.
+constexpr uint64_t replace_wait_ms = 2000;
 // A write also waits for the node's own heap and for lost segments, so its client gets this much longer.
 constexpr uint64_t write_grace_ms = 4000;
 
@@ -233,6 +235,11 @@ async::Task<void> Server::accept() {
                 continue;
             }
         }
+        const uint64_t until_ms = loop_.now_ms() + replace_wait_ms;
+        while (must_replace_session() && loop_.now_ms() < until_ms) {
+            WorkTicket::want_heap(loop_);
+            co_await loop_.sleep(full_ms);
+        }
         while (!admits()) {
             co_await loop_.sleep(full_ms);
         }
@@ -283,11 +290,27 @@ void Server::close_spare() {
     }
 }
 
-// Until the client says something, or has gone; false when it takes too long.
+// On a short heap, a third session would take what the requests of the other two need.
+bool Server::must_replace_session() const {
+    const bool is_further = has_small_sessions() && tasks_.size() > limits::tls_idle_connections;
+    return is_further && !memory::has_free(memory::Work::queues, limits::tls_handshake_bytes);
+}
+
+// The last connection stays, because its client would replace it at once.
+bool Server::must_close_session() const {
+    const size_t connections = tasks_.size() - 1; // one task accepts
+    return has_small_sessions() && connections > 1 && WorkTicket::is_heap_wanted(loop_);
+}
+
+// Until the client says something, or has gone; false when it takes too long, or its memory is needed.
 async::Task<bool> Server::wait_for(Stream &stream, uint64_t most_ms) {
     Silent silent(stream, loop_.now_ms());
     silent_.add(silent);
-    const bool comes = co_await async::within(loop_, most_ms, stream.readable());
+    const uint64_t step_ms = has_small_sessions() ? safe_ms : most_ms;
+    bool comes = false;
+    do {
+        comes = co_await async::within(loop_, step_ms, stream.readable());
+    } while (!comes && loop_.now_ms() - silent.since_ms < most_ms && !must_close_session());
     co_return comes && !silent.is_evicted; // a request that arrives now could be read only in part
 }
 
@@ -441,6 +464,9 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
         connection->idle_since_ms.reset();
         exchange.connection_ = connection;
         exchange.loop_ = &loop_;
+    }
+    if (must_close_session()) {
+        exchange.close_after();
     }
     if (fault != Fault::none) {
         exchange.close_after();

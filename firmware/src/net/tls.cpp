@@ -46,6 +46,7 @@ constexpr uint64_t greeting_late_ms = 2000;
 constexpr uint32_t heap_wait_ms = 1000;
 // A board without PSRAM frees memory only as it works off its backlog, one request at a time.
 constexpr uint32_t short_heap_wait_ms = 2500;
+constexpr uint32_t backlog_gap_ms = 250; // a longer pause between its requests ends it
 constexpr uint32_t heap_poll_ms = 20;
 constexpr size_t gcm_expansion_bytes = 24; // of a record: nonce and tag
 
@@ -65,14 +66,38 @@ bool has_small_records() {
     return limits::tls_full_records == 0;
 }
 
-// Whether a handshake that has waited this long goes on waiting for memory.
-bool waits_for_heap(uint64_t waited_ms) {
-    if (waited_ms < heap_wait_ms) {
-        const auto work = has_small_records() ? memory::Work::queues : memory::Work::keeps;
-        return !memory::has_free(work, limits::tls_handshake_bytes);
+// Waits until a handshake may begin, with `ticket` taken. One that runs out of memory is wasted, and starves
+// the others meanwhile. False: the heap is still short, and the client has given up.
+async::Task<bool> wait_for_heap(async::Loop &loop, WorkTicket &ticket, uint64_t since_ms, bool is_inbound) {
+    const auto preferred = has_small_records() ? memory::Work::queues : memory::Work::keeps;
+    uint64_t short_until_ms = loop.now_ms() + short_heap_wait_ms;
+    while (true) {
+        if (!ticket.take(loop, size_t(limits::tls_handshake_bytes))) {
+            co_await ticket.wait(loop);
+            if (is_inbound) { // the backlog needs no such session, and frees memory as it ends
+                short_until_ms = std::max(short_until_ms, loop.now_ms() + backlog_gap_ms);
+            }
+        }
+        const uint64_t waited_ms = loop.now_ms() - since_ms;
+        const bool is_short =
+            has_small_records() && !memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
+        const bool is_abandoned = is_inbound && waited_ms >= limits::kubelet_connect_ms;
+        if (is_short && is_abandoned) {
+            co_return false;
+        }
+        if (is_short) {
+            WorkTicket::want_heap(loop);
+        }
+        const bool must_wait =
+            is_short ? loop.now_ms() < short_until_ms
+                     : waited_ms < heap_wait_ms && !memory::has_free(preferred, limits::tls_handshake_bytes);
+        if (!must_wait) {
+            co_return true;
+        }
+        // A kept claim would hold up the work that frees memory, and expire as the handshake begins.
+        ticket.release();
+        co_await loop.sleep(heap_poll_ms);
     }
-    return has_small_records() && waited_ms < short_heap_wait_ms &&
-           !memory::has_free(memory::Work::keeps, limits::tls_handshake_bytes);
 }
 
 // Left to itself mbedTLS picks P-521, which costs several times as much.
@@ -287,18 +312,10 @@ class Tls::Session final : public Stream {
                     .with_cause(ErrorCause::tls);
             }
         }
-        // One that runs out of memory is wasted, and starves the others meanwhile.
         WorkTicket ticket;
-        while (true) {
-            if (!ticket.take(loop_, size_t(limits::tls_handshake_bytes))) {
-                co_await ticket.wait(loop_);
-            }
-            if (!waits_for_heap(loop_.now_ms() - since_ms)) {
-                break;
-            }
-            // A kept claim would hold up the work that frees memory, and expire as the handshake begins.
-            ticket.release();
-            co_await loop_.sleep(heap_poll_ms);
+        const bool has_heap = co_await wait_for_heap(loop_, ticket, since_ms, state.is_server);
+        if (!has_heap) {
+            co_return tls_error("handshake", MBEDTLS_ERR_SSL_ALLOC_FAILED);
         }
         int code = context_->set_up();
         if (code == 0 && !server_name.empty()) {

@@ -7,18 +7,18 @@ namespace kube32::net {
 
 namespace {
 
-// Work that lasts longer has allocated most of what it needs, so the free heap accounts for that. It keeps a
-// share of its claim for the peer's response.
-constexpr uint64_t claim_ms = 1000;
+// Work that outlasts its claim keeps a share of it for the peer's response.
 constexpr size_t lasting_share = 3;
 // That share ends too, because a request may be a stream, or depend on the work that waits.
 constexpr uint64_t request_share_ms = 1000;
 constexpr uint64_t handshake_share_ms = 4000;
 constexpr uint64_t urgent_wait_ms = 2000;
 constexpr uint32_t line_poll_ms = 5;
+constexpr uint64_t wanted_ms = 100;
 
 // In the order of arrival. Such a board has one loop.
 async::Waiters tickets;
+uint64_t wanted_until_ms = 0;
 
 } // namespace
 
@@ -78,8 +78,8 @@ async::Task<void> WorkTicket::yield_to_others(async::Loop &loop, uint32_t most_m
     for (const uint64_t until_ms = loop.now_ms() + most_ms; loop.now_ms() < until_ms;) {
         bool is_busy = false;
         tickets.each([&is_busy, now_ms = loop.now_ms()](async::Waiter &entry) {
-            const uint64_t claims_until_ms = static_cast<const WorkTicket &>(entry).claims_until_ms_;
-            is_busy = is_busy || claims_until_ms == 0 || now_ms < claims_until_ms;
+            const auto &other = static_cast<const WorkTicket &>(entry);
+            is_busy = is_busy || !other.has_begun() || other.claimed_bytes(now_ms) != 0;
         });
         if (!is_busy) {
             break;
@@ -97,11 +97,24 @@ async::Task<void> WorkTicket::until_affordable(async::Loop &loop, size_t bytes, 
             const bool has_precedence = other.bytes_ > request_bytes || other.is_urgent();
             claimed += has_precedence && !other.has_begun() ? other.bytes_ : other.claimed_bytes(now_ms);
         });
-        if (claimed == 0 || memory::has_free(memory::Work::queues, claimed + bytes)) {
+        const bool is_large = bytes > request_bytes && limits::tls_full_records == 0;
+        const bool is_alone = claimed == 0 && !is_large;
+        if (is_alone || memory::has_free(memory::Work::queues, claimed + bytes)) {
             break;
+        }
+        if (is_large && !memory::has_free(memory::Work::queues, bytes)) {
+            want_heap(loop);
         }
         co_await loop.sleep(line_poll_ms);
     }
+}
+
+void WorkTicket::want_heap(async::Loop &loop) {
+    wanted_until_ms = loop.now_ms() + wanted_ms;
+}
+
+bool WorkTicket::is_heap_wanted(async::Loop &loop) {
+    return loop.now_ms() < wanted_until_ms;
 }
 
 } // namespace kube32::net

@@ -13,6 +13,8 @@ class WorkTicket final : async::Waiter {
   public:
     // What a request takes with its TLS records, frames and tasks.
     static constexpr size_t request_bytes = 5120;
+    // Work that lasts longer has allocated most of what it needs, so the free heap accounts for that.
+    static constexpr uint64_t claim_ms = 1000;
 
     // Urgent work overtakes the line, and begins after a short wait even if it does not fit.
     enum class Priority : uint8_t { normal, urgent };
@@ -27,8 +29,13 @@ class WorkTicket final : async::Waiter {
     // `most_ms`.
     static async::Task<void> yield_to_others(async::Loop &loop, uint32_t most_ms);
     // For work that has not allocated its `bytes` yet, and does so directly afterwards. Waits until they fit
-    // beside the claims or no other work is left, for at most `most_ms`.
+    // beside the claims, for at most `most_ms`. A request's worth also goes ahead once no other work is left.
     static async::Task<void> until_affordable(async::Loop &loop, size_t bytes, uint32_t most_ms);
+
+    // A handshake or a module load calls this each time that it finds too little heap. Idle sessions then
+    // give theirs up.
+    static void want_heap(async::Loop &loop);
+    static bool is_heap_wanted(async::Loop &loop);
 
   private:
     bool try_begin(uint64_t now_ms);

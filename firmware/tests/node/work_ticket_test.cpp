@@ -56,10 +56,42 @@ TEST_CASE(
         CHECK(lease.take(loop, 5000, net::WorkTicket::Priority::urgent)); // before the request that waits
         lease.release();
         request.release();
-        loop.run(net::WorkTicket::until_affordable(loop, 50'000, UINT32_MAX)); // nobody would free memory
+        heap::limit(heap::use().live + 9000);
+        loop.run(net::WorkTicket::until_affordable(loop, 5000, UINT32_MAX)); // nobody would free memory
         CHECK(request.take(loop, 5000));
     }
     heap::limit(heap::unlimited);
+    memory::set_reserve(0);
+    REQUIRE(platform::choose_profile("sim"));
+}
+
+TEST_CASE("a large module load waits for heap even if it is alone, and says that it wants some" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
+    using namespace kube32;
+    REQUIRE(platform::choose_profile("board"));
+    async::Loop loop;
+    memory::set_reserve(20'000);
+    heap::limit(heap::use().live + 19'000);
+    {
+        bool has_begun = false;
+        const auto load = [&]() -> async::Task<void> {
+            co_await net::WorkTicket::until_affordable(loop, 14'000, UINT32_MAX);
+            has_begun = true;
+        };
+        const auto test = [&]() -> async::Task<void> {
+            async::Tasks tasks(loop);
+            tasks.spawn(load());
+            while (!has_begun && !net::WorkTicket::is_heap_wanted(loop)) {
+                co_await loop.sleep(5);
+            }
+            CHECK(!has_begun);
+            heap::limit(heap::unlimited);
+            while (!has_begun) {
+                co_await loop.sleep(5);
+            }
+        };
+        loop.run(test());
+    }
     memory::set_reserve(0);
     REQUIRE(platform::choose_profile("sim"));
 }

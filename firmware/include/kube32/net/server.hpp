@@ -128,6 +128,8 @@ class Server {
     bool has_small_sessions() const { return tls_ != nullptr && limits::tls_full_records == 0; }
     bool admits();
     void make_room();
+    bool must_replace_session() const;
+    bool must_close_session() const;
     async::Task<void> serve_pipe(std::unique_ptr<Stream> stream);
     async::Task<void> serve_all(Stream &stream, SocketBudget::Connection &connection);
     async::Task<void> serve(Socket socket);

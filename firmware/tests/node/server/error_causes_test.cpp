@@ -1,8 +1,8 @@
 // Failures carry their causes, whatever their messages say.
 #include "../../testing.hpp"
 #include "../lone_node.hpp"
+#include "test_ca.hpp"
 
-#include "kube32/api/identity/pki.hpp"
 #include "kube32/generated/messages_backup.hpp"
 #include "kube32/json/json.hpp"
 #include "kube32/net/tls.hpp"
@@ -11,6 +11,7 @@ namespace kube32::error_causes {
 namespace {
 
 using kubelet::testing::ApiServer;
+using tests::create_ca;
 
 async::Task<void> get(async::Loop &loop, net::Place place, client::Answer &into) {
     client::Api api(loop, std::move(place), "", "test");
@@ -21,22 +22,6 @@ client::Answer answer_of(async::Loop &loop, const net::Place &place) {
     client::Answer answer;
     loop.run(get(loop, place, answer));
     return answer;
-}
-
-// Creates a CA, and a serving certificate of it for the name "server".
-async::Task<void> create_ca(async::Loop &loop, std::string file, std::string &ca, net::Identity &server) {
-    api::Authority authority(loop);
-    const Error error = co_await authority.open(std::move(file));
-    const auto key = co_await api::generate_key_pair(loop);
-    REQUIRE((!error && key));
-    api::Subject subject;
-    subject.user = "server";
-    subject.hosts.push("server");
-    const auto issued = co_await authority.issue(key->public_key, subject);
-    REQUIRE(bool(issued));
-    ca = authority.pem();
-    server.certificate = issued->pem;
-    server.key = key->private_pem;
 }
 
 TEST_CASE("an Error keeps its cause when it moves") {
