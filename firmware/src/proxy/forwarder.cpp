@@ -1,6 +1,8 @@
 // Which pod of a Service gets a request, and when.
 #include "kube32/proxy/forwarder.hpp"
 
+#include "../net/work_ticket.hpp"
+
 #include "kube32/base/sort.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/formats/crc32.hpp"
@@ -12,6 +14,18 @@
 #include <algorithm>
 
 namespace kube32::proxy {
+
+namespace {
+
+// A pod does much of a request's work after the head of its response, so the claim lasts until the body ends.
+struct ClaimedBody final : Body {
+    async::Task<int32_t> read(MutableBytes into) override { return body->read(into); }
+
+    net::WorkTicket ticket;
+    std::unique_ptr<Body> body;
+};
+
+} // namespace
 
 // A request's place among those that wait.
 class Forwarder::Place {
@@ -53,9 +67,16 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
         co_return answer;
     }
     const Place place(*this, service, request.body.size());
-    until_ms = std::min(until_ms, loop_.now_ms() + limits::proxy_hold_ms);
+    const uint64_t since_ms = loop_.now_ms();
+    until_ms = std::min(until_ms, since_ms + limits::proxy_hold_ms);
     while (answer.fate == Fate::soon && loop_.now_ms() < until_ms) {
         co_await loop_.sleep(uint32_t(limits::proxy_hold_retry_ms));
+        // Its first claim on the heap expires, although all its work is still to come.
+        auto claimed = std::make_unique<ClaimedBody>();
+        const bool has_expired = loop_.now_ms() - since_ms >= net::WorkTicket::claim_ms;
+        if (has_expired && !claimed->ticket.take(loop_, net::WorkTicket::request_bytes)) {
+            co_await claimed->ticket.wait(loop_);
+        }
         const std::optional<ServicePort> now =
             port.is_pod() ? port : table_.find(port.space, port.service, port.port);
         // A request that waits for a driver must not go to a workload that takes over its Service.
@@ -66,6 +87,10 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
             co_return answer;
         }
         answer = co_await try_each(*now, request, true);
+        if (answer.is_answered() && answer.body != nullptr) {
+            claimed->body = std::move(answer.body);
+            answer.body = std::move(claimed);
+        }
     }
     co_return answer;
 }

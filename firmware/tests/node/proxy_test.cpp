@@ -1,10 +1,14 @@
 // Ways to the pods of Services: the route table, whose turn it is, requests that wait, paths that nobody
 // passes on.
+#include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/heap.hpp"
 #include "kube32/proxy/forwarder.hpp"
 #include "kube32/proxy/ingress.hpp"
 #include "kube32/proxy/paths.hpp"
 
+#include "../../platform/common/profile.hpp"
+#include "../../src/net/work_ticket.hpp"
 #include "../testing.hpp"
 
 using namespace kube32;
@@ -32,6 +36,7 @@ class Named final : public Pods {
         answer.fate = frozen_for-- > 0 ? Fate::soon : Fate::answered;
         answer.status = 200;
         answer.cause = pod;
+        answer.body = in_words(200, pod).body;
         co_return answer;
     }
     std::vector<std::string> asked;
@@ -154,4 +159,26 @@ TEST_CASE("no path leads out of a pod") {
         CHECK(path_fault(path).empty());
     }
     CHECK(path_fault("/%ff") == "the path is not valid UTF-8");
+}
+
+TEST_CASE("a request that was held for long claims heap again, until its response has ended" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
+    Fixture fixture;
+    REQUIRE(platform::choose_profile("board"));
+    memory::set_reserve(1 << 20);
+    heap::limit(heap::use().live + (1 << 19));
+    {
+        fixture.local.frozen_for = int(net::WorkTicket::claim_ms / limits::proxy_hold_retry_ms) + 1;
+        fixture.remote.frozen_for = fixture.local.frozen_for;
+        PodAnswer answer = fixture.send("web-ui");
+        CHECK(answer.is_answered());
+        net::WorkTicket other;
+        CHECK(!other.take(fixture.loop, net::WorkTicket::request_bytes));
+        other.release();
+        answer = PodAnswer();
+        CHECK(other.take(fixture.loop, net::WorkTicket::request_bytes));
+    }
+    heap::limit(heap::unlimited);
+    memory::set_reserve(0);
+    REQUIRE(platform::choose_profile("sim"));
 }
