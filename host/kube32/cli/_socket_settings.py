@@ -140,6 +140,7 @@ def _host_port(node: yaml.Node) -> HostPort:
     port = HostPort(int(found[1]), int(found[1]), is_udp=(found[2] or "").lower() == "udp")
     if port.is_reserved:
         node_ports = f"{CONSTANTS.node_port_min} to {CONSTANTS.node_port_max}"
-        kept = f"{node_ports} for NodePorts, 68/udp for DHCP, and 5353/udp for mDNS"
+        udp_ports = f"{CONSTANTS.dhcp_client_port}/udp for DHCP, and {CONSTANTS.mdns_port}/udp for mDNS"
+        kept = f"{node_ports} for NodePorts, {udp_ports}"
         raise error_at(node, f"listen has {port}, but a node keeps {kept}")
     return port

@@ -71,6 +71,10 @@ class Constants(Mapping[str, int]):
     """30000: first port that a Service of type NodePort may have"""
     node_port_max: Final[int]
     """32767: last of them"""
+    dhcp_client_port: Final[int]
+    """68: UDP port that a node keeps for DHCP"""
+    mdns_port: Final[int]
+    """5353: UDP port that a node keeps for mDNS"""
     pod_tick_default_ms: Final[int]
     """1000: kube32.io/tick-interval when not set"""
     pod_tick_min_ms: Final[int]
@@ -645,6 +649,8 @@ class Limits(Constants):
         managed_update_managers: int = ...,
         node_port_min: int = ...,
         node_port_max: int = ...,
+        dhcp_client_port: int = ...,
+        mdns_port: int = ...,
         pod_tick_default_ms: int = ...,
         pod_tick_min_ms: int = ...,
         pod_freeze_timeout_ms: int = ...,

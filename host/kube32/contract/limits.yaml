@@ -39,6 +39,8 @@ constants:
   managed_update_managers:    {value: 10, note: "Update entries of managedFields; older ones become ancient-changes"}
   node_port_min:              {value: 30000, note: "first port that a Service of type NodePort may have"}
   node_port_max:              {value: 32767, note: "last of them"}
+  dhcp_client_port:           {value: 68, note: "UDP port that a node keeps for DHCP"}
+  mdns_port:                  {value: 5353, note: "UDP port that a node keeps for mDNS"}
   # --- What an annotation or a parameter may say ---
   pod_tick_default_ms:        {value: 1000, note: "kube32.io/tick-interval when not set"}
   pod_tick_min_ms:            {value: 10, note: "least tick interval"}

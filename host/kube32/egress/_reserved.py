@@ -7,7 +7,6 @@ from kube32.contract import CONSTANTS, NAMES
 from kube32.egress.policy import Destination, covers
 from kube32.formats.objects import Obj, annotation, status_of
 
-_MDNS_PORT = 5353
 _MULTICAST_AND_ABOVE = "224.0.0.0/3"
 _EVERY_NODE = ("0.0.0.0/8", "127.0.0.0/8")
 
@@ -42,7 +41,7 @@ class Reserved:
     def is_own_port(self, to: Destination) -> bool:
         """Whether Kube32 listens at this port on any node, whatever the address is."""
         if to.protocol == "UDP":
-            return to.port == _MDNS_PORT
+            return to.port == CONSTANTS.mdns_port
         is_node_port = CONSTANTS.node_port_min <= to.port <= CONSTANTS.node_port_max
         return is_node_port or to.port in self.api_ports or any(_listens(n, to.port) for n in self.nodes)
 

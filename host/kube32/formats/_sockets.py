@@ -8,7 +8,7 @@ from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, containers
 
 LAST_PORT = 65535
-_OWN_UDP_PORTS = (68, 5353)  # DHCP and mDNS
+_OWN_UDP_PORTS = (CONSTANTS.dhcp_client_port, CONSTANTS.mdns_port)
 
 
 @dataclass(frozen=True, slots=True)

@@ -45,7 +45,9 @@ void add_container_warnings(const Value &container, Value &found) {
     for (const Value &port : ports) {
         const int64_t number = parse_integer(before_first(port.str(), '/')).value_or(0);
         const bool is_node_port = number >= limits::node_port_min && number <= limits::node_port_max;
-        const bool is_dhcp_or_mdns = port == "68/udp" || port == "5353/udp";
+        const bool is_udp = port.str().ends_with("/udp");
+        const bool is_dhcp_or_mdns =
+            is_udp && (number == limits::dhcp_client_port || number == limits::mdns_port);
         if (is_node_port || is_dhcp_or_mdns) {
             found.push(say(text::sockets::own_port, port));
         }

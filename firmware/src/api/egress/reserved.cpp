@@ -13,8 +13,6 @@ namespace kube32::api::egress {
 
 namespace {
 
-constexpr int64_t mdns_port = 5353;
-
 // A computer can have more addresses than its Node lists.
 bool is_other_own_address([[maybe_unused]] std::string_view address) {
 #if defined(__linux__) || defined(__APPLE__)
@@ -52,7 +50,7 @@ Reserved::Reserved(const Cluster &cluster, const Destination &to) {
             is_no_host |= is_broadcast;
         }
     }
-    is_own_port = to.is_udp ? to.port == mdns_port : is_listener;
+    is_own_port = to.is_udp ? to.port == limits::mdns_port : is_listener;
     // Real networks overlap the large range of pod IPs, so only those in use count.
     if (covers(names::pod_cidr, host)) {
         for (const Value &pod : cluster.list(Kind::Pod)) {

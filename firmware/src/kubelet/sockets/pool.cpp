@@ -78,13 +78,11 @@ void SocketPool::release(SocketShare share) {
 
 // A pod that starts offline comes before the kubelet's listener, and before a new DHCP lease.
 bool SocketPool::is_own(wasm::SocketPort port) const {
-    constexpr uint16_t dhcp_port = 68;
-    constexpr uint16_t mdns_port = 5353;
     if (port.number >= limits::node_port_min && port.number <= limits::node_port_max) {
         return true;
     }
     if (port.is_udp) {
-        return port.number == dhcp_port || port.number == mdns_port;
+        return port.number == limits::dhcp_client_port || port.number == limits::mdns_port;
     }
     return port.number == options_.port || std::ranges::count(options_.api_ports, port.number) != 0;
 }

@@ -14,7 +14,8 @@ from kube32.formats.objects import Obj
 
 # These addresses are reserved for documentation.
 _NODE, _OUTSIDE = "198.51.100.7", "203.0.113.9"
-_KUBELET_PORT, _INGRESS_PORT, _FREE_PORT, _MDNS_PORT = 7001, 7002, 9, 5353
+_KUBELET_PORT, _INGRESS_PORT, _FREE_PORT = 7001, 7002, 9
+_MDNS_PORT = CONSTANTS.mdns_port
 _API_ENDPOINTS = "/api/v1/namespaces/default/endpoints/kubernetes"
 _EVERYTHING = "*:*, *:*/udp"
 _RESERVED = {"error": Errors.PERM, "cause": text.sockets.reserved()}

@@ -11,7 +11,7 @@ from kube32.formats.objects import Obj
 _CONNECT, _HTTP = NAMES.ann_connect, NAMES.ann_http_socket
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions
 _HOST_PORT = "spec.containers[0].ports[0].hostPort"
-_DHCP_PORT, _MDNS_PORT = 68, 5353
+_DHCP_PORT, _MDNS_PORT = CONSTANTS.dhcp_client_port, CONSTANTS.mdns_port
 _GRANT = {"capabilities": {"add": ["SOCKETS"]}}
 
 
