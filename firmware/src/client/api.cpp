@@ -58,13 +58,22 @@ Object::~Object() {
 }
 
 ObjectPtr Object::read(std::string text, Owner owner) {
+    bool lacks_memory = false;
+    return read(std::move(text), owner, lacks_memory);
+}
+
+ObjectPtr Object::read(std::string text, Owner owner, bool &lacks_memory) {
     PackedJson packed;
-    if (PackedJson::parse(text, packed) || !packed.root().is_object()) {
+    const Error error = PackedJson::parse(text, packed);
+    lacks_memory = error.kind() == ErrorKind::memory;
+    if (error || !packed.root().is_object()) {
         return nullptr;
     }
     const size_t text_bytes = text.size();
     std::string().swap(text);
-    return make(packed.tokens(), text_bytes, owner);
+    ObjectPtr object = make(packed.tokens(), text_bytes, owner);
+    lacks_memory = object == nullptr;
+    return object;
 }
 
 ObjectPtr Object::read_in_place(std::string_view text, Owner owner) {

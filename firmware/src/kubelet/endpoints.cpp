@@ -371,6 +371,10 @@ async::Task<void> Endpoints::routes(Request request) {
         co_return;
     }
     const Error error = services_.take_routes(std::move(table));
+    if (error.kind() == ErrorKind::memory) {
+        co_await refuse_for_memory(request.exchange);
+        co_return;
+    }
     if (error) {
         co_await refuse(request.exchange, "BadRequest", std::string(error.text()));
         co_return;

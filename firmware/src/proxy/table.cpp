@@ -58,7 +58,12 @@ ServicePort read(JsonView service, JsonView row) {
 } // namespace
 
 Error RouteTable::replace(std::string text) {
-    client::ObjectPtr table = client::Object::read(std::move(text));
+    bool lacks_memory = false;
+    client::ObjectPtr table =
+        client::Object::read(std::move(text), client::Object::Owner::node, lacks_memory);
+    if (lacks_memory) {
+        return Error::of(ErrorKind::memory, text::store::memory);
+    }
     if (table == nullptr) {
         return Error::of(ErrorKind::argument, text::routes::table, "it is not a JSON object");
     }

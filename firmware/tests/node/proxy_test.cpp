@@ -100,6 +100,18 @@ TEST_CASE("what is no table leaves the one from before") {
     CHECK(!table.of_node_port(30080));
 }
 
+TEST_CASE("a table that finds no memory is not reported as malformed" *
+          doctest::test_suite(kube32::tests::needs_counted_heap)) {
+    RouteTable table;
+    REQUIRE(!table.replace(table_text));
+    std::string text = R"({"services": []})";
+    heap::limit(heap::use().live);
+    const Error error = table.replace(std::move(text));
+    heap::limit(heap::unlimited);
+    CHECK(error.kind() == ErrorKind::memory);
+    CHECK(table.of_node_port(30080));
+}
+
 TEST_CASE("pods have their turn, and those of the caller's node come first") {
     Fixture fixture;
     for (int i = 0; i < 4; i++) {

@@ -21,6 +21,8 @@ class Object {
 
     // Nothing when the text is no JSON object, or memory is short.
     static std::shared_ptr<const Object> read(std::string text, Owner owner = Owner::node);
+    // The same, but it tells the two causes apart.
+    static std::shared_ptr<const Object> read(std::string text, Owner owner, bool &lacks_memory);
     // The same for a text that stays its caller's, such as a file in flash.
     static std::shared_ptr<const Object> read_in_place(std::string_view text, Owner owner = Owner::node);
     JsonView operator[](StringArg name) const { return whole()[name]; }
