@@ -72,8 +72,9 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
     while (answer.fate == Fate::soon && loop_.now_ms() < until_ms) {
         co_await loop_.sleep(uint32_t(limits::proxy_hold_retry_ms));
         // Its first claim on the heap expires, although all its work is still to come.
-        auto claimed = std::make_unique<ClaimedBody>();
-        const bool has_expired = loop_.now_ms() - since_ms >= net::WorkTicket::claim_ms;
+        const bool has_claims = limits::tls_full_records == 0;
+        const bool has_expired = has_claims && loop_.now_ms() - since_ms >= net::WorkTicket::claim_ms;
+        auto claimed = has_expired ? std::make_unique<ClaimedBody>() : nullptr;
         if (has_expired && !claimed->ticket.take(loop_, net::WorkTicket::request_bytes)) {
             co_await claimed->ticket.wait(loop_);
         }
@@ -87,7 +88,7 @@ async::Task<PodAnswer> Forwarder::send(ServicePort port, const PodRequest &reque
             co_return answer;
         }
         answer = co_await try_each(*now, request, true);
-        if (answer.is_answered() && answer.body != nullptr) {
+        if (has_expired && answer.is_answered() && answer.body != nullptr) {
             claimed->body = std::move(answer.body);
             answer.body = std::move(claimed);
         }
