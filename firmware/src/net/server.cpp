@@ -290,10 +290,13 @@ void Server::close_spare() {
     }
 }
 
-// On a short heap, a third session would take what the requests of the other two need.
+// On a short heap, a third session would take what the requests of the other two need. Those count too,
+// because clients come in bursts, and a session has no memory before its handshake.
 bool Server::must_replace_session() const {
-    const bool is_further = has_small_sessions() && tasks_.size() > limits::tls_idle_connections;
-    return is_further && !memory::has_free(memory::Work::queues, limits::tls_handshake_bytes);
+    const size_t connections = tasks_.size() - 1; // one task accepts
+    const bool is_further = has_small_sessions() && connections >= limits::tls_idle_connections;
+    const size_t needed_bytes = limits::tls_handshake_bytes + connections * session_bytes;
+    return is_further && !memory::has_free(memory::Work::queues, needed_bytes);
 }
 
 // The last connection stays, because its client would replace it at once.

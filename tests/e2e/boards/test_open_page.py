@@ -126,11 +126,6 @@ def test_every_pod_of_a_full_board_with_an_open_page_returns(tmp_path, monkeypat
 
 
 @pytest.mark.nightly
-@pytest.mark.xfail(
-    "KUBE32_POWER_CUTS" not in os.environ,
-    reason="this board does not keep 8 KiB of heap in every boot, and at 10% loss its pods sometimes return late",
-    run=False,
-)
 def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
     cut_power_repeatedly(tmp_path, monkeypatch, has_never_been_short, has_loss=True)
 
