@@ -10,7 +10,7 @@ namespace kube32::node {
 namespace {
 
 constexpr uint32_t shortage_poll_ms = 1000;
-constexpr uint64_t lasting_shortage_ms = 20000;
+constexpr uint64_t lasting_shortage_ms = 30000;
 // A later restart would interrupt outputs that have worked for long.
 constexpr uint64_t recovery_window_ms = 600000;
 // If so many restarts in a row have not helped, the board has too much work.
@@ -30,7 +30,7 @@ async::Task<void> recover_from_heap_shortage(async::Loop &loop, Machine &machine
         (void)machine.set(restarts_setting, "");
     }
     const uint64_t until_ms = loop.now_ms() + recovery_window_ms;
-    while (memory::shortage_ms() < lasting_shortage_ms) {
+    while (memory::node_shortage.duration_ms() < lasting_shortage_ms) {
         if (loop.now_ms() >= until_ms) {
             co_return;
         }

@@ -9,22 +9,18 @@
 
 #include <array>
 
-TEST_CASE(
-    "a shortage lasts from its first failure to its last, until that work succeeds or is no longer tried") {
-    using namespace kube32::memory;
-    note_success(Need::pod);
-    note_success(Need::connection);
-    note_shortage(Need::pod, 1000);
-    CHECK(shortage_ms() == 0);
-    note_shortage(Need::connection, 5000);
-    note_shortage(Need::connection, 7000);
-    note_shortage(Need::pod, 9000);
-    CHECK(shortage_ms() == 8000);
-    note_success(Need::pod);
-    CHECK(shortage_ms() == 2000);
-    note_shortage(Need::connection, 60000);
-    CHECK(shortage_ms() == 0);
-    note_success(Need::connection);
+TEST_CASE("a shortage lasts from its first failure to its last, and ends with a long pause") {
+    kube32::memory::Shortage shortage;
+    CHECK(shortage.duration_ms() == 0);
+    shortage.note_failure(5000);
+    CHECK(shortage.duration_ms() == 0);
+    shortage.note_failure(7000);
+    shortage.note_failure(24000); // a watch that backs off
+    CHECK(shortage.duration_ms() == 19000);
+    shortage.note_failure(60000);
+    CHECK(shortage.duration_ms() == 0);
+    shortage.note_failure(61000);
+    CHECK(shortage.duration_ms() == 1000);
 }
 
 TEST_CASE("a module's table that finds no block in the heap lies in the pod pool" *

@@ -105,7 +105,6 @@ async::Task<std::optional<Exit>> Container::start_until_running() {
             co_return exit;
         }
         if (run_) {
-            memory::note_success(memory::Need::pod);
             if (pod_.is_stopping()) { // since the start began
                 run_->stop();
             }
@@ -121,7 +120,7 @@ async::Task<std::optional<Exit>> Container::start_until_running() {
         } else if (record_.waiting == text::reasons::no_memory.text) {
             pause_ms = std::exchange(memory_retry_ms, std::min(2 * memory_retry_ms, pause_ms));
             if (is_owed_memory()) {
-                memory::note_shortage(memory::Need::pod, node_.loop.now_ms());
+                memory::node_shortage.note_failure(node_.loop.now_ms());
             }
         }
         co_await async::within(node_.loop, pause_ms, until(nudged_));

@@ -2,6 +2,8 @@
 // A request that fails here is repeated when the watch retries the object.
 #include "roster.hpp"
 
+#include "kube32/base/memory.hpp"
+#include "kube32/base/shortage.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_links.hpp"
@@ -9,6 +11,13 @@
 #include "kube32/platform/system.hpp"
 
 namespace kube32::kubelet {
+
+namespace {
+
+// A larger object may never fit, and must not cost the other pods a restart of the board.
+constexpr size_t most_owed_bytes = 2 * memory::ordinary_text_bytes;
+
+} // namespace
 
 void Roster::unread(const client::ObjectPtr &summary, size_t bytes, bool is_retry) {
     const PodPtr pod = registry_.find(summary->namespace_(), summary->name());
@@ -25,6 +34,10 @@ void Roster::unread(const client::ObjectPtr &summary, size_t bytes, bool is_retr
     } else if (is_retry) {
         std::string message = words(text::links::object_too_large, unsigned((bytes + 512) / 1024));
         node_.events.tell(*summary, {}, events::Failed, message);
+        const bool is_owed = bytes <= most_owed_bytes && (*summary)["status"]["phase"].is("Running");
+        if (is_owed) {
+            memory::node_shortage.note_failure(node_.loop.now_ms());
+        }
         if (!is_adopted && (*summary)["status"]["phase"].is("Pending")) {
             tasks_.spawn(report_unread(summary, std::move(message)));
         }

@@ -331,9 +331,6 @@ class Tls::Session final : public Stream {
             code = context_->step_result;
             if (code == 0) {
                 remember_peer();
-                if (!state.is_server) {
-                    memory::note_success(memory::Need::connection);
-                }
                 if (pass && (state.is_server ? peer_name() == names::user_apiserver : state.verifies_peer)) {
                     state.gate->trust(socket_, state.is_server);
                 }
@@ -354,7 +351,7 @@ class Tls::Session final : public Stream {
             }
         }
         if (!state.is_server && is_out_of_memory(code)) {
-            memory::note_shortage(memory::Need::connection, loop_.now_ms());
+            memory::node_shortage.note_failure(loop_.now_ms());
         }
         co_return tls_error("handshake", code);
     }

@@ -1,4 +1,4 @@
-// Records for how long essential work has failed for lack of heap (docs/internals/memory.md).
+// Records for how long essential work has kept failing for lack of heap (docs/internals/memory.md).
 // Only the node's thread may use it.
 #pragma once
 
@@ -6,15 +6,20 @@
 
 namespace kube32::memory {
 
-enum class Need : uint8_t {
-    connection, // to the control plane
-    pod,        // the start of one that has run here, and that fits the budget
+// A success does not end a shortage: on an exhausted heap, some attempts still succeed.
+class Shortage {
+  public:
+    void note_failure(uint64_t now_ms);
+    // From the first to the last of the latest failures that followed each other closely.
+    uint64_t duration_ms() const { return last_ms_ - first_ms_; }
+
+  private:
+    bool has_failed_ = false;
+    uint64_t first_ms_ = 0;
+    uint64_t last_ms_ = 0;
 };
 
-void note_shortage(Need need, uint64_t now_ms);
-void note_success(Need need);
-// From the first to the last of the failures that no success has followed, for the need where that is
-// longest.
-uint64_t shortage_ms();
+// That of this node's connections to the control plane, and of the pods that have run here.
+extern Shortage node_shortage;
 
 } // namespace kube32::memory
