@@ -359,10 +359,6 @@ async::Task<void> Endpoints::routes(Request request) {
     if (got == net::Exchange::Got::broken) {
         co_return;
     }
-    if (got == net::Exchange::Got::no_room) {
-        co_await refuse_for_memory(request.exchange);
-        co_return;
-    }
     if (got == net::Exchange::Got::too_large) {
         co_await refuse(request.exchange, "RequestEntityTooLarge",
                         words(text::answers::body_too_large,
@@ -370,8 +366,9 @@ async::Task<void> Endpoints::routes(Request request) {
                               static_cast<unsigned long long>(limits::routes_bytes)));
         co_return;
     }
-    const Error error = services_.take_routes(std::move(table));
-    if (error.kind() == ErrorKind::memory) {
+    const bool is_read = got != net::Exchange::Got::no_room;
+    const Error error = is_read ? services_.take_routes(std::move(table)) : Error();
+    if (!is_read || error.kind() == ErrorKind::memory) {
         co_await refuse_for_memory(request.exchange);
         co_return;
     }
