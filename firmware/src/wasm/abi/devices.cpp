@@ -28,8 +28,7 @@ DeviceCall device_call(const HostCall &call) {
 bool may_use_files(const Module &module) {
     return std::ranges::any_of(module.imports, [](uint16_t number) {
         return number < abi_functions &&
-               (abi_table[number].group == "files" || abi_table[number].group == "blobs" ||
-                AbiFunctionId(number) == AbiFunctionId::k32_resp_asset ||
+               (abi_table[number].is_for_files || AbiFunctionId(number) == AbiFunctionId::k32_resp_asset ||
                 AbiFunctionId(number) == AbiFunctionId::k32_need);
     });
 }

@@ -13,8 +13,9 @@ struct AbiFunction {
     std::string_view name;
     std::string_view params;
     std::string_view result;
-    std::string_view group;
     abi::Grant grant;
+    bool is_for_files;
+    bool is_for_kernel;
 };
 extern const AbiFunction abi_table[abi_functions];
 

@@ -7,9 +7,15 @@ namespace kube32::wasm {
 
 namespace refusals = text::module_refusals;
 
+// The names of the groups take no flash.
+static consteval AbiFunction row(std::string_view name, std::string_view params, std::string_view result,
+                                 std::string_view group, abi::Grant grant) {
+    return {name, params, result, grant, group == "files" || group == "blobs", group == "kernel"};
+}
+
 constexpr AbiFunction abi_table[abi_functions] = {
 #define K32_ABI_FUNCTION(name, params, result, group, grant)                                                 \
-    {#name, params, result, #group, abi::Grant::grant},
+    row(#name, params, result, #group, abi::Grant::grant),
 #include "kube32/generated/abi_table.inc"
 #undef K32_ABI_FUNCTION
 };
@@ -131,7 +137,7 @@ Error AbiImports::find(std::string_view module, std::string_view name, Bytes par
             return Error::of(ErrorKind::refused, refusals::import_type, name, type_text(params, results),
                              signature(function.params, function.result));
         }
-        if (function.group != "kernel") {
+        if (!function.is_for_kernel) {
             number = uint16_t(&function - abi_table);
         }
     }
