@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 
 import serial
 
+from kube32.formats._link_frames import NAMES
 from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import _control
-from kube32_build.link._frames import NAMES
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")

@@ -4,9 +4,9 @@ import asyncio
 from contextlib import suppress
 
 from kube32.formats import _local_kubelets
+from kube32.formats._link_frames import NAMES, PURPOSE
 from kube32_build.device.errors import DeviceError
 from kube32_build.link import _control, _records
-from kube32_build.link._frames import NAMES, PURPOSE
 from kube32_build.link._records import Record, address
 
 

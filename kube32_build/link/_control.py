@@ -15,10 +15,10 @@ import serial
 from serial.urlhandler import protocol_socket
 
 from kube32.formats import _local_kubelets
+from kube32.formats._link_frames import NAMES
 from kube32.system import files, processes
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, canonical
-from kube32_build.link._frames import NAMES
 from kube32_build.link._records import Record, folder_of, folders
 
 LOCK, RUNNING, LOG = "lock", "running.json", "log.txt"

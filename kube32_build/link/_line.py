@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Protocol
 
-from kube32_build.link._frames import LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+from kube32.formats._link_frames import LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 from kube32_build.link._streams import Streams

@@ -15,6 +15,7 @@ from logging.handlers import RotatingFileHandler
 from pathlib import Path
 from typing import Any
 
+from kube32.formats._link_frames import LIMITS, NAMES
 from kube32.formats.disk import write_atomic
 from kube32.system import files, loop
 from kube32_build.device.console import shown
@@ -22,7 +23,6 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, all_ports, open_port
 from kube32_build.link import _records
 from kube32_build.link._control import LOCK, LOG, RUNNING
-from kube32_build.link._frames import LIMITS, NAMES
 from kube32_build.link._line import Line
 from kube32_build.link._records import Record
 from kube32_build.link._wire import Wire

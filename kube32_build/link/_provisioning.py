@@ -3,11 +3,11 @@
 from dataclasses import replace
 from urllib.parse import urlsplit
 
+from kube32.formats._link_frames import NAMES
 from kube32.formats.hosts import is_loopback
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, canonical
 from kube32_build.link import _records
-from kube32_build.link._frames import NAMES
 from kube32_build.link._records import Record
 
 _API_PORT = 6443  # of a URL without one, as a board reads it

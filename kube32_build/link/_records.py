@@ -11,13 +11,13 @@ from pathlib import Path
 
 from kube32.contract import CONSTANTS
 from kube32.formats import _local_kubelets
+from kube32.formats._link_frames import DEFAULT_PORTS, NAMES
 from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.sim.options import StartError, default_data_dir, parse_listen
 from kube32.system import files, sockets
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
-from kube32_build.link._frames import DEFAULT_PORTS, NAMES
 
 _FILE = "link.json"
 _MOST_BYTES = 1 << 16

@@ -7,7 +7,7 @@ and a busy board is never sent more than its receive ring holds.
 from collections import deque
 from collections.abc import Callable
 
-from kube32_build.link._frames import LIMITS, TYPE, Frame
+from kube32.formats._link_frames import LIMITS, TYPE, Frame
 
 _NUMBERS = 256  # of sequence numbers and rounds
 

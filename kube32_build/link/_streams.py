@@ -9,9 +9,9 @@ from contextlib import suppress
 from functools import partial
 from typing import cast
 
+from kube32.formats._link_frames import LIMITS, NAMES, TYPE, Frame
 from kube32.system import sockets
 from kube32_build.link._access import destination
-from kube32_build.link._frames import LIMITS, NAMES, TYPE, Frame
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 

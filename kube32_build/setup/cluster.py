@@ -15,9 +15,9 @@ from kube32.cli.cluster import Cluster, Target, connected
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.client.kubeconfig import KubeconfigError, NoCurrentContext, load_kubeconfig
+from kube32.formats._link_frames import NAMES
 from kube32.formats.hosts import is_loopback
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.link._frames import NAMES
 from kube32_build.link._provisioning import server_of
 
 T = TypeVar("T")

@@ -11,12 +11,12 @@ from kube32_build.device.errors import DeviceError
 from kube32_build.device.ports import WCH, Port
 from kube32_build.link import _control, _records
 from kube32_build.link._access import destination
-from kube32_build.link._frames import LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
 from kube32_build.link._line import Line
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 
 from kube32.formats import _local_kubelets
+from kube32.formats._link_frames import LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
 
 VECTORS = Path(__file__).parents[2] / "contract" / "link_frames.txt"
 BEACON = f"{NAMES.beacon}\r\n".encode()
