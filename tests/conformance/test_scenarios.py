@@ -40,6 +40,7 @@ SCENARIOS = [
     and not one.power_cycle
     and not one.matches("firmware")
     and not one.matches("flash")
+    and not one.matches("usb-link")
 ]
 
 

@@ -68,21 +68,30 @@ async def join(
     program: Sequence[str] | None = None,
 ) -> Worker:
     """Starts a worker whose taint keeps the user's pods away. It is removed after the scenario. Raises Skipped."""
-    if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
-        raise Skipped(f"the {s.side.label} cluster is at its node limit, so no temporary worker can join")
     worker, url = Worker(s, program or s.side.worker_program), s.side.access.server
     if relayed:
         if urlsplit(url).hostname != "127.0.0.1":
             raise Skipped(f"needs a control plane on this computer, not at {url}")
         s.cleanup.push_async_callback(worker.link.close)
         url = f"https://127.0.0.1:{await worker.link.start()}"
+    status = await _invite(s, worker, plaintext=plaintext)
+    url = f"http://{status['plain']}" if plaintext else url
+    worker.options = ["--worker", "--profile", profile or s.side.limits.profile, "--join", url, *options]
+    await worker.start()
+    await _taint(s, worker)
+    return worker
+
+
+async def _invite(s: Session, worker: Worker, *, plaintext: bool = False) -> Obj:
+    """Gives the worker its token, and arranges its removal. Returns the response's status. Raises Skipped."""
+    if s.side.psram_bytes and len(s.side.nodes) >= s.side.limits.cluster_nodes:
+        raise Skipped(f"the {s.side.label} cluster is at its node limit, so no temporary worker can join")
     spec = {"plain": True} if plaintext else {"invite": True}
     joined = await s.send("POST", JOIN_PATH, nodes.join_request(nodeName=worker.name, **spec))
     if joined.code >= 300:
         raise (Skipped if plaintext else Unmet)(f"the {s.side.label} cluster admits no such node: {joined}")
     nodes.outlast_invitation(s)
     worker.token = joined.body["status"]["token"]
-    url = f"http://{joined.body['status']['plain']}" if plaintext else url
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
     s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
     s.cleanup.push_async_callback(s.send, "DELETE", lease)
@@ -90,10 +99,12 @@ async def join(
     # The namespace's deletion would otherwise wait for the stopped kubelet.
     s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
     s.cleanup.push_async_callback(worker.cut_power)
-    worker.options = ["--worker", "--profile", profile or s.side.limits.profile, "--join", url, *options]
-    await worker.start()
+    status: Obj = joined.body["status"]
+    return status
+
+
+async def _taint(s: Session, worker: Worker) -> None:
     await s.patch("Node", worker.name, spec={"taints": [{"key": s.settings.run, "effect": "NoSchedule"}]})
-    return worker
 
 
 async def count(s: Session, pod: str) -> int:
