@@ -3,7 +3,7 @@
 import struct
 from urllib.parse import quote
 
-from kube32.conformance import agent, containers
+from kube32.conformance import agent, containers, workers
 from kube32.conformance.agent import MEMORY, Agent, Errors, Out, Row
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
@@ -196,3 +196,30 @@ async def flash(s: Session) -> None:
     path = s.path("Node", worker.name, f"proxy/storage{folder}")
     await s.until("the node to respond", lambda: s.send("GET", path), lambda got: got.code == 200)
     await _flash._expect_files(s, folder, file=b"old", **{"older/rotated": large})
+
+
+@scenario(disruptive=True, may_skip=True)
+@_tested_only
+async def card(s: Session) -> None:
+    """A file that an interrupted rename has set aside comes back. A name that FAT refuses changes nothing."""
+    worker = await workers.join(s, "--hardware", "cardputer", profile="board")
+    volumes = [{"name": "sd", "csi": {"driver": NAMES.volume_driver_sd}}]
+    mounts = {"volumeMounts": [{"name": "sd", "mountPath": "/sd"}]}
+    pod = await agent.start(s, "agent", mounts, grants=["SD"], volumes=volumes, nodeName=worker.name)
+    await pod.expect("a directory", ((_MKDIR, "/sd/logs"), 0))
+    folder = worker.process.folder / "card/sd/logs"
+    (folder / "a~new").write_bytes(b"old")
+    (folder / "b").write_bytes(b"b")
+    (folder / "b~new").write_bytes(b"leftover")
+    (folder / "c").write_bytes(b"c")
+    await pod.expect(
+        "after interrupted renames",
+        ((_LIST, "/sd/logs", "", Out(64)), 6, b"a\0b\0c\0"),
+        ((_STAT, "/sd/logs/a", _SIZE), _FILE, struct.pack("<I", 3)),
+        ((_RENAME, "/sd/logs/b", "/sd/logs/d"), 0),
+        ((_STAT, "/sd/logs/b", _SIZE), Errors.NOENT),
+        *(((_RENAME, "/sd/logs/c", f"/sd/logs/{name}"), Errors.INVAL) for name in ("a\\b", "a?")),
+        ((_RENAME, "/sd/logs/c", "/sd/logs/C"), 0),
+    )
+    stored = {file.name.lower(): file.read_bytes() for file in folder.iterdir()}
+    s.expect("the files on the card", stored, {"a": b"old", "c": b"c", "d": b"b"})

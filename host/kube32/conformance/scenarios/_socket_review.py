@@ -106,6 +106,7 @@ async def refused_requests(s: Session) -> None:
     s.observe_response("review by a user", 403, await _Node(s, "").ask(**valid))
     s.observe_response("review of an HTTP call", 403, await node.ask(address=_OUTSIDE, port=1))
     s.observe_response("HTTP call", 403, await node.ask(timeout=1, limit=1))
+    s.observe_response("HTTP call to no port", 400, await node.ask("caller", address=_OUTSIDE, port=65536))
     for field, values in (
         ("host", ("*", "a b", "a:1", "a/b", "a\0", "ä", "a" * 254)),
         ("port", ("", "*", 0, -1, 65536, "1/udp")),

@@ -35,6 +35,7 @@ _INVALID = (
     "HTTP/1.1 101 Switching\r\n\r\n",
     "HTTP/1.1 600 X\r\n\r\n",
     f"{_OK}A: {'b' * 600}",
+    *(f"{_CHUNKED}{size}\r\n" for size in ("x", ";a", "100000000")),
 )
 
 
@@ -88,7 +89,8 @@ async def clients(s: Session) -> None:
     await s.create("Service", "server", spec={"selector": {"app": "server"}, "ports": [{"port": 80}]})
     await _expose(s, "server")
     await node.until(200, "/", host)
-    echoed = await node.ask("/", host, headers="X-Other: 1\r\ncookie: a=1\r\n")
+    echoed = await node.ask("/", host, headers="X-Other: 1\r\ncookie: a=1\r\nCookie: b=2\r\n")
+    s.expect("a repeated header", b"\r\nCookie: a=1, b=2\r\n" in echoed.data)
     names = [line.partition(":")[0] for line in echoed.data.decode().split("\r\n")[1:-2]]
     s.expect("headers of the request", names, ["Host", "Cookie", "X-Forwarded-For", "Connection"])
     piece = b"".join(b"%04d," % number for number in range(700))

@@ -21,6 +21,7 @@ _CONNECT, _ACCEPT, _STATUS, _TLS = "k32_net_connect", "k32_net_accept", "k32_net
 _SEND, _RECV, _CLOSE = "k32_net_send", "k32_net_recv", "k32_net_close"
 _READABLE, _WRITABLE, _BOTH, _UDP, _VERIFY = 1, 4, 5, 0x10000, 1
 _PIECE = bytes(range(1, 129)) * 8
+_REMEMBERED = 4  # destinations; deliberately not read from the contract
 _with_peers = scenario(on_node=True, pods=1, disruptive=True, may_skip=True)
 
 
@@ -132,7 +133,7 @@ async def reservation(s: Session) -> None:
 
 @_with_peers
 async def offline(s: Session) -> None:
-    """Without the control plane, only a destination that this run has used works."""
+    """Without the control plane, only the last destinations that this run has used work."""
     _needs_this_computer(s)
     address = outside.own_address(s)
     if s.side.nodes[0].is_firmware:
@@ -144,13 +145,16 @@ async def offline(s: Session) -> None:
     worker = await workers.join(s, *options, relayed=True)
     annotations = {NAMES.ann_connect: f"{address}:*"}
     pod = await agent.start(s, "client", _container(3), annotations, nodeName=worker.name)
-    used, new = await _peers.tcp(s), await _peers.tcp(s)
-    await _connected(pod, 1, used)
+    forgotten, used, *later, new = [await _peers.tcp(s) for _ in range(_REMEMBERED + 2)]
+    for peer in (forgotten, used, *later):
+        await _connected(pod, 1, peer)
+        await pod.expect("close", ((_CLOSE, 1), 0))
     worker.link.up.clear()
-    await _connected(pod, 2, used)
-    await pod.expect("a new destination", ((_CONNECT, 3, address, new.port, 0), 0))
-    await _becomes(pod, 3, Errors.HOSTUNREACH)
-    s.expect("no connection was made", new.links.empty())
+    await _connected(pod, 1, used)
+    for id_, name, peer in ((2, "a new destination", new), (3, "the oldest destination", forgotten)):
+        await pod.expect(name, ((_CONNECT, id_, address, peer.port, 0), 0))
+        await _becomes(pod, id_, Errors.HOSTUNREACH)
+        s.expect(f"no connection was made to {name}", peer.links.empty())
 
 
 @_with_peers

@@ -115,8 +115,10 @@ async def _node_that_may_reach(s: Session, root: str) -> str:
             raise Skipped("the ConfigMap kube-system/kube32-egress is in use")
         s.cleanup.push_async_callback(s.send, "DELETE", f"{_SETTINGS}/kube32-egress")
         return s.nodes[0]
-    (s.folder / "root.pem").write_text(root, encoding="ascii")
-    options = ("--ephemeral", "--egress-allow", allowed, "--egress-ca", str(s.folder / "root.pem"))
+    options = ["--ephemeral", "--egress-allow", allowed]
+    if root:
+        (s.folder / "root.pem").write_text(root, encoding="ascii")
+        options += ["--egress-ca", str(s.folder / "root.pem")]
     worker = await workers.join(s, *options, program=SIMULATOR)
     return worker.name
 

@@ -87,6 +87,8 @@ async def update(s: Session) -> None:
 
     await send(broken, 400, "instead of 0000", f"sha256={'0' * 64}")
     await send(b"\xe9" + broken, 400, "the image is for a chip")
+    restart = f"sha256={_digest(broken)}&restart={s.namespace}/probe,{s.namespace}/absent"
+    await send(broken, 400, f"cannot restart pod {s.namespace}/absent", restart)
     hold = f"{pods.kubelet_path(s, 'checkpoint', 'probe', worker.name)}?leave=frozen&checkpoint=move&uid=1"
     await s.call("POST", hold)
     await send(broken, 409, "pod probe is migrating")
