@@ -24,15 +24,20 @@ FLOORS = {
     "mqtt": 94,
     "hardware": 94,
     "wasm/abi": 98,
+    "sockets": 93,
+    "files": 93,
+    "devices": 95,
+    "usb-link": 91,
+    "shrinking-pool": 50,  # the measured build's heap has no limit, so its pool never shrinks
 }
 
 
 def report(files: dict[str, lines.File], *, is_complete: bool) -> int:
     """Prints the table. Returns an exit code."""
-    print(f"{'Part':12}{'Lines':>7}{'Executed':>10}{'Floor':>7}")
+    print(f"{'Part':16}{'Lines':>7}{'Executed':>10}{'Floor':>7}")
     below = []
     for part, (executed, total) in lines.totals(files).items():
-        print(f"{part:12}{total:7}{executed / total:10.1%}{FLOORS[part]:6}%")
+        print(f"{part:16}{total:7}{executed / total:10.1%}{FLOORS[part]:6}%")
         if is_complete and 100 * executed < FLOORS[part] * total:
             below.append(part)
     if below:

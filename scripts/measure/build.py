@@ -11,9 +11,9 @@ from kube32_build.steps import BuildError, alone, run
 
 from kube32.contract import paths
 from kube32.formats.disk import write_atomic
+from measure.parts import PREFIXES, is_measured
 from measure.sites import LIMIT, Site, instrument
 
-PARTS = ("api", "controllers", "kubelet", "proxy", "mqtt", "hardware", "wasm/abi")
 FOLDER = build.folder("native", "measured")
 SOURCES = FOLDER / "firmware" / "src"
 _LATEST = FOLDER / "latest"
@@ -28,18 +28,13 @@ class Build:
     texts: dict[str, str]
 
 
-def part_of(path: str) -> str:
-    """The measured part that has this path within firmware/src; "" if none has."""
-    return next((part for part in PARTS if path.startswith(f"{part}/")), "")
-
-
 def refresh() -> None:
     """Copies and compiles what has changed. Raises BuildError."""
     build.need_native("sanitize")
     with alone(FOLDER):
         sites, texts = _copy_source()
         listed = FOLDER / "counted.txt"
-        _update(listed, "".join(f"src:*/src/{part}/*\n" for part in PARTS).encode())
+        _update(listed, "".join(f"src:*/src/{prefix}*\n" for prefix in PREFIXES).encode())
         # With relocated counters the profile is a mapped file, so a node that is killed keeps its counts.
         counters = f"-fprofile-instr-generate -fprofile-list={listed} -mllvm -runtime-counter-relocation"
         firmware.write(boards.board("native"), FOLDER / "generated")
@@ -76,7 +71,7 @@ def _copy_source() -> tuple[list[Site], dict[str, str]]:
     texts = {}
     for source in sorted(path for path in paths.FIRMWARE.rglob("*") if path.is_file()):
         content, name = source.read_bytes(), os.path.relpath(source, paths.FIRMWARE / "src")
-        if part_of(name):
+        if is_measured(name):
             texts[name] = content.decode()
             text, found = instrument(name, texts[name], lambda key: numbers.setdefault(key, len(numbers)))
             content = text.encode()

@@ -9,7 +9,8 @@ from itertools import groupby
 from pathlib import Path
 
 from kube32.formats.disk import write_atomic
-from measure.build import PARTS, Build, part_of
+from measure.build import Build
+from measure.parts import PARTS
 from measure.sites import Site
 
 
@@ -64,7 +65,10 @@ def save(path: Path, files: dict[str, File]) -> None:
 
 def totals(files: dict[str, File]) -> dict[str, tuple[int, int]]:
     """The executed lines and all lines of each part."""
-    members = {part: [file for path, file in files.items() if part_of(path) == part] for part in PARTS}
+    members = {
+        part: [file for path, file in files.items() if path.startswith(prefixes)]
+        for part, prefixes in PARTS.items()
+    }
     return {
         part: (sum(len(file.executed) for file in own), sum(len(file.lines) for file in own))
         for part, own in members.items()

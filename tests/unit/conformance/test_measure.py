@@ -70,13 +70,23 @@ def test_added_coverage_follows_moved_lines_and_drops_edited_ones(measure):
 def test_coverage_below_a_floor_fails_a_complete_run(measure, capsys):
     script = import_module("conformance_coverage")
     lines = list(range(100))
-    files = {
-        f"{part}/a.cpp": measure("lines").File("", lines, lines[:n], []) for part, n in script.FLOORS.items()
-    }
+    paths = {part: f"{prefixes[-1]}a.cpp" for part, prefixes in measure("parts").PARTS.items()}
+    files = {path: measure("lines").File("", lines, lines[:], []) for path in paths.values()}
+    for part in ("mqtt", "usb-link"):
+        files[paths[part]].executed = lines[: script.FLOORS[part]]
     assert script.report(files, is_complete=True) == 0
-    files["proxy/a.cpp"].executed.pop()
+    for part in ("mqtt", "usb-link"):
+        files[paths[part]].executed.pop()
     assert (script.report(files, is_complete=False), script.report(files, is_complete=True)) == (0, 1)
-    assert "below the floor in proxy:" in capsys.readouterr().out
+    assert "below the floor in mqtt, usb-link:" in capsys.readouterr().out
+
+
+def test_every_prefix_of_a_part_names_source_files(measure):
+    """Otherwise a renamed file would leave its part unnoticed."""
+    source = ROOT / "firmware/src"
+    paths = [path.relative_to(source).as_posix() for path in source.rglob("*.cpp")]
+    for prefix in measure("parts").PREFIXES:
+        assert any(path.startswith(prefix) for path in paths), prefix
 
 
 async def test_only_a_repeated_report_of_a_sound_scenario_counts(measure):
