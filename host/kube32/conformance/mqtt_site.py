@@ -71,7 +71,7 @@ class Site:
         status = await self.status(
             f"{reason} {part}", lambda now: now[key]["reason"] == reason and part in now[key]["message"]
         )
-        self.s.observe(key, status[key]["message"].replace(str(self.broker.port), "PORT"))
+        self.s.observe(key, status[key]["message"].replace(f":{self.broker.port}", ":PORT"))
         return status
 
     async def client(self) -> Recorder:
