@@ -17,7 +17,7 @@ from kube32.conformance.side import connected
 from tests.conftest import BIN, SimCluster
 from tests.patience import PATIENCE_S
 
-# These wait for 20 seconds or more, or need production lease timers, a board's pod limit or its console.
+# These wait for 20 seconds or more, or need production lease timers, or a board's limits, console or card.
 ONLY_IN_MAKE_CONFORMANCE = (
     "drain/stopped-worker-gives-up",
     "policies/memory-pressure",
@@ -30,6 +30,8 @@ ONLY_IN_MAKE_CONFORMANCE = (
     "placement/lost-and-deleted-nodes",
     "slots/a-full-node-makes-pods-wait",
     "peripherals/self-test",
+    "directories/card",
+    "socket-errors/node-without-tls",
 )
 # Only `make conformance` can cut its cluster's power, and has the firmware.
 SCENARIOS = [
