@@ -13,6 +13,7 @@ from kube32_build.steps import BuildError
 from measure import build, record, sandbox
 from measure.cluster import JOBS
 from measure.forks import forking
+from measure.parts import PARTS, PREFIXES
 from measure.search import Search, reaching
 from measure.sites import Site
 from measure.trials import Trials
@@ -49,6 +50,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, allow_abbrev=False)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--count", type=int, default=100, help="size of the sample")
+    parser.add_argument("--part", choices=PARTS, help="draw the sample from this part only")
     parser.add_argument("--site", action="append", metavar="FILE:LINE", help="use this mutant, not a sample")
     parser.add_argument(
         "--recorded", action="store_true", help="use the last build and results of conformance-coverage"
@@ -62,14 +64,16 @@ def main() -> int:
         build.refresh()
     with tempfile.TemporaryDirectory(prefix="kube32-") as name:
         latest = build.latest(Path(name))
-        sample = random.Random(options.seed).sample(latest.sites, min(options.count, len(latest.sites)))
+        prefixes = PARTS[options.part] if options.part else PREFIXES
+        population = [one for one in latest.sites if one.path.startswith(prefixes)]
+        sample = random.Random(options.seed).sample(population, min(options.count, len(population)))
         if options.site:
             sample = [one for one in latest.sites if f"{one.path}:{one.line}" in options.site]
             if unknown := set(options.site) - {f"{one.path}:{one.line}" for one in sample}:
                 parser.error(f"no `if` starts at {', '.join(sorted(unknown))}; paths are within firmware/src")
         if not options.recorded and (code := record.record(latest, JOBS, [], options.results, add=False)):
             return code
-        print(f"Trying {len(sample)} of {len(latest.sites)} mutants", flush=True)
+        print(f"Trying {len(sample)} of {len(population)} mutants", flush=True)
         arguments = (latest, sample, options.results, options.jobs, Path(name))
         process = multiprocessing.get_context("fork").Process(target=score, args=arguments)
         process.start()
