@@ -96,7 +96,7 @@ Task<void> check_reservation(Loop &loop, uint16_t port) {
     CHECK(client.has_idle());
 
     borrower.leave();
-    while (!is_answered) {
+    while (!is_answered) { // NOLINT(bugprone-infinite-loop): the spawned task sets it
         co_await loop.sleep(5);
     }
 }

@@ -1,6 +1,7 @@
 // The line of requests and handshakes on a board without PSRAM.
 #include "../../src/net/work_ticket.hpp"
 
+#include "kube32/async/tasks.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/platform/heap.hpp"
 
