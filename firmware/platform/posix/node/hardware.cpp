@@ -29,7 +29,9 @@ Error SimulatedHardware::insert_card(async::Loop &loop, const std::string &folde
     if (access((folder + "/").c_str(), W_OK) != 0 && errno != ENOENT) {
         return Error(ErrorKind::argument, folder + ": " + std::strerror(errno));
     }
-    card_memory_ = hardware::models::driver_memory(driver_bytes);
+    if (platform::exists(folder)) { // an empty slot has no volume
+        card_memory_ = hardware::models::driver_memory(driver_bytes);
+    }
     options.card = &card_.emplace(loop, folder).card();
     return {};
 }
