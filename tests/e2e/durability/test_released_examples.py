@@ -7,13 +7,13 @@ import pytest
 
 from tests.conftest import BIN
 from tests.e2e.support.devkit import devkit_program
+from tests.e2e.support.newcomer import need
 from tests.patience import PATIENCE_S
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
 # In 0.5.0 too, these need the option, because their pins are reserved on the default board.
 FOR_A_DEVKIT = ("rainbow", "spi-display")
-# The other languages share their pod ABI with C, and need their own toolchains.
 TEMPLATES = [
     *(
         ("--lang", lang, "--template", name)
@@ -55,3 +55,25 @@ def test_the_templates_of_a_release_deploy_and_pass(tmp_path, commit):
     for folder, options in zip(folders, TEMPLATES, strict=True):
         subprocess.run([cli, "new", folder, *options], capture_output=True, check=True)
     assert not failures_of(folders)
+
+
+@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
+@pytest.mark.parametrize("language", ["rust", "zig", "assemblyscript"])
+def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypatch, commit, language):
+    """One is enough for the language's tools, because the templates in C cover the pod ABI."""
+    need(language, monkeypatch)
+    cli, folder = release(commit, with_firmware=False).cli, tmp_path / "sensor"
+    command = [cli, "new", folder, "--lang", language, "--template", "sensor"]
+    subprocess.run(command, capture_output=True, check=True)
+    failures = failures_of([folder])
+    if "npm cannot install" in failures:
+        pytest.skip(failures)
+    assert not failures
+
+
+@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
+def test_the_empty_template_of_a_release_passes(tmp_path, commit):
+    folder = tmp_path / "empty"
+    command = [release(commit, with_firmware=False).cli, "new", folder, "--template", "empty"]
+    subprocess.run(command, capture_output=True, check=True)
+    assert not failures_of([folder])
