@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 from typing import Protocol
 
-from kube32.formats._link_frames import LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
 from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 from kube32_build.link._streams import Streams
@@ -20,11 +20,11 @@ _HELLO = struct.Struct("<BII")
 _WELCOME = struct.Struct("<BI")
 _TIME = struct.Struct("<I")
 _BEACON = NAMES.beacon.encode()
-_BAUD_RATES = (LIMITS.fastest_baud, 460800, 230400, LIMITS.console_baud)
+_BAUD_RATES = (LINK_LIMITS.fastest_baud, 460800, 230400, LINK_LIMITS.console_baud)
 _SHORT_PAYLOAD_BYTES = 96  # for a bridge that drops bytes, which also gets one frame at a time
 _GREET_S = 0.5
 _HUNT_AFTER_S = 2.0
-_HUNT_S = 1.2 * LIMITS.beacon_ms / 1000
+_HUNT_S = 1.2 * LINK_LIMITS.beacon_ms / 1000
 _CLOCK_S = 3600
 _UNCONFIRMED_S = 10
 # The rate is lowered if frames are missing this often among so many.
@@ -61,7 +61,7 @@ class Line:
         self._output, self._record, self._show, self._clock = output, record, show, clock
         self._is_careful = record().port.drops_bytes
         self._rates = list(_BAUD_RATES[self._is_careful :])
-        self._rate: int = LIMITS.console_baud
+        self._rate: int = LINK_LIMITS.console_baud
         self._decoder = Decoder()
         self._number = secrets.randbits(16)
         self._greeted_at = self._began_at = self._heard_at = self._clock_at = -_GREET_S
@@ -85,12 +85,12 @@ class Line:
         silent_s = now - self._heard_at
         if not session.is_confirmed and now - self._began_at > _UNCONFIRMED_S and self._lower_rate():
             return
-        if silent_s * 1000 >= LIMITS.silence_ms:
+        if silent_s * 1000 >= LINK_LIMITS.silence_ms:
             self.end("the board is silent")
             return
         if self.baud and silent_s >= _HUNT_AFTER_S:  # a board that was reset has the console's rate again
             is_low = (silent_s - _HUNT_AFTER_S) // _HUNT_S % 2 == 0
-            self._set_rate(LIMITS.console_baud if is_low else self.baud)
+            self._set_rate(LINK_LIMITS.console_baud if is_low else self.baud)
         if now - self._clock_at >= _CLOCK_S:
             self._push_time(session)
         if session.frames - self._sample[0] >= _SAMPLE_FRAMES:
@@ -110,7 +110,7 @@ class Line:
         self.streams.close()
         self.session = self.streams = None
         self._number = (self._number + 1) % (1 << 16)
-        self._set_rate(LIMITS.console_baud)
+        self._set_rate(LINK_LIMITS.console_baud)
         self._output.write(
             b"\n"
         )  # a board that has left the link holds the last frames as an unfinished line
@@ -154,9 +154,9 @@ class Line:
         self._set_rate(baud or self._rate)
         self._began_at = self._heard_at = self._clock()
         self.session = Session(
-            self._number, self._output.write, 0 if self._is_careful else LIMITS.window_bytes
+            self._number, self._output.write, 0 if self._is_careful else LINK_LIMITS.window_bytes
         )
-        payload_bytes = _SHORT_PAYLOAD_BYTES if self._is_careful else LIMITS.payload_bytes
+        payload_bytes = _SHORT_PAYLOAD_BYTES if self._is_careful else LINK_LIMITS.payload_bytes
         self.streams = Streams(self.session, payload_bytes, self._record, self._wake)
         self._push_time(self.session)
         log.info("the link is up%s", f" at {baud} baud" if baud else "")

@@ -15,7 +15,7 @@ from logging.handlers import RotatingFileHandler
 from pathlib import Path
 from typing import Any
 
-from kube32.formats._link_frames import LIMITS, NAMES
+from kube32.formats._link_frames import LINK_LIMITS, NAMES
 from kube32.formats.disk import write_atomic
 from kube32.system import files, loop
 from kube32_build.device.console import shown
@@ -84,7 +84,7 @@ class _Process:
         line = self._line = Line(wire, self._record, self._show)
         try:
             while not (wire.is_lost or self._borrowers or self._is_stopping):
-                await asyncio.sleep(LIMITS.poll_ms / 1000)
+                await asyncio.sleep(LINK_LIMITS.poll_ms / 1000)
                 line.tick()
         finally:
             self._wire = self._line = None

@@ -7,7 +7,7 @@ and a busy board is never sent more than its receive ring holds.
 from collections import deque
 from collections.abc import Callable
 
-from kube32.formats._link_frames import LIMITS, TYPE, Frame
+from kube32.formats._link_frames import LINK_LIMITS, TYPE, Frame
 
 _NUMBERS = 256  # of sequence numbers and rounds
 
@@ -65,7 +65,7 @@ class Session:
 
     def send_queued(self, now: float) -> None:
         """Transmits queued frames as far as the window allows."""
-        while self._unsent and len(self._in_flight) < LIMITS.window_frames:
+        while self._unsent and len(self._in_flight) < LINK_LIMITS.window_frames:
             encoded = self._encode(*self._unsent[0])
             used = sum(size for _, size in self._in_flight)
             if used and used + len(encoded) > self._window_bytes:
@@ -79,9 +79,9 @@ class Session:
         if self._gap_round is not None:
             self._transmit(self._encode(TYPE.again, self._gap_round), now)
             self._gap_round = None
-        elif self._in_flight and silent_ms >= LIMITS.poll_ms:
+        elif self._in_flight and silent_ms >= LINK_LIMITS.poll_ms:
             self._transmit(self._encode(TYPE.poll), now)
-        elif self._owes_ack or silent_ms >= LIMITS.keepalive_ms:
+        elif self._owes_ack or silent_ms >= LINK_LIMITS.keepalive_ms:
             self._transmit(self._encode(TYPE.ack), now)
 
     def say_bye(self) -> None:

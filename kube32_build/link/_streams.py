@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import partial
 from typing import cast
 
-from kube32.formats._link_frames import LIMITS, NAMES, TYPE, Frame
+from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, Frame
 from kube32.system import sockets
 from kube32_build.link._access import destination
 from kube32_build.link._records import Record
@@ -18,7 +18,7 @@ from kube32_build.link._session import Session
 _PORT = struct.Struct("<H")
 _OPEN = struct.Struct("<HB")
 _BUFFER_BYTES = 8192  # small, so that a sender notices the link's speed
-_CREDIT_STEP = LIMITS.computer_credit_bytes // 4
+_CREDIT_STEP = LINK_LIMITS.computer_credit_bytes // 4
 _CONNECT_S = 10
 _RELISTEN_S = 2
 _STREAM_NUMBERS = 1 << 16
@@ -70,7 +70,7 @@ class _Stream(asyncio.Protocol):
     def deliver(self, data: bytes) -> None:
         """Passes on the board's data. A board that exceeds its credit loses the stream."""
         self._delivered += len(data)
-        if self._delivered > LIMITS.computer_credit_bytes:
+        if self._delivered > LINK_LIMITS.computer_credit_bytes:
             self.reset()
         elif not self.transport.is_closing():
             self.transport.write(data)
@@ -142,7 +142,7 @@ class Streams:
         elif frame.type == TYPE.data:
             stream.deliver(frame.payload)
         elif frame.type == TYPE.accept:
-            stream.is_open, stream.credit = True, LIMITS.board_credit_bytes
+            stream.is_open, stream.credit = True, LINK_LIMITS.board_credit_bytes
         elif frame.type == TYPE.credit:
             stream.credit += int.from_bytes(frame.payload, "little")
         elif frame.type == TYPE.end:
@@ -180,8 +180,8 @@ class Streams:
         port, purpose = _OPEN.unpack_from(request.payload)
         host = request.payload[_OPEN.size :].decode("ascii", "replace")
         try:
-            if len(self) > LIMITS.streams:
-                raise OSError(f"the link already has {LIMITS.streams} streams")
+            if len(self) > LINK_LIMITS.streams:
+                raise OSError(f"the link already has {LINK_LIMITS.streams} streams")
             target = await destination(self._record(), host, port, purpose)
             if target is None:
                 raise OSError("it is not allowed; see --allow of kube32-build link start")
@@ -201,14 +201,14 @@ class Streams:
         if self._is_closed or self._connecting.pop(number, None) is None:
             stream.reset()
             return
-        stream.number, stream.is_open, stream.credit = number, True, LIMITS.board_credit_bytes
+        stream.number, stream.is_open, stream.credit = number, True, LINK_LIMITS.board_credit_bytes
         self._streams[number] = stream
         self._session.push(TYPE.accept, number)
         self.wake()
 
     def _call(self, port: int, stream: _Stream) -> None:
         """A client on this computer has connected."""
-        if self._is_closed or len(self) >= LIMITS.streams:
+        if self._is_closed or len(self) >= LINK_LIMITS.streams:
             stream.reset()
             return
         while not stream.number or stream.number in self._streams:

@@ -9,14 +9,14 @@ from dataclasses import replace
 
 from kube32.conformance.errors import Unmet
 from kube32.conformance.session import Session
-from kube32.formats._link_frames import LIMITS, TYPE, VERSION, Decoder, Frame
+from kube32.formats._link_frames import LINK_LIMITS, TYPE, VERSION, Decoder, Frame
 
 _NUMBERS = 256  # of sequence numbers
 
 
 def hello() -> bytes:
     """The payload of a greeting."""
-    return struct.pack("<BII", VERSION, LIMITS.fastest_baud, int(time.time()))
+    return struct.pack("<BII", VERSION, LINK_LIMITS.fastest_baud, int(time.time()))
 
 
 def u16(number: int) -> bytes:

@@ -13,7 +13,7 @@ _CONTRACT = load("link.yaml")
 VERSION: int = _CONTRACT["version"]
 TYPE = SimpleNamespace(**_CONTRACT["types"])
 PURPOSE = SimpleNamespace(**_CONTRACT["purposes"])
-LIMITS = SimpleNamespace(**_CONTRACT["limits"])
+LINK_LIMITS = SimpleNamespace(**_CONTRACT["limits"])
 NAMES = SimpleNamespace(**_CONTRACT["names"])
 DEFAULT_PORTS: dict[str, int] = _CONTRACT["default_ports"]
 
@@ -24,7 +24,7 @@ _CRC = struct.Struct("<I")
 _TO_ESCAPE = re.compile(b"[" + re.escape(bytes(_CONTRACT["escaped"])) + b"]")
 _ESCAPED = re.compile(_ESCAPE + b"(.)", re.DOTALL)
 _SEPARATOR = re.compile(b"([" + _START + _END + b"\r\n])")
-_LARGEST_BODY = _HEADER.size + LIMITS.payload_bytes + _CRC.size
+_LARGEST_BODY = _HEADER.size + LINK_LIMITS.payload_bytes + _CRC.size
 _LONGEST_LINE = 4096
 
 

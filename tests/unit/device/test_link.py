@@ -16,7 +16,7 @@ from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 
 from kube32.formats import _local_kubelets
-from kube32.formats._link_frames import LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
+from kube32.formats._link_frames import LINK_LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
 
 VECTORS = Path(__file__).parents[2] / "contract" / "link_frames.txt"
 BEACON = f"{NAMES.beacon}\r\n".encode()
@@ -53,14 +53,14 @@ def test_no_damaged_frame_is_accepted_and_the_next_one_is():
 
 def test_frames_arrive_once_and_in_order_although_a_third_is_lost():
     noise, wires, got = random.Random(1), ([], []), []
-    ends = [Session(1, wire.append, LIMITS.window_bytes) for wire in wires]
-    sent = [noise.randbytes(noise.randrange(LIMITS.payload_bytes)) for _ in range(600)]
+    ends = [Session(1, wire.append, LINK_LIMITS.window_bytes) for wire in wires]
+    sent = [noise.randbytes(noise.randrange(LINK_LIMITS.payload_bytes)) for _ in range(600)]
     for payload in sent:
         ends[0].push(TYPE.data, 1, payload)
     for step in range(3000):
         for end, wire, other in zip(ends, wires, reversed(ends), strict=True):
             end.send_queued(step)
-            assert sum(map(len, wire)) <= LIMITS.window_bytes
+            assert sum(map(len, wire)) <= LINK_LIMITS.window_bytes
             end.send_signals(step)
             for frame in Decoder().feed(b"".join(one for one in wire if noise.random() > 1 / 3)):
                 got += [frame.payload] * other.receive(frame)
@@ -72,7 +72,7 @@ class Bench:
     """A line with a fake clock, whose board is played by the test."""
 
     def __init__(self, port):
-        self.now, self.rate, self.frames, self.lines = 100.0, LIMITS.console_baud, [], []
+        self.now, self.rate, self.frames, self.lines = 100.0, LINK_LIMITS.console_baud, [], []
         self.line = Line(self, lambda: Record(port, NUMBERS), self.lines.append, lambda: self.now)
 
     def write(self, data):
@@ -85,7 +85,7 @@ class Bench:
         """Returns the rate that the computer asked for."""
         self.line.receive(BEACON)
         rate, hello = self.frames[-1]
-        assert (rate, hello.type) == (LIMITS.console_baud, TYPE.hello)
+        assert (rate, hello.type) == (LINK_LIMITS.console_baud, TYPE.hello)
         self.line.receive(Frame(TYPE.welcome, hello.session, payload=hello.payload[:5]).encode())
         return struct.unpack_from("<I", hello.payload, 1)[0]
 
@@ -107,18 +107,18 @@ def test_a_board_that_is_not_on_the_link_gets_no_frame():
 
 def test_a_reset_board_is_found_at_the_console_rate():
     bench = Bench(Port("uart"))
-    assert bench.greet() == bench.rate == LIMITS.fastest_baud
-    assert bench.wait(1.8) == {LIMITS.fastest_baud}
-    assert bench.wait(3) == {LIMITS.fastest_baud, LIMITS.console_baud}
-    assert {rate for rate, frame in bench.frames[1:]} == {LIMITS.fastest_baud}
-    assert bench.rate == LIMITS.console_baud and bench.greet() == LIMITS.fastest_baud
+    assert bench.greet() == bench.rate == LINK_LIMITS.fastest_baud
+    assert bench.wait(1.8) == {LINK_LIMITS.fastest_baud}
+    assert bench.wait(3) == {LINK_LIMITS.fastest_baud, LINK_LIMITS.console_baud}
+    assert {rate for rate, frame in bench.frames[1:]} == {LINK_LIMITS.fastest_baud}
+    assert bench.rate == LINK_LIMITS.console_baud and bench.greet() == LINK_LIMITS.fastest_baud
 
 
 def test_a_rate_that_does_not_work_is_lowered():
     bench = Bench(Port("uart"))
     for rate in (921600, 460800, 230400, 115200, 115200):
         assert bench.greet() == rate
-        bench.wait(LIMITS.silence_ms / 1000 + 1)
+        bench.wait(LINK_LIMITS.silence_ms / 1000 + 1)
         assert bench.line.session is None
 
 

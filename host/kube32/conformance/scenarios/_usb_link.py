@@ -16,7 +16,7 @@ from kube32.conformance.scenarios.firmware import _tested_only
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import NodeProcess
 from kube32.formats import _local_kubelets
-from kube32.formats._link_frames import DEFAULT_PORTS, LIMITS, NAMES, TYPE, VERSION, Frame
+from kube32.formats._link_frames import DEFAULT_PORTS, LINK_LIMITS, NAMES, TYPE, VERSION, Frame
 from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import annotation, is_true
 
@@ -85,7 +85,7 @@ async def lost_frames(s: Session) -> None:
     _, peer = await _control_plane(s)
     await peer.greet()
     await peer.ports_with(_INGRESS)
-    too_long = b"x" * (LIMITS.payload_bytes + 1)
+    too_long = b"x" * (LINK_LIMITS.payload_bytes + 1)
     for stream, name in (
         (1, "a changed byte"),
         (3, "a lost start"),
@@ -140,21 +140,23 @@ async def streams(s: Session) -> None:
     # The responses to these requests need more credit than a stream has.
     await peer.connect(7, _INGRESS)
     sent_bytes = 0
-    while len(peer.received(7)) < LIMITS.computer_credit_bytes:
+    while len(peer.received(7)) < LINK_LIMITS.computer_credit_bytes:
         peer.send(TYPE.data, 7, _REQUEST)
         sent_bytes += len(_REQUEST)
         await peer.frame("a response", lambda one: (one.stream, one.type) == (7, TYPE.data))
     await peer.connect(9, _INGRESS)
     peer.send(TYPE.data, 9, _LAST_REQUEST)
     s.expect("a response beside a stalled stream", await _status_line(peer, 9), _NOT_FOUND)
-    s.expect("bytes of the stalled stream", len(peer.received(7)), LIMITS.computer_credit_bytes)
+    s.expect("bytes of the stalled stream", len(peer.received(7)), LINK_LIMITS.computer_credit_bytes)
     credit = sum(count for (count,) in struct.iter_unpack("<H", peer.received(7, TYPE.credit)))
-    s.expect(f"a credit of {credit} for {sent_bytes} bytes", LIMITS.payload_bytes <= credit <= sent_bytes)
+    s.expect(
+        f"a credit of {credit} for {sent_bytes} bytes", LINK_LIMITS.payload_bytes <= credit <= sent_bytes
+    )
     peer.send(TYPE.credit, 7, u16(1))
     more = await peer.frame("a byte for its credit", lambda one: (one.stream, one.type) == (7, TYPE.data))
     s.expect("bytes after a credit of one", len(more.payload), 1)
-    for _ in range(LIMITS.board_credit_bytes // LIMITS.payload_bytes + 1):
-        peer.send(TYPE.data, 7, bytes(LIMITS.payload_bytes))
+    for _ in range(LINK_LIMITS.board_credit_bytes // LINK_LIMITS.payload_bytes + 1):
+        peer.send(TYPE.data, 7, bytes(LINK_LIMITS.payload_bytes))
     await peer.first(7, TYPE.reset)
 
     def types_of(stream: int) -> list[int]:
