@@ -237,6 +237,7 @@ if(TARGET kube32_node AND NOT KUBE32_CAPPED)
   target_link_libraries(k32api PRIVATE kube32_node)
   target_compile_options(k32api PRIVATE -O0)
   include(tests/card/target.cmake)
+  include(tests/native_cache/target.cmake)
 
   # The control plane with a fake clock and scripted kubelets, for tests/contract/controllers.
   set(CLOCK _ZN6kube328platform12monotonic_nsEv)
