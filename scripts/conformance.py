@@ -1,7 +1,8 @@
 """make conformance: runs `kube32-cli conformance` against temporary clusters with the firmware as control plane.
 
---jobs N sets the number of clusters. Other arguments are passed to the command. A run of all scenarios with --junit
-also fails if none of them has reached one of the contract's routes.
+--jobs N sets the number of clusters, and --devkit-heap gives their control planes the heap of a devkit. Other arguments
+are passed to the command. A run of all scenarios with --junit also fails if none of them has reached one of the
+contract's routes.
 """
 
 import argparse
@@ -39,9 +40,11 @@ def check_routes(arguments: list[str]) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     parser.add_argument("--jobs", type=int, default=JOBS)
+    parser.add_argument("--devkit-heap", action="store_true")
     options, arguments = parser.parse_known_args()
     program = os.environ.get("KUBE32_NODE_PROGRAM") or str(build("native", target="k32node") / "k32node")
-    clusters = [FirmwareCluster([program]) for _ in range(max(1, options.jobs))]
+    devkit = str(build("devkit", target="k32node") / "k32node") if options.devkit_heap else program
+    clusters = [FirmwareCluster([program], control_plane=[devkit]) for _ in range(max(1, options.jobs))]
     return compare(clusters, arguments) or check_routes(arguments)
 
 

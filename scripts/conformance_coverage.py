@@ -28,7 +28,7 @@ FLOORS = {
     "files": 93,
     "devices": 95,
     "usb-link": 91,
-    "shrinking-pool": 50,  # the measured build's heap has no limit, so its pool never shrinks
+    "shrinking-pool": 90,
 }
 
 
@@ -63,11 +63,17 @@ def main() -> int:
     if not options.no_build and options.show is None:
         build.refresh()
     stored, code = options.results / "lines.json", 0
+    is_partial = any(word.startswith(("--only", "--node")) for word in arguments)
+    is_listing = bool({"--list", "--help"} & {*arguments})
     with tempfile.TemporaryDirectory(prefix="kube32-measured-") as folder:
         latest = build.latest(Path(folder))
         if options.show is None:
             code = record.record(latest, max(1, options.jobs), arguments, options.results, add=options.add)
-    if code > 1 or {"--list", "--help"} & {*arguments}:
+            has_run = code <= 1 and not is_listing
+            if has_run and (not is_partial or record.DEVKIT_AREA in arguments):
+                devkit = build.with_devkit_heap(Path(folder))
+                code = max(code, record.add_devkit_area(latest, devkit, options.results))
+    if code > 1 or is_listing:
         return code
     if not stored.exists():
         raise BuildError(f"{options.results} has no results yet: omit --show")
@@ -80,8 +86,7 @@ def main() -> int:
         missed = options.results / "missed.txt"
         missed.write_text("".join(f"{row}\n" for row in lines.summary(files)), encoding="utf-8")
         print(f"The lines that were not executed are listed in {missed}")
-    is_partial = options.show is not None or any(word.startswith(("--only", "--node")) for word in arguments)
-    return report(files, is_complete=not is_partial) or code
+    return report(files, is_complete=options.show is None and not is_partial) or code
 
 
 if __name__ == "__main__":

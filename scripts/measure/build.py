@@ -17,6 +17,7 @@ from measure.sites import LIMIT, Site, instrument
 FOLDER = build.folder("native", "measured")
 SOURCES = FOLDER / "firmware" / "src"
 _LATEST = FOLDER / "latest"
+_ADDED_SOURCES = (Path("src/base/sites.cpp"), Path("platform/posix/node/instantiations.cpp"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,24 +34,39 @@ def refresh() -> None:
     build.need_native("sanitize")
     with alone(FOLDER):
         sites, texts = _copy_source()
-        listed = FOLDER / "counted.txt"
-        _update(listed, "".join(f"src:*/src/{prefix}*\n" for prefix in PREFIXES).encode())
-        # With relocated counters the profile is a mapped file, so a node that is killed keeps its counts.
-        counters = f"-fprofile-instr-generate -fprofile-list={listed} -mllvm -runtime-counter-relocation"
-        firmware.write(boards.board("native"), FOLDER / "generated")
-        run(
-            [
-                *(pypi_tools.cmake() or "cmake", "-S", str(SOURCES.parent), "-B", str(FOLDER / "objects")),
-                *("-DCMAKE_C_COMPILER=clang", "-DCMAKE_CXX_COMPILER=clang++", "-DCMAKE_BUILD_TYPE=None"),
-                f"-DKUBE32_GENERATED={FOLDER / 'generated'}",
-                f"-DCMAKE_CXX_FLAGS=-O1 -w -fcoverage-mapping {counters}",
-                "-DKUBE32_OPTIMIZE_NODE=-O0",
-            ]
-        )
-        build.compile_all(FOLDER / "objects", "k32node")
+        program = _compile("native", FOLDER)
         with alone(_LATEST):
-            shutil.copy(FOLDER / "objects" / "k32node", _LATEST)
+            shutil.copy(program, _LATEST)
             _update(_LATEST / "source.json", json.dumps([list(map(astuple, sites)), texts]).encode())
+
+
+def with_devkit_heap(folder: Path) -> Path:
+    """Compiles the source of the last refresh with a devkit's heap, and copies the program to `folder`."""
+    build.need_32_bits("devkit")
+    mbedtls = build.mbedtls_of_32_bits(required=True)
+    with alone(FOLDER):
+        program = _compile("devkit", FOLDER / "devkit", "-DKUBE32_CAPPED=ON", f"-DKUBE32_MBEDTLS={mbedtls}")
+        return Path(shutil.copy(program, folder / "k32node-devkit"))
+
+
+def _compile(board: str, place: Path, *definitions: str) -> Path:
+    listed = FOLDER / "counted.txt"
+    _update(listed, "".join(f"src:*/src/{prefix}*\n" for prefix in PREFIXES).encode())
+    # With relocated counters the profile is a mapped file, so a node that is killed keeps its counts.
+    counters = f"-fprofile-instr-generate -fprofile-list={listed} -mllvm -runtime-counter-relocation"
+    firmware.write(boards.board(board), place / "generated")
+    run(
+        [
+            *(pypi_tools.cmake() or "cmake", "-S", str(SOURCES.parent), "-B", str(place / "objects")),
+            *("-DCMAKE_C_COMPILER=clang", "-DCMAKE_CXX_COMPILER=clang++", "-DCMAKE_BUILD_TYPE=None"),
+            f"-DKUBE32_GENERATED={place / 'generated'}",
+            f"-DCMAKE_CXX_FLAGS=-O1 -w -fcoverage-mapping {counters}",
+            "-DKUBE32_OPTIMIZE_NODE=-O0",
+            *definitions,
+        ]
+    )
+    build.compile_all(place / "objects", "k32node")
+    return place / "objects" / "k32node"
 
 
 def latest(folder: Path) -> Build:
@@ -66,7 +82,7 @@ def _copy_source() -> tuple[list[Site], dict[str, str]]:
     """A site keeps its number between builds, so that unchanged files are not compiled again."""
     registry = FOLDER / "numbers.json"
     numbers: dict[str, int] = json.loads(registry.read_bytes()) if registry.exists() else {}
-    files = {Path("src/base/sites.cpp"): Path(__file__).with_name("sites.cpp").read_bytes()}
+    files = {path: Path(__file__).with_name(path.name).read_bytes() for path in _ADDED_SOURCES}
     sites: list[Site] = []
     texts = {}
     for source in sorted(path for path in paths.FIRMWARE.rglob("*") if path.is_file()):

@@ -25,10 +25,19 @@ NODES = ("devkit", "cardputer", "laptop")
 
 
 class FirmwareCluster:
-    """The firmware as a devkit control plane and as a Cardputer, and a simulated worker."""
+    """The firmware as a devkit control plane and as a Cardputer, and a simulated worker.
 
-    def __init__(self, firmware: Sequence[str], finished: Callable[[Result], None] | None = None) -> None:
+    `control_plane` is the devkit's command, if that differs from `firmware`.
+    """
+
+    def __init__(
+        self,
+        firmware: Sequence[str],
+        finished: Callable[[Result], None] | None = None,
+        control_plane: Sequence[str] = (),
+    ) -> None:
         self._firmware = firmware
+        self._control_plane = control_plane or firmware
         self._finished = finished
         self._nodes: list[NodeProcess] = []
         self.failure_log = ""
@@ -38,7 +47,8 @@ class FirmwareCluster:
         """Raises CannotRun."""
         async with AsyncExitStack() as stack:
             folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-firmware-")))
-            devkit, cardputer = (NodeProcess(name, folder, self._firmware) for name in NODES[:2])
+            devkit = NodeProcess(NODES[0], folder, self._control_plane)
+            cardputer = NodeProcess(NODES[1], folder, self._firmware)
             laptop = NodeProcess(NODES[2], folder)
             self._nodes = [devkit, cardputer, laptop]
             stack.push_async_callback(self.stop)

@@ -3,7 +3,7 @@
 import pickle
 import tempfile
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32_build.steps import alone
@@ -16,6 +16,8 @@ from measure.cluster import FirmwareCluster, compare
 from measure.sites import Counts
 
 RESULTS = FOLDER / "results"
+DEVKIT_AREA = "pod-budget"
+"""Its scenarios need a control plane with a devkit's heap."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +53,7 @@ def record(build: Build, jobs: int, arguments: Sequence[str], results: Path, *, 
 
             def finished(result: Result) -> None:
                 sites = counts.take()
-                outcomes.update(2 * site + value for site in sites for value in (0, 1) if sites[site][value])
+                outcomes.update(_outcomes_of(sites))
                 if result.reference and not result.problems:
                     traces[result.name] = Trace(result.seconds, sites, result.reference)
 
@@ -70,3 +72,30 @@ def record(build: Build, jobs: int, arguments: Sequence[str], results: Path, *, 
         lines.save(results / "lines.json", files)
         write_atomic(results / "traces.pickle", pickle.dumps(traces), mode=0o644, durable=False)
     return code
+
+
+def add_devkit_area(build: Build, devkit_program: Path, results: Path) -> int:
+    """Adds the lines that the control plane executes for DEVKIT_AREA. Returns the exit code of the comparison.
+
+    It records no traces, so no mutant is tried in these scenarios.
+    """
+    devkit = replace(build, program=devkit_program)
+    with tempfile.TemporaryDirectory(prefix="kube32-profiles-") as name:
+        folder = Path(name)
+        counts = Counts(folder / "counts")
+        worker = command(build, counts, f"{folder}/ignored/%c%p-%m.profraw")
+        control_plane = command(devkit, counts, f"{folder}/%c%p-%m.profraw")
+        code = compare([FirmwareCluster(worker, control_plane=control_plane)], ["--only", DEVKIT_AREA])
+        if code > 1:
+            return code
+        added = lines.from_profiles(devkit, folder, _outcomes_of(counts.take()))
+    with alone(results):
+        files = lines.load(results / "lines.json")
+        for path in files.keys() & added.keys():
+            files[path].add(added[path])
+        lines.save(results / "lines.json", files)
+    return code
+
+
+def _outcomes_of(sites: dict[int, tuple[int, int]]) -> set[int]:
+    return {2 * site + value for site in sites for value in (0, 1) if sites[site][value]}
