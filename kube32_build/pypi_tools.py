@@ -13,7 +13,16 @@ from kube32_build.steps import BuildError
 # CMake variable -> Zig subcommand.
 _TOOLS = {"CMAKE_C_COMPILER": "cc", "CMAKE_CXX_COMPILER": "c++", "CMAKE_AR": "ar", "CMAKE_RANLIB": "ranlib"}
 # The parts of Zig's C++ library that the core needs.
-_LIBRARY_SOURCES = ("hash", "memory", "new", "new_handler", "new_helpers", "string", "verbose_abort")
+_LIBRARY_SOURCES = (
+    "algorithm",
+    "hash",
+    "memory",
+    "new",
+    "new_handler",
+    "new_helpers",
+    "string",
+    "verbose_abort",
+)
 _LIBRARY_FLAGS = (
     "-std=c++23 -O0 -g0 -w -fno-exceptions -fno-rtti -fno-sanitize=undefined -ffunction-sections -fdata-sections "
     "-fvisibility=hidden -D_LIBCPP_BUILDING_LIBRARY"
