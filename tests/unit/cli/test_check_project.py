@@ -204,3 +204,11 @@ def test_a_missing_time_zone_does_not_hide_the_missing_location(tmp_path):
     write(tmp_path, {"devices.yaml": HEATER, "rules.yaml": "rules: [{when: at sunset, then: heater off}]"})
     location, zone = (each["message"] for each in findings(tmp_path))
     assert "location" in location and "need a time zone" in zone
+
+
+def test_only_the_first_unknown_layout_keys_get_a_suggestion(tmp_path):
+    keys = "".join(f"  lamp{number}: {{label: x}}\n" for number in range(50))
+    files = {"devices.yaml": f"devices:\n  lamp: {{driver: switch, pins: {{pin: 4}}}}\nlayout:\n{keys}"}
+    messages = [each["message"] for each in findings(write(tmp_path, files))]
+    assert sum("has no Device 'lamp" in each for each in messages) == 50
+    assert sum("did you mean 'lamp'?" in each for each in messages) == 20

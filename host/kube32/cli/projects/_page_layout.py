@@ -16,21 +16,26 @@ from kube32.contract.data import load
 from kube32.formats import _findings
 from kube32.formats.objects import Obj
 from kube32.formats.yaml_io.nodes import error_at
-from kube32.rules.model import unknown
+from kube32.rules.model import quoted, unknown
 from kube32.sdk._project_files import DEVICES, ProjectFiles
 
 _FIELD = "layout"
 _KEY = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
 _BRIGHTNESS = re.compile(r"(^|_)brightness_pct$")
 _CONTROL_OR_SURROGATE = ("Cc", "Cs")
+_MOST_SUGGESTIONS = 20  # each compares a key with every Device
 
 
 @dataclass(slots=True)
 class Layout:
-    """`settings` and `places` have the fields and the file and line of each NAME or NAME.READING."""
+    """`settings` and `places` have the fields and the file and line of each NAME or NAME.READING.
+
+    `keys_of` has those keys by their NAME.
+    """
 
     settings: dict[str, Obj] = field(default_factory=dict)
     places: dict[str, str] = field(default_factory=dict)
+    keys_of: dict[str, list[str]] = field(default_factory=dict)
 
     def hides(self, device: str, reading: str) -> bool:
         """A reading's own setting counts first, then that of its output, and then that of its Device."""
@@ -44,23 +49,26 @@ class Layout:
         return self.settings.get(f"{device}.{reading}", {}).get("hidden") is False
 
     def unknown_devices(self, names: Collection[str]) -> Iterator[str]:
-        """A message for each entry that is about none of these."""
-        for key, place in self.places.items():
-            if (name := key.partition(".")[0]) not in names:
-                yield f"{place}: {_FIELD}: {unknown('Device', name, names, 'the project')}"
+        """A message for each entry that is about none of these. Only the first ones suggest a name."""
+        known = set(names)
+        strays = [(name, key) for name, keys in self.keys_of.items() if name not in known for key in keys]
+        for number, (name, key) in enumerate(strays):
+            if number < _MOST_SUGGESTIONS:
+                problem = str(unknown("Device", name, names, "the project"))
+            else:
+                problem = f"the project has no Device {quoted(name)}"
+            yield f"{self.places[key]}: {_FIELD}: {problem}"
 
     def problems(self, device: str, description: Obj) -> Iterator[str]:
         """A message for each entry of this Device that can have no effect."""
         readings, actions = description["readings"], description["actions"]
         buttons = [action for action, members in actions.items() if not members]
         controls = [*buttons, *actions.get("set", ())]
-        for key, place in self.places.items():
-            name, _, row = key.partition(".")
-            if name != device:
-                continue
+        for key in self.keys_of.get(device, ()):
+            place, row = self.places[key], key.partition(".")[2]
             has_control = row in controls if row else bool(controls)
             if row and row not in (*readings, *buttons):
-                yield f"{place}: {_FIELD}: {unknown('reading or button', row, [*readings, *buttons], name)}"
+                yield f"{place}: {_FIELD}: {unknown('reading or button', row, [*readings, *buttons], device)}"
             elif self.settings[key].get("confirm") and not has_control:
                 yield f"{place}: {_FIELD}: {key} has no control that could ask first; remove confirm"
 
@@ -76,6 +84,7 @@ def _layout(file: Path, entries: yaml.Node) -> Layout:
         with _findings.tolerated():
             layout.settings[key] = _settings(key, node)
             layout.places[key] = f"{file}:{node.start_mark.line + 1}"
+            layout.keys_of.setdefault(key.partition(".")[0], []).append(key)
     return layout
 
 
