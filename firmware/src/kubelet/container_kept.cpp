@@ -55,18 +55,16 @@ async::Task<std::string> Container::save() {
     if (is_listed(pod_, node_.restarted_pods)) {
         co_return words(text::fit::restarted);
     }
-    const std::string called(run_->running_call());
-    const bool is_frozen = co_await run_->freeze(Run::move, limits::pod_freeze_timeout_ms);
+    const std::shared_ptr<Run> run = run_;
+    const bool is_frozen = co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms);
     if (!is_frozen) {
-        co_return words(text::blockers::call_running, called,
-                        static_cast<unsigned long long>(limits::pod_freeze_timeout_ms));
+        co_return run->why_not_frozen(limits::pod_freeze_timeout_ms);
     }
     bool is_only_too_large = false;
     const std::vector<std::string> blockers = pack(is_only_too_large);
     if (!blockers.empty()) {
         co_return blockers.front();
     }
-    const std::shared_ptr<Run> run = run_;
     const memory::Pin pin(run->instance().linear_memory());
     const wasm::StateSource source = run_->capture();
     const SnapshotWriter writer(source);

@@ -193,11 +193,9 @@ async::Task<void> Endpoints::checkpoint(Request request) {
     const Run::Holder holder = stays ? Run::move : Run::save;
     const bool held_before = run != nullptr && run->holds(holder);
     if (blockers.empty()) {
-        const std::string called(run->running_call());
         const bool is_frozen = co_await run->freeze(holder, *timeout_ms);
         if (!is_frozen) {
-            const std::string why =
-                words(text::blockers::call_running, called, static_cast<unsigned long long>(*timeout_ms));
+            const std::string why = run->why_not_frozen(*timeout_ms);
             blockers.push_back(why);
             co_await refuse(request.exchange, "Timeout", why, blockers);
             co_return;

@@ -82,7 +82,7 @@ RequestPort *Run::request_port() const {
 
 bool Run::owes_response() const {
     const bool may_continue = !is_frozen() && !holds(fence) && !interrupted_;
-    return may_continue && request_port() != nullptr && request_port()->is_serving();
+    return may_continue && request_port() != nullptr && request_port()->has_open_request(awaited_since_ms_);
 }
 
 // --- clocks
@@ -162,7 +162,7 @@ void Run::hold(Holder holder) {
     if (RequestPort *port = request_port()) {
         port->refuse_waiting(Refused::frozen);
     }
-    if (running_call().empty() && has_begun() && !ended_ && !has_lost_memory_) {
+    if (running_.empty() && !owes_response() && has_begun() && !ended_ && !has_lost_memory_) {
         enter_freeze();
     }
 }
@@ -199,6 +199,7 @@ bool Run::thaw(Holder holder) {
     }
     holders_ = uint8_t(holders_ & ~holder);
     if (holders_ == 0) {
+        awaited_since_ms_ = 0;
         leave_freeze();
         if (holder == start) {
             next_tick_ms_ = loop_.now_ms();
@@ -213,16 +214,34 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
         native_code::pause();
     }
     const bool held_before = holds(holder);
+    // A save does not hold other clients for a stream: it waits only for recent requests.
+    const uint64_t now = loop_.now_ms();
+    const uint64_t recent_ms = limits::pod_save_request_ms;
+    awaited_since_ms_ = holder == save ? now - std::min(now, recent_ms) : 0;
     hold(holder);
+    if (owes_response()) {
+        co_await async::wait_for(loop_, rest_, holder == save ? std::min(timeout_ms, recent_ms) : timeout_ms);
+        awaited_since_ms_ = UINT64_MAX;
+        hold(holder);
+    }
     if (!is_frozen()) {
-        const auto wait = [](async::Signal &rest) -> async::Task<void> { co_await rest.wait(); };
-        co_await async::within(loop_, timeout_ms, wait(rest_));
+        co_await async::wait_for(loop_, rest_, timeout_ms);
     }
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;
     if (!holds_now && !held_before) {
         thaw(holder);
     }
+    if (holds_now && holder == move && request_port() != nullptr) {
+        request_port()->end_accepted();
+    }
     co_return holds_now;
+}
+
+std::string Run::why_not_frozen(uint64_t timeout_ms) const {
+    if (running_.empty()) {
+        return words(text::blockers::restarted);
+    }
+    return words(text::blockers::call_running, running_, static_cast<unsigned long long>(timeout_ms));
 }
 
 std::vector<std::string> Run::blockers() const {

@@ -5,7 +5,8 @@
 // From then on the pod's clock stands still, events are held, and requests are refused as not delivered.
 //
 // A pod that accepts its requests at a socket responds over several calls. Those continue despite a freeze or
-// a stop, until the accepted requests have their responses. The fence does not wait for that.
+// a stop, until the accepted requests have their responses or the freeze's wait is over. The fence does not
+// wait.
 #pragma once
 
 #include "call.hpp"
@@ -140,8 +141,11 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     // --- freezing ---
     bool is_frozen() const { return frozen_at_.has_value(); }
     bool holds(Holder holder) const { return holders_ & holder; }
-    // Asks for a freeze; whether it holds within the time. The pod goes on as before if not.
+    // Asks for a freeze; whether it holds within the time. The pod goes on as before if not. A socket's
+    // accepted requests get that time first. A move then ends them, and a save leaves them open.
     async::Task<bool> freeze(Holder holder, uint64_t timeout_ms);
+    // The blocker, after `freeze` has failed.
+    std::string why_not_frozen(uint64_t timeout_ms) const;
     void hold_back() { hold(fence); }
     bool thaw(Holder holder);
     // The wall clock when a restored pod's state was taken; 0 if that was not set.
@@ -170,8 +174,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     void stop();
     // Ends the call that runs.
     void interrupt();
-    // The call that runs, or the one that took a request which has no response yet.
-    std::string_view running_call() const { return owes_response() ? "k32_net_accept" : running_; }
+    // Empty between two calls.
+    std::string_view running_call() const { return running_; }
     // How often it gave way to others in the middle of a call.
     uint64_t turns() const { return turns_; }
 
@@ -288,6 +292,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool events_turn_ = false;
     bool has_just_ticked_ = false; // no other call has followed the last tick
     uint64_t next_tick_ms_ = 0;
+    uint64_t awaited_since_ms_ = 0; // a freeze or a stop waits for the socket's requests accepted since then
     uint8_t holders_ = 0;
     std::optional<uint64_t> frozen_at_; // the wall clock in ms
     std::optional<size_t> sealed_;      // events that the snapshots of this freeze carry

@@ -5,9 +5,6 @@ from typing import TYPE_CHECKING, Protocol
 if TYPE_CHECKING:
     import asyncio
 
-ACCEPT = "k32_net_accept"
-"""Messages name it as the call that runs while an accepted request has no response."""
-
 
 class Sockets(Protocol):
     """The sockets of one container. The methods run on `loop`, get checked arguments, and return ABI results."""

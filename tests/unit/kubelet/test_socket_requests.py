@@ -50,7 +50,7 @@ async def test_a_silent_pod_fails_the_request(monkeypatch, accepts, status):
         port.accept()
     with pytest.raises(NotDelivered) as refused:
         await waiting.done
-    assert (refused.value.status, port.has_peer(), port.is_serving) == (status, False, False)
+    assert (refused.value.status, port.has_peer(), port.has_open_request(0)) == (status, False, False)
 
 
 async def test_a_client_that_does_not_read_stops_the_pod_and_resets_it_by_leaving():
@@ -60,7 +60,7 @@ async def test_a_client_that_does_not_read_stops_the_pod_and_resets_it_by_leavin
     assert results == [1024] * 8 + [AGAIN] * 12
     waiting.call.sink.abandon()
     await asyncio.sleep(0)
-    assert (connection.status(), port.is_serving) == (RESET, False)
+    assert (connection.status(), port.has_open_request(0)) == (RESET, False)
 
 
 async def test_a_request_whose_client_left_is_not_accepted():

@@ -67,10 +67,12 @@ class RequestConnection final : public Connection {
     ~RequestConnection() override { give_up(502, text::sockets::bad_response.text); }
 
     bool is_over() const { return is_over_; }
+    uint64_t accepted_ms() const { return accepted_ms_; }
 
     void begin() {
         port_.waiting_count_--;
-        port_.serving_count_++;
+        port_.serving_.push_back(this);
+        accepted_ms_ = loop_.now_ms();
         is_accepted_ = true;
         head_ = head_of(*call_);
         restart_deadline();
@@ -84,13 +86,23 @@ class RequestConnection final : public Connection {
         leave();
         call_->finish(why);
         if (is_accepted_) {
-            port_.serving_count_--;
+            std::erase(port_.serving_, this);
         } else {
             port_.waiting_count_--;
             call_.reset();
         }
         context_->wake(); // a freeze or a stop may have waited for it
         fail(error);
+    }
+
+    // The client gets this failure, or the end of a response that has begun.
+    void give_up(uint32_t status, std::string_view cause) {
+        if (!is_over_) {
+            call_->failed_status = status;
+            call_->cause = cause;
+            call_->cut_off();
+            end(Refused::call_failed, abi::K32_ERR_CONNRESET);
+        }
     }
 
     int32_t send(Bytes data) override {
@@ -171,21 +183,13 @@ class RequestConnection final : public Connection {
         }
     }
 
-    void give_up(uint32_t status, std::string_view cause) {
-        if (!is_over_) {
-            call_->failed_status = status;
-            call_->cause = cause;
-            call_->cut_off();
-            end(Refused::call_failed, abi::K32_ERR_CONNRESET);
-        }
-    }
-
     RequestPort &port_;
     CallPtr call_; // nullptr if it has ended without being accepted
     ResponseParser parser_;
     std::string head_;
     size_t read_bytes_ = 0; // of the head and the body
     uint64_t deadline_ms_ = 0;
+    uint64_t accepted_ms_ = 0;
     bool is_accepted_ = false;
     bool is_over_ = false; // its client needs nothing more
 };
@@ -213,6 +217,16 @@ void RequestPort::refuse_waiting(Refused why) {
         request->end(why, abi::K32_ERR_CONNRESET);
     }
     waiting_.clear();
+}
+
+bool RequestPort::has_open_request(uint64_t accepted_since_ms) const {
+    return !serving_.empty() && serving_.back()->accepted_ms() >= accepted_since_ms;
+}
+
+void RequestPort::end_accepted() {
+    while (!serving_.empty()) {
+        serving_.back()->give_up(504, text::sockets::no_response.text);
+    }
 }
 
 std::unique_ptr<Connection> RequestPort::accept() {

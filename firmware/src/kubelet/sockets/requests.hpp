@@ -20,10 +20,12 @@ class RequestPort final : public Port {
 
     // Whether no further request may wait.
     bool is_full() const { return waiting_count_ >= limits::pod_request_queue; }
-    // Whether a client waits for a request that the pod has accepted.
-    bool is_serving() const { return serving_count_ != 0; }
+    // Whether a client waits for a request that the pod has accepted since this time of the loop.
+    bool has_open_request(uint64_t accepted_since_ms) const;
     void add(const CallPtr &call);
     void refuse_waiting(Refused why);
+    // Ends the responses that a freeze has waited for in vain.
+    void end_accepted();
     bool has_peer() override { return waiting_count_ != 0; }
     std::unique_ptr<Connection> accept() override;
 
@@ -34,7 +36,7 @@ class RequestPort final : public Port {
     SocketContext &context_;
     const uint32_t body_bytes_;
     uint32_t waiting_count_ = 0;
-    uint32_t serving_count_ = 0;
+    std::vector<RequestConnection *> serving_;                // accepted and not over, oldest first
     std::vector<std::unique_ptr<RequestConnection>> waiting_; // also some that have ended
 };
 

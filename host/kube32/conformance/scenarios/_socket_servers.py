@@ -107,13 +107,11 @@ async def freeze(s: Session) -> None:
     await _start(s)
     accepted = _begin(s, "DELETE")
     await containers.logged(s, "server", "accepted")
-    refused = await s.send("POST", pods.kubelet_path(s, "checkpoint", "server") + "?timeoutMs=1")
-    s.observe_response("checkpoint during a request", 504, refused)
-    s.expect("blockers", refused.body["blockers"], ["call k32_net_accept still running after 1 ms"])
     queued = _begin(s, "GET")
     await containers.logged(s, "server", "queued")
-    await pods.snapshot(s, "server", query="?timeoutMs=60000")
+    await pods.snapshot(s, "server", query="?leave=frozen&timeoutMs=60000")
     s.expect("the accepted request", (await accepted).data[:8], b"DELETE /")
+    await s.call("POST", pods.kubelet_path(s, "thaw", "server"))
     s.expect("the queued request", (await queued).data[:5], b"GET /")
 
 

@@ -1,6 +1,7 @@
 """A pod's HTTP requests as connections in memory, for a program that is a web server on a socket."""
 
 import asyncio
+import time
 from collections.abc import Callable
 from http import HTTPStatus
 
@@ -145,17 +146,17 @@ class RequestPort:
         self._limits = limits
         self._body_bytes = body_bytes
         self._waiting: list[Request] = []
-        self._in_progress: set[Request] = set()
+        # With the monotonic time at which the pod accepted each.
+        self._in_progress: dict[Request, float] = {}
 
     @property
     def is_full(self) -> bool:
         """Whether no further request may wait."""
         return len(self._waiting) >= self._limits.pod_request_queue
 
-    @property
-    def is_serving(self) -> bool:
-        """Whether a client waits for a request that the pod has accepted. Any thread."""
-        return bool(self._in_progress)
+    def has_open_request(self, accepted_since: float) -> bool:
+        """Whether a client waits for a request that the pod has accepted since this monotonic time. Any thread."""
+        return any(accepted >= accepted_since for accepted in self._in_progress.copy().values())
 
     def add(self, waiting: Waiting) -> None:
         if len(waiting.call.body) > self._body_bytes:
@@ -170,13 +171,18 @@ class RequestPort:
 
     def accept(self) -> Connection:
         request = self._waiting.pop(0)
-        self._in_progress.add(request)
+        self._in_progress[request] = time.monotonic()
         request.await_response()
         return request
 
     def refuse_waiting(self, why: str) -> None:
         for request in list(self._waiting):
             request.refuse(why)
+
+    def end_accepted(self) -> None:
+        """Ends the responses that a freeze has waited for in vain."""
+        for request in list(self._in_progress):
+            request.give_up(HTTPStatus.GATEWAY_TIMEOUT, text.sockets.no_response())
 
     def close(self) -> None:
         self.refuse_waiting("not_delivered")
@@ -186,5 +192,5 @@ class RequestPort:
     def _forget(self, request: Request) -> None:
         if request in self._waiting:
             self._waiting.remove(request)
-        self._in_progress.discard(request)
+        self._in_progress.pop(request, None)
         self._wake()  # a freeze or a stop may have waited for it

@@ -21,7 +21,8 @@ those that wait. So the loop may read the instance's memory meanwhile. When the 
 first and the clock goes on. An entry point is never between two calls, so its pod does not freeze.
 
 **A web server on a socket** answers a request over several ticks. A freeze or a stop therefore refuses new requests
-at once, but lets the calls go on until the accepted ones are answered. The fence does not wait.
+at once, but lets the calls go on until the accepted ones are answered, or until the freezer stops waiting for them
+(`await_requests`). The fence does not wait.
 
 **The fence.** `may_call`, if there is one, is asked before each call. Where it says no, the node may have been declared
 lost and the pod may run elsewhere: the thread freezes the pod instead, until the kubelet has looked and thaws it.
@@ -29,6 +30,7 @@ lost and the pod may run elsewhere: the thread freezes the pod instead, until th
 
 import asyncio
 import contextlib
+import math
 import threading
 import time
 from collections import deque
@@ -45,7 +47,6 @@ from kube32.kubelet.calls.doorbell import Doorbell
 from kube32.kubelet.calls.queues import Backlog, Waiting
 from kube32.kubelet.calls.threads import NodeThreads, ThreadTime
 from kube32.wasm import Call, HttpCall, Instance, NotStarted, PodExit, Trap
-from kube32.wasm._sockets import ACCEPT
 
 FENCE = "fence"
 """Holder of the freeze of a node that may have been declared lost."""
@@ -106,6 +107,8 @@ class PodThread:
         self._has_socket_news = False
         # Set before `start` if the requests go to a socket.
         self._socket_requests: SocketRequests | None = None
+        # A freeze or a stop waits for the socket's requests that were accepted since this monotonic time.
+        self._awaited_since = -math.inf
         self._time = ThreadTime()
         self._jobs = {"request": self._run_request, "event": self._run_event, "tick": self._run_tick}
         self._thread = threading.Thread(target=self._main, name=settings.name, daemon=True)
@@ -129,9 +132,7 @@ class PodThread:
 
     @property
     def running_call(self) -> str | None:
-        """The name of the call that runs, or of the one that took an unanswered request. Any thread."""
-        if self._owes_response():
-            return ACCEPT
+        """The name of the call that runs. Any thread."""
         running = self._running
         return None if running is None else self.instance.name_of(running)
 
@@ -233,6 +234,19 @@ class PodThread:
                 self._freeze_waiters.append(waiter)
         return waiter
 
+    def await_requests(self, younger_than_s: float) -> bool:
+        """Limits which of the socket's accepted requests a pending freeze waits for. Returns whether any is left."""
+        with self._lock:
+            self._awaited_since = time.monotonic() - younger_than_s
+            if self._running is None and self._should_freeze():
+                self._enter_freeze()
+            return self._owes_response()
+
+    def end_responses(self) -> None:
+        """Ends the socket's accepted requests. The pod finds their connections reset."""
+        if self._socket_requests:
+            self._socket_requests.end_accepted()
+
     def hurry(self, wanted: bool) -> None:
         """While `wanted`, the call that runs does not wait for other pods, which may themselves wait for this one."""
         self.instance.hurry(wanted)
@@ -256,6 +270,7 @@ class PodThread:
             return False
         self._holders.discard(holder)
         if not self._holders:
+            self._awaited_since = -math.inf
             self._leave_freeze(tick_at_once)
             self._bell.ring()
         return True
@@ -282,7 +297,8 @@ class PodThread:
     def _owes_response(self) -> bool:
         """Whether calls go on despite a freeze or a stop, for a request that the pod's socket has accepted."""
         may_go_on = self._frozen is None and not self.fenced and not self._is_grace_over
-        return may_go_on and self._socket_requests is not None and self._socket_requests.is_serving
+        requests = self._socket_requests
+        return may_go_on and requests is not None and requests.has_open_request(self._awaited_since)
 
     def _should_freeze(self) -> bool:
         return bool(self._holders) and self._frozen is None and not self._owes_response()

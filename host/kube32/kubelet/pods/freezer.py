@@ -7,6 +7,7 @@ it did not make.
 
 import asyncio
 import itertools
+import math
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -157,9 +158,25 @@ class Freezer:
             frozen = thread.freeze(holder)
         except NotRunning:
             raise NotMovable([_not_running(container)]) from None
+        if not frozen.done():
+            await self._wait_for_responses(thread, frozen, holder, timeout_ms)
         took_effect = frozen.result() if frozen.done() else await _end_of_call(thread, frozen, timeout_ms)
         if not took_effect:
             raise NotMovable([text.blockers.restarted()])
+        if holder == MOVE:
+            thread.end_responses()
+
+    async def _wait_for_responses(
+        self, thread: PodThread, frozen: "asyncio.Future[bool]", holder: str, timeout_ms: int
+    ) -> None:
+        """Waits a limited time for the requests that the pod's socket has accepted, so no client prevents a freeze.
+
+        A save leaves them open, so it does not hold other clients for a stream: it waits only for recent requests.
+        """
+        age_s = math.inf if holder == MOVE else self._limits.pod_save_request_ms / 1000
+        if thread.await_requests(younger_than_s=age_s):
+            await asyncio.wait([frozen], timeout=min(age_s, timeout_ms / 1000))
+            thread.await_requests(younger_than_s=-math.inf)
 
     async def _pack(self, thread: PodThread, luggage: Luggage) -> tuple[dict[str, bytes], list[str]]:
         """Packs once for each freeze, so that all its snapshots are the same. Returns the sections and the blockers."""
