@@ -1,0 +1,1 @@
+"""The parts of `steps.Steps`: one module for each kind of step."""
