@@ -110,14 +110,19 @@ NOINLINE static int has_name(uint32_t index, const char *name) {
     return text_is(own, name);
 }
 
-// Stops each sequence with this name, and returns whether there is one. `stopper` is the number of the rule
-// that asks for it, or 0 for a client.
-NOINLINE static int stop_sequences(const char *name, uint32_t stopper) {
-    int exists = 0;
-    for (uint32_t index = 0; index < program.header.rules; index++) {
-        if (!is_sequence(index) || !has_name(index, name))
-            continue;
-        exists = 1;
+// A bit for each sequence with this name.
+NOINLINE static uint64_t sequences_named(const char *name) {
+    uint64_t found = 0;
+    for (uint32_t index = 0; index < program.header.rules; index++)
+        if (is_sequence(index) && has_name(index, name))
+            found |= 1ull << index;
+    return found;
+}
+
+// `stopper` is the number of the rule that asks for it, or 0 for a client.
+NOINLINE static void stop_sequences(uint64_t set, uint32_t stopper) {
+    for (; set; set &= set - 1) {
+        const uint32_t index = __builtin_ctzll(set);
         if (!is_running(index))
             continue;
         for (uint32_t device = 0; device < program.header.devices; device++)
@@ -131,7 +136,6 @@ NOINLINE static int stop_sequences(const char *name, uint32_t stopper) {
             put(FLASH("a command"));
         skip_rest(index);
     }
-    return exists;
 }
 
 // Runs the actions up to the next wait, and completes the log line.
@@ -151,7 +155,7 @@ NOINLINE static void run_actions(uint32_t index, const Action *action) {
             put(separator);
             put(text(action->text));
             flush();
-            stop_sequences(text(action->argument), index + 1);
+            stop_sequences(sequences_named(text(action->argument)), index + 1);
             separator = "";
             continue;
         }

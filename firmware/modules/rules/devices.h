@@ -5,6 +5,7 @@
 
 #include "outputs.h"
 #include "pauses.h"
+#include "timers.h"
 
 enum {
     // A driver that does not respond, as during its restart, keeps its last readings for this long.
@@ -101,7 +102,7 @@ static void follow_outside_change(uint32_t device, int has_restarted, int is_new
     const int is_own_command = is_new_command && last->mode % BRIDGED == TIMED && devices[device].is_on;
     leave_alone(device);
     if (!is_own_command)
-        forget_manual_timer(device);
+        forget_timer_owner(device);
     if (is_new_command || (last->mode % BRIDGED == TIMED && !has_expired))
         suspend_holds(device, 1);
     if (devices[device].is_on)
@@ -136,6 +137,10 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
         log_outside_change(device, has_restarted, is_new_command);
     if (has_restarted || is_new_command || (differs && !sent[device].is_pending))
         follow_outside_change(device, has_restarted, is_new_command);
+    const int is_first_report = !seen->was_tried || !seen->has_level;
+    const int64_t left_ms = is_first_report && is_on ? number_in(&report, FLASH("off_at")) - uptime_ms : 0;
+    if (left_ms > 0)
+        recover_timer(device, member_of(report, "set_by"), left_ms);
 }
 
 // Compares the driver's clock with its last report. Returns whether it has restarted.

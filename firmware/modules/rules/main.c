@@ -146,13 +146,20 @@ NOINLINE static int is_pod_uid(const char *word, uint32_t length) {
     return *uid && text_is((Text){word, length}, uid);
 }
 
-// Returns whether a sequence has the name, which is in `inbox`.
-NOINLINE static int stop_by_request(const char *name, uint32_t length) {
+// A bit for each sequence with the name, which is in `inbox`.
+NOINLINE static uint64_t requested_sequences(const char *name, uint32_t length) {
     if (length >= MAX_PROGRAM_BYTES)
         return 0;
     __builtin_memmove(inbox, name, length); // out of the way of the log line
     inbox[length] = 0;
-    return text_length(inbox) == length && stop_sequences(inbox, 0);
+    return text_length(inbox) == length ? sequences_named(inbox) : 0;
+}
+
+// After an edit or a restart, only the reports tell what a sequence has turned on.
+NOINLINE static void read_untried_devices(void) {
+    for (uint32_t device = 0; device < program.header.devices; device++)
+        if (!devices[device].was_tried)
+            poll(device);
 }
 
 // A node's pod port has no authentication, so a new program must come with the pod's UID, which only API
@@ -166,8 +173,11 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     const int with_reasons = text_is(target, "/why");
     const int is_post = text_is(method, "POST");
     if (is_post && text_is(target, FLASH("/stop"))) {
-        if (!stop_by_request(body.at, body.length))
+        const uint64_t named = requested_sequences(body.at, body.length);
+        if (!named)
             return refuse(404, FLASH("no sequence has this name\n"));
+        read_untried_devices();
+        stop_sequences(named, 0);
         run();
     } else if (!text_is(method, "GET")) {
         cut(&target, '/');

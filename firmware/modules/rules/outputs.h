@@ -6,20 +6,13 @@
 #include "calls.h"
 #include "decisions.h"
 
-enum { DEFAULT_RENEWAL_MS = 20000, BRIDGE_MS = 2000, MAX_NAME_BYTES = 42 };
+enum { DEFAULT_RENEWAL_MS = 20000, BRIDGE_MS = 2000 };
 // Stands in for a mode in `send`.
 enum { RELEASE = 16 };
 
-// A driver reads its members by splitting at commas.
 static void put_rule_member(uint32_t rule) {
     put(FLASH(",\"rule\":\""));
-    const uint32_t start = line_length;
-    put_rule(rule);
-    if (line_length > start + MAX_NAME_BYTES)
-        line_length = start + MAX_NAME_BYTES;
-    for (char *at = line + start; at < line + line_length; at++)
-        if (*at == ',' || *at == '"' || *at == '\\')
-            *at = ' ';
+    put_rule_for_driver(rule);
     put("\"");
 }
 

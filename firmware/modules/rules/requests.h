@@ -14,12 +14,13 @@ typedef struct {
     // LEAVE, OFF or PLAIN.
     uint8_t plain_mode : 2, is_toggled : 1;
     // In this evaluation: whether there was a command, what the log has said, and the `manual` rule that has
-    // given the last one.
-    uint8_t is_new : 1, logged : 3;
+    // given the last one. `is_time_reported`: `timed_until_ms` comes from the driver, so it includes any
+    // pause.
+    uint8_t is_new : 1, logged : 3, is_time_reported : 1;
     uint8_t manual_rule;
-    // The `manual` rule whose timed command is in effect. Once the driver has reported that command, it is no
-    // longer a request, but its sequence can still end it.
-    uint8_t manual_timer;
+    // The rule whose timed command is in effect without being a request, so that its sequence can still end
+    // it. That is a `manual` rule, or one whose command is from before an edit or a restart of the pod.
+    uint8_t timer_owner;
 } Requests;
 
 static Requests editable[MAX_DEVICES];
@@ -134,15 +135,15 @@ NOINLINE static void leave_alone(uint32_t device) {
     set_plain(device, LEAVE, requests[device].plain);
 }
 
-static void forget_manual_timer(uint32_t device) {
-    editable[device].manual_timer = 0;
+static void forget_timer_owner(uint32_t device) {
+    editable[device].timer_owner = 0;
 }
 
 // A manual command replaces those of the rules.
 NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logged) {
     editable[device].is_new = 1;
     editable[device].manual_rule = has_flag(index, RULE_MANUAL) ? index + 1 : 0;
-    forget_manual_timer(device);
+    forget_timer_owner(device);
     note_logged(device, logged);
     if (has_flag(index, RULE_MANUAL)) {
         leave_alone(device);
@@ -156,7 +157,7 @@ static void request_on(uint32_t index, const Action *action, uint32_t brightness
     open_request(index, action->device, LOGGED_ON);
     if (action->value) {
         asked->timed = command;
-        asked->manual_timer = asked->manual_rule;
+        asked->timer_owner = asked->manual_rule;
         asked->timed_until_ms = now_ms + action->value;
     } else {
         set_plain(action->device, PLAIN, command);
@@ -184,13 +185,26 @@ static void request_toggle(uint32_t index, const Action *action) {
 // Whether a timed command of a rule without `until` is in effect for an output.
 static int has_timed_command(uint32_t index, uint32_t device) {
     const Requests *asked = &requests[device];
-    const int is_own = asked->timed.rule == index + 1 || asked->manual_timer == index + 1;
+    const int is_own = asked->timed.rule == index + 1 || asked->timer_owner == index + 1;
     return is_own && !is_due(asked->timed_until_ms);
+}
+
+// The driver reports a time limit from this rule. A request for "on" is about to replace that, or is its
+// cause.
+static void adopt_timer(uint32_t index, uint32_t device, uint32_t left_ms) {
+    Requests *asked = &editable[device];
+    if (asked->timed.rule || asked->plain_mode == PLAIN)
+        return;
+    leave_alone(device);
+    if (!asked->timer_owner) // it is already known after a change of name
+        asked->timer_owner = index + 1;
+    asked->timed_until_ms = now_ms + left_ms;
+    asked->is_time_reported = 1;
 }
 
 // Ends a rule's timed command early. The next request then applies, as it would have after the whole time.
 static void end_timed_command(uint32_t index, uint32_t device) {
-    if (requests[device].manual_timer)
+    if (requests[device].timer_owner)
         request_off(index, device, 0);
     editable[device].timed.rule = 0;
 }
@@ -213,8 +227,8 @@ static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
                         !(mode == BLOCK && asked->is_toggled);
     if (mode >= INTERLOCK || is_due(asked->timed_until_ms))
         asked->timed.rule = 0;
-    if ((mode > PLAIN && rule != asked->manual_timer) || is_due(asked->timed_until_ms))
-        forget_manual_timer(device);
+    if ((mode > PLAIN && rule != asked->timer_owner) || is_due(asked->timed_until_ms))
+        forget_timer_owner(device);
     if (mode > PLAIN && !returns)
         set_plain(device, OFF, (Command){rule, 0});
     if (mode == OFF && is_ended_by_driver(device))
@@ -225,6 +239,7 @@ static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
 static void close_requests(uint32_t device) {
     editable[device].is_new = 0;
     editable[device].logged = 0;
+    editable[device].is_time_reported = 0;
     editable[device].manual_rule = 0;
 }
 
@@ -232,8 +247,8 @@ static void close_requests(uint32_t device) {
 NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
     Requests *asked = &editable[device];
     const Sent *last = &sent[device];
-    if (asked->manual_timer == rule)
-        forget_manual_timer(device);
+    if (asked->timer_owner == rule)
+        forget_timer_owner(device);
     if (asked->timed.rule == rule) {
         asked->timed.rule = 0;
         if (last->mode == TIMED && last->command.rule == rule && asked->plain_mode == OFF)
@@ -246,7 +261,8 @@ NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
 // After a long pause. A command that is not in effect may have been cancelled meanwhile, without a trace.
 static void age_requests(uint32_t device, uint32_t pause_ms) {
     Requests *asked = &editable[device];
-    asked->timed_until_ms -= pause_ms;
+    if (!asked->is_time_reported)
+        asked->timed_until_ms -= pause_ms;
     if (devices[device].is_on)
         return;
     asked->timed.rule = 0;
@@ -270,7 +286,7 @@ static void renumber_requests(const uint8_t *rule_from, const uint8_t *device_fr
     for (Requests *asked = editable; asked < editable + MAX_DEVICES; asked++) {
         asked->plain.rule = successor(rule_from, MAX_RULES, asked->plain.rule);
         asked->timed.rule = successor(rule_from, MAX_RULES, asked->timed.rule);
-        asked->manual_timer = successor(rule_from, MAX_RULES, asked->manual_timer);
+        asked->timer_owner = successor(rule_from, MAX_RULES, asked->timer_owner);
     }
     rearrange(editable, sizeof *editable, device_from, MAX_DEVICES);
 }

@@ -183,6 +183,18 @@ NOINLINE static void put_rule(uint32_t number) {
         put_number("rule ", number);
 }
 
+// A driver reads its members by splitting at commas.
+NOINLINE static void put_rule_for_driver(uint32_t number) {
+    enum { MAX_NAME_BYTES = 42 };
+    const uint32_t start = line_length;
+    put_rule(number);
+    if (line_length > start + MAX_NAME_BYTES)
+        line_length = start + MAX_NAME_BYTES;
+    for (char *at = line + start; at < line + line_length; at++)
+        if (*at == ',' || *at == '"' || *at == '\\')
+            *at = ' ';
+}
+
 static void begin_line(uint32_t index) {
     put_rule(index + 1);
     put(": ");

@@ -48,7 +48,10 @@ async def description_of(cluster: Cluster, name: str) -> Obj:
 async def decider_of(cluster: Cluster, name: str) -> str:
     """Who decides an output, or "" if its driver does not tell. Raises CliError unless the Device is Running."""
     device, _, output = name.partition(".")
-    report = await (await _running(cluster, device))._output(output).report()
+    return _decider_in(await (await _running(cluster, device))._output(output).report())
+
+
+def _decider_in(report: Obj) -> str:
     if not isinstance(manual_at := report.get("manual_at"), int):
         return ""
     state = "on" if state_of(report).get("on") else "off"

@@ -85,6 +85,38 @@ def test_a_command_stops_a_sequence(desk, rules):
     becomes(desk, FAN, 0)
 
 
+def test_a_stop_ends_a_command_from_before_an_edit_or_a_new_pod(desk, rules):
+    cycle = "rules: [{name: cycle, when: button.pressed, then: relay on for 1h}]"
+
+    def begin():
+        rules("apply", cycle)
+        click(desk)
+        becomes(desk, RELAY, 1)
+
+    def stop():
+        output = desk.cluster.cli("rules", "stop", "cycle")
+        assert desk.level(RELAY) == 0
+        return output
+
+    for old, new in (("1h", "2h"), ("relay", "valve"), (" for 1h", "")):
+        begin()
+        rules("apply", cycle.replace(old, new))
+        assert stop() == "rules/rules: cycle stopped\n"
+    begin()
+    rules("apply", "rules: [{name: other, when: button.pressed, then: valve on}]")
+    assert stop() == "cycle is no longer a rule; turned off relay\n"
+    begin()
+    uid = desk.send("GET", f"{CORE}/pods/rules")[1]["metadata"]["uid"]
+    desk.send("DELETE", f"{CORE}/pods/rules")
+    desk.wait(f"{CORE}/pods/rules", lambda pod: pod["metadata"]["uid"] != uid)
+    desk.cluster.until("the new pod knows the command", lambda: "relay stays on" in rules("list"))
+    assert stop() == "rules/rules: cycle stopped\n"
+    desk.cluster.cli("devices", "set", "relay", "on")
+    assert "relay stays on: a manual command turned it on" in desk.cluster.cli(
+        "rules", "stop", "cycle", code=None
+    )
+
+
 def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     assert rules("check", EXAMPLE).endswith("is valid: 3 rules, on node card, also offline\n")
     assert "No rules found" in rules("list", code=None)

@@ -148,7 +148,8 @@ class Rig:
         return event.get("readings") or event["error"]
 
     def request(self, line, body=None):
-        data, self.reply = f"{line}\n\n{'' if body is None else json.dumps(body)}".encode(), b""
+        encoded = body if isinstance(body, bytes) else b"" if body is None else json.dumps(body).encode()
+        data, self.reply = f"{line}\n\n".encode() + encoded, b""
         pointer = self.exports["k32_alloc"](self.store, len(data) + 1)
         if pointer:
             assert self.holds(pointer, len(data) + 1)

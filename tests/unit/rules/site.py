@@ -1,6 +1,5 @@
 """The rig of the rules module, with real drivers for its outputs."""
 
-import json
 import struct
 
 from tests.unit.hardware.rig import Running
@@ -85,7 +84,7 @@ class Site(Rig):
         if name not in self.drivers or self.fakes[name].fault:
             return super()._k32_http_call(*a)
         driver, body = self.drivers[name], self._read(*a[6:8])
-        driver.request("POST /" if body else "GET /", json.loads(body) if body else None)
+        driver.request("POST /" if body else "GET /", body)
         self._collect()
         self.http_status = driver.status
         self._write(a[10], 4, struct.pack("<I", self._write(a[8], a[9], driver.reply)))

@@ -9,6 +9,7 @@ from tests.unit.rules import rig as rigs
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 from tests.unit.rules.site import Site
 
+from kube32.cli._rules_outputs import reported_name
 from kube32.cli.command import app
 from kube32.contract import ABI, NAMES, paths
 from kube32.formats import yaml_io
@@ -123,6 +124,63 @@ def test_its_state_lasts_through_an_edit_and_a_migration_but_not_a_power_cut():
     rig.click()
     rig.power_cut()
     assert running(rig) == [None, False]
+
+
+def interrupt(site, how, text):
+    """The pod loses what it knew of its commands."""
+    edited = text.replace("for 60s", "for 50s")
+    if how == "edit":
+        site.mount(edited)
+        site.apply(edited)
+    elif how == "new pod":
+        site.start()
+    else:  # it has not had a tick yet
+        site._instantiate()
+        site.exports["k32_init"](site.store)
+
+
+@pytest.mark.parametrize("how", ["edit", "new pod", "starting pod"])
+@pytest.mark.parametrize("name", ["cycle", "a, b", "前院 été", "é" * 40], ids=range(4))
+def test_a_stop_ends_a_command_that_the_pod_has_forgotten(how, name):
+    text = rules(f"name: '{name}', when: button.pressed, then: valve on for 60s", FOLLOWER)
+    site = Site(text)
+    site.click()
+    site.run(1)
+    assert site.drivers["valve"].request("GET /")["set_by"] == reported_name(name)
+    interrupt(site, how, text)
+    stop(site, name)
+    assert (site.level("valve"), site.level("pump")) == (0, 0)
+
+
+@pytest.mark.parametrize("how", ["edit", "new pod", "old checkpoint"])
+def test_such_a_sequence_runs_until_the_driver_ends_its_command(how):
+    text = rules(
+        "name: cycle, when: button.pressed, then: valve on for 60s", "while: cycle.running, then: pump on"
+    )
+    site = Site(text)
+    checkpoint = site.snapshot()
+    site.click()
+    site.run(10)
+    if how == "old checkpoint":
+        site.restore(checkpoint)
+    else:
+        interrupt(site, how, text)
+    site.run(60)
+    assert changes_of(site, "valve") == changes_of(site, "pump") == [(0, True), (60, False)]
+
+
+def test_a_stop_after_a_new_pod_spares_the_commands_of_other_sequences():
+    site = Site(
+        rules(
+            "name: 前院, when: button.pressed, then: valve on for 60s",
+            "name: 后院, when: button.pressed, then: fan on for 60s",
+            "name: halt, when: door.open, then: stop 后院",
+        )
+    )
+    site.click()
+    site.start()
+    site.set("door", open=True)
+    assert (site.level("valve"), site.level("fan")) == (100, 0)
 
 
 def test_a_stop_names_a_sequence():
