@@ -45,7 +45,8 @@ speaker:
   esp_idf: [esp_driver_i2s]
 sd:
   note: claims, assets and blobs on microSD
-  sources: [src/hardware/card*, node/card_journal.cpp, platform/esp32s3/driver_card.cpp]
+  sources: [src/hardware/card*, node/card_journal.cpp, platform/esp32s3/driver_card.cpp,
+            platform/esp32s3/card_renames.cpp]
   esp_idf: [esp_driver_sdspi, esp_driver_spi, fatfs, sdmmc]
   sdkconfig:
     CONFIG_SPI_MASTER_ISR_IN_IRAM: false

@@ -1,4 +1,5 @@
 // A microSD card on SPI, mounted at /sd by ESP-IDF's FAT driver.
+#include "card_renames.hpp"
 #include "drivers.hpp"
 
 #include "kube32/base/words.hpp"
@@ -41,9 +42,35 @@ class CardDriver final : public hardware::CardSlot {
         }
     }
 
-    const char *root() const override { return "/sd"; }
+    const char *root() const override { return card_renames::root; }
 
     State mount() override {
+        const State state = mount_volume();
+        if (state != State::mounted || !card_renames::repair(*volume_, card_)) {
+            return state;
+        }
+        unmount();
+        return mount_volume();
+    }
+
+    void unmount() override { esp_vfs_fat_sdcard_unmount(root(), card_); }
+    bool responds() override { return sdmmc_get_status(card_) == ESP_OK; }
+    bool measure(wasm::VolumeSpace &into) const override {
+        return esp_vfs_fat_info(root(), &into.total, &into.free) == ESP_OK;
+    }
+
+    // FAT32 stores the count, but a card may lack it. The table of an older FAT is short.
+    bool knows_space() const override {
+        return volume_->fs_type != FS_FAT32 || volume_->free_clst < volume_->n_fatent - 1;
+    }
+
+    int rename(const char *from, const char *to) override {
+        card_renames::record(*volume_, from, to);
+        return CardSlot::rename(from, to);
+    }
+
+  private:
+    State mount_volume() {
         sdmmc_host_t host = SDSPI_HOST_DEFAULT();
         host.slot = host_;
         sdspi_device_config_t device = SDSPI_DEVICE_CONFIG_DEFAULT();
@@ -58,21 +85,25 @@ class CardDriver final : public hardware::CardSlot {
         if (std::exchange(last_error_, error) != error && is_unusable) {
             platform::print_error("k32node: " + words(text::card::unusable, esp_err_to_name(error)) + "\n");
         }
-        return error == ESP_OK ? State::mounted : error == ESP_FAIL ? State::unreadable : State::empty;
+        if (error != ESP_OK) {
+            return error == ESP_FAIL ? State::unreadable : State::empty;
+        }
+        FF_DIR top;
+        if (f_opendir(&top, "") != FR_OK) {
+            unmount();
+            return State::empty;
+        }
+        volume_ = top.obj.fs;
+        f_closedir(&top);
+        return State::mounted;
     }
 
-    void unmount() override { esp_vfs_fat_sdcard_unmount(root(), card_); }
-    bool responds() override { return sdmmc_get_status(card_) == ESP_OK; }
-    bool measure(wasm::VolumeSpace &into) const override {
-        return esp_vfs_fat_info(root(), &into.total, &into.free) == ESP_OK;
-    }
-
-  private:
     const spi_host_device_t host_;
     const int select_;
     bool has_bus_;
     esp_err_t last_error_ = ESP_OK;
     sdmmc_card_t *card_ = nullptr;
+    const FATFS *volume_ = nullptr; // while it is mounted
 };
 
 } // namespace

@@ -65,6 +65,7 @@ async::Task<int32_t> SlotCard::run(std::shared_ptr<CardJob> job, std::string *in
         job->path = path;
         co_await slow_.run(job);
         note(job->state);
+        knows_space_ = job->knows_space;
     }
     if (into != nullptr) {
         *into = std::move(job->data);
@@ -96,10 +97,10 @@ async::Task<int32_t> SlotCard::write(std::string_view path, uint32_t at, Bytes d
     co_return result;
 }
 
-// The job that writes the file's present content again. Null for a missing, empty or large file.
+// The job that writes the file's present content again. Null for a missing or large file.
 async::Task<std::shared_ptr<CardJob>> SlotCard::prepare_undo(std::string_view path) {
     const int32_t bytes = co_await size(path);
-    const bool is_small = bytes > 0 && uint32_t(bytes) <= abi::file_rewrite_bytes;
+    const bool is_small = bytes >= 0 && uint32_t(bytes) <= abi::file_rewrite_bytes;
     if (!is_small || !memory::has_room(memory::Work::queues, size_t(bytes))) {
         co_return nullptr;
     }

@@ -11,7 +11,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstdio>
 
 namespace kube32::hardware {
 
@@ -96,6 +95,7 @@ void CardJob::work() {
         result = card_.open_.state == CardSlot::State::mounted ? result : int32_t(abi::K32_ERR_IO);
     }
     state = card_.open_.state;
+    knows_space = state == CardSlot::State::mounted && card_.slot_.knows_space();
 }
 
 int32_t CardJob::probe() {
@@ -131,12 +131,16 @@ int32_t CardJob::close() {
     return ::close(file) == 0 ? error : card_error();
 }
 
+// Sets errno if it fails. After an interruption, the next mount leaves one of the two names.
+bool CardJob::move(const std::string &from, const std::string &to) {
+    return card_.slot_.rename(from.c_str(), to.c_str()) == 0;
+}
+
 // FAT cannot rename onto a file. This puts back a file that an interrupted rename has set aside.
 int32_t CardJob::size() {
     struct stat status{};
     if (stat(path.c_str(), &status) != 0 &&
-        (errno != ENOENT || ::rename(replacement_.c_str(), path.c_str()) != 0 ||
-         stat(path.c_str(), &status) != 0)) {
+        (errno != ENOENT || !move(replacement_, path) || stat(path.c_str(), &status) != 0)) {
         return card_error();
     }
     return S_ISDIR(status.st_mode) ? int32_t(abi::K32_ERR_ISDIR)
@@ -232,11 +236,11 @@ int32_t CardJob::rename_file() {
     }
     if (replaces) {
         unlink(replacement_.c_str());
-        if (::rename(path.c_str(), replacement_.c_str()) != 0) {
+        if (!move(path, replacement_)) {
             return creation_error();
         }
     }
-    if (::rename(other.c_str(), path.c_str()) == 0) {
+    if (move(other, path)) {
         unlink(replacement_.c_str());
         if (strcasecmp(data.c_str(), path.c_str()) != 0) {
             unlink(data.c_str()); // a leftover would take the place of the source
@@ -251,15 +255,15 @@ int32_t CardJob::rename_file() {
 
 // The source is set aside first, or FAT would move it into itself if the target spells it differently.
 int32_t CardJob::rename_directory() {
-    if (::rename(other.c_str(), data.c_str()) != 0) {
+    if (!move(other, data)) {
         return creation_error();
     }
     int32_t error = is_on_card(path) ? remove() : 0;
-    if (error == 0 && ::rename(data.c_str(), path.c_str()) != 0) {
+    if (error == 0 && !move(data, path)) {
         error = creation_error();
     }
     if (error != 0) {
-        ::rename(data.c_str(), other.c_str());
+        move(data, other);
     }
     return error;
 }

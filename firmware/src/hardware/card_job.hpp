@@ -33,10 +33,12 @@ class CardJob final : public SlowJob {
     char mark = '/';
     bool is_durable = true;
     int32_t result = 0; // an error from the start keeps the job from running
+    bool knows_space = false;
     CardSlot::State state = CardSlot::State::empty;
 
   private:
     std::string locate(std::string_view relative_path);
+    bool move(const std::string &from, const std::string &to);
     int32_t rename_file();
     int32_t rename_directory();
     int open(int mode);

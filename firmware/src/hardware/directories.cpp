@@ -35,6 +35,38 @@ async::Task<int32_t> Card::remove_all(std::string path) {
     }
 }
 
+// Without recursion: after a directory, it lists the parent again from that name on.
+async::Task<int32_t> Card::check_paths(std::string path, size_t most_bytes) {
+    const size_t top = path.size();
+    for (std::string checked;;) {
+        CardListing inside(*this, path);
+        if (!checked.empty()) {
+            inside.skip_to(checked);
+        }
+        bool has_entry = false;
+        do {
+            has_entry = co_await inside.next();
+            if (has_entry && path.size() + 1 + inside.name.size() > most_bytes) {
+                co_return abi::K32_ERR_NAMETOOLONG;
+            }
+        } while (has_entry && !inside.is_directory);
+        if (has_entry) {
+            path.append("/").append(inside.name);
+            checked.clear();
+        } else if (inside.error != 0 || path.size() == top) {
+            co_return inside.error;
+        } else {
+            checked = path.substr(path.rfind('/') + 1);
+            path.resize(path.rfind('/'));
+        }
+    }
+}
+
+void CardListing::skip_to(std::string_view directory) {
+    last_.assign(directory).push_back(directory_mark);
+    std::replace(last_.begin(), last_.end(), '\n', '\0');
+}
+
 async::Task<bool> CardListing::next() {
     if (lines_.empty()) {
         const int32_t bytes = co_await card_.list(path_, last_, directory_mark, listing_bytes, lines_);

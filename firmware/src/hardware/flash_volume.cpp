@@ -361,7 +361,7 @@ int32_t FlashVolume::create(std::string_view path) {
     Draft &draft = draft_of(path);
     const bool frees_blocks = draft.entry.size >= block_bytes;
     Entry stored;
-    draft.is_rewrite = load(draft.key, stored) && stored.size > 0;
+    draft.is_rewrite = load(draft.key, stored);
     draft.has_failed = false;
     draft.replaced_blocks = draft.is_rewrite ? stored.size / block_bytes : 0;
     draft.entry = {++last_id_, 0, {}};

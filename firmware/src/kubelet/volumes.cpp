@@ -30,8 +30,8 @@ class Part final : public wasm::Volume {
         return whole_.list(below(path), names);
     }
     int32_t make_directory(std::string_view path) override { return whole_.make_directory(below(path)); }
-    int32_t rename(std::string_view from, std::string_view to) override {
-        return whole_.rename(below(from), below(to));
+    int32_t rename(std::string_view from, std::string_view to, size_t spare_bytes) override {
+        return whole_.rename(below(from), below(to), spare_bytes);
     }
     wasm::VolumeSpace space() override { return whole_.space(); }
 

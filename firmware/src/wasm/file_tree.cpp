@@ -79,7 +79,7 @@ int32_t FileTable::stat(std::string_view path, uint32_t &size) const {
     return K32_FS_FILE;
 }
 
-int32_t FileTable::rename(std::string_view from, std::string_view to) {
+int32_t FileTable::rename(std::string_view from, std::string_view to, size_t spare_bytes) {
     const Place source = resolve(from);
     const Place target = resolve(to);
     if (const int32_t error = check_rename(source, target)) {
@@ -96,7 +96,7 @@ int32_t FileTable::rename(std::string_view from, std::string_view to) {
     if (const int32_t error = check_replacement(kind, volume.look(target.path))) {
         return error;
     }
-    const int32_t error = volume.rename(source.path, target.path);
+    const int32_t error = volume.rename(source.path, target.path, spare_bytes);
     if (error == 0) {
         note_rename(&volume, source.path, target.path);
     }

@@ -135,6 +135,9 @@ int32_t FileTable::open(std::string_view path, uint32_t flags, uint32_t now_ms) 
         if (error != 0) {
             return error;
         }
+        if (kind == FileKind::none) { // a new file has no old content
+            file->end_rewrite();
+        }
     }
     return add({std::move(file), std::string(path), place.mount, std::move(place.path), flags, 0, now_ms});
 }

@@ -59,7 +59,7 @@ class MemoryVolume::Opened final : public File {
         return int32_t(data.size());
     }
     int32_t truncate() override {
-        if (size() > 0 && size() <= abi::file_rewrite_bytes) {
+        if (size() <= abi::file_rewrite_bytes) {
             replaced_ = *file_;
         }
         *file_ = std::make_shared<std::string>();
@@ -181,7 +181,7 @@ int32_t MemoryVolume::make_directory(std::string_view path) {
     return 0;
 }
 
-int32_t MemoryVolume::rename(std::string_view from, std::string_view to) {
+int32_t MemoryVolume::rename(std::string_view from, std::string_view to, size_t spare_bytes) {
     int64_t growth = 0; // of the snapshot
     for (const Entry &entry : entries_) {
         if (entry.path == to) {
@@ -190,7 +190,8 @@ int32_t MemoryVolume::rename(std::string_view from, std::string_view to) {
             return abi::K32_ERR_NOTEMPTY;
         } else if (is_within(entry.path, from)) {
             const size_t path_bytes = entry.path.size() - from.size() + to.size();
-            if (path_bytes > abi::file_path_bytes) {
+            const bool leaves_reach = to.size() > from.size() && path_bytes > to.size() + spare_bytes;
+            if (leaves_reach || path_bytes > abi::file_path_bytes) {
                 return abi::K32_ERR_NAMETOOLONG;
             }
             growth += int64_t(path_bytes) - int64_t(entry.path.size());

@@ -7,6 +7,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 using namespace kube32;
 using namespace kube32::abi;
 using hardware::Card;
@@ -204,6 +206,57 @@ TEST_CASE("a rename keeps both files or is complete after a power cut in any wri
     }
 }
 
+TEST_CASE("a power cut in a rename leaves one name, in whichever sectors the entries are") {
+    for (const int other_files : {0, 1}) {
+        for (const bool is_directory : {false, true}) {
+            for (int32_t writes = 0, result = K32_ERR_IO; result == K32_ERR_IO; writes++) {
+                CAPTURE(other_files);
+                CAPTURE(is_directory);
+                CAPTURE(writes);
+                Booted board;
+                if (other_files != 0) {
+                    board.put("other", "other");
+                }
+                const std::string inner = is_directory ? "/file" : "";
+                if (is_directory) {
+                    CHECK(board.run(board.card->make_directory("d/a")) == 0);
+                }
+                board.put("d/a" + inner, "kept");
+                slot::pull_after_writes(writes);
+                result = board.run(board.card->rename("d/a", "d/b"));
+                board.reboot();
+                const std::string names = board.list("d");
+                CHECK(std::count(names.begin(), names.end(), '\n') == 1);
+                const std::string path = "d/" + names.substr(0, 1);
+                CHECK(board.run(board.card->size(path)) != K32_ERR_NOENT);
+                CHECK(board.get(path + inner) == "kept");
+                CHECK(board.run(board.card->remove_all("d")) == 0);
+            }
+        }
+    }
+}
+
+TEST_CASE_FIXTURE(Booted, "a card without a count of its free clusters says so until it is measured") {
+    put("d/a", "1");
+    CHECK(card->knows_space());
+    slot::forget_free_count();
+    put("d/a", "2");
+    CHECK(!card->knows_space());
+    wasm::VolumeSpace space;
+    CHECK(run(card->space(space)) == 0);
+    CHECK(card->knows_space());
+}
+
+TEST_CASE_FIXTURE(Booted, "the longest path is found behind other directories") {
+    for (const char *path : {"d/a/empty", "d/a b", "d/b/c"}) {
+        CHECK(run(card->make_directory(path)) == 0);
+    }
+    put("d/a/file", "1");
+    put("d/b/longest", "1");
+    CHECK(run(card->check_paths("d", 11)) == 0);
+    CHECK(run(card->check_paths("d", 10)) == K32_ERR_NAMETOOLONG);
+}
+
 TEST_CASE_FIXTURE(Booted, "another spelling of a name loses no file") {
     put("d/log", "kept");
     CHECK(run(card->rename("d/log", "d/LOG")) == 0);
@@ -219,6 +272,8 @@ TEST_CASE_FIXTURE(Booted, "another spelling of a name loses no file") {
 
 TEST_CASE_FIXTURE(Booted, "a full card rewrites a small file, or keeps it if the new one does not fit") {
     put("d/settings", "old");
+    CHECK(run(card->create("d/empty")) == 0);
+    put("d/spare", "1");
     put("large", "x");
     while (write("large", std::string(512, 'x')) > 0) {
     }
@@ -231,4 +286,9 @@ TEST_CASE_FIXTURE(Booted, "a full card rewrites a small file, or keeps it if the
     CHECK(write("d/settings", std::string(600, 'x')) == K32_ERR_NOSPC);
     CHECK(card->close("d/settings") == 0);
     CHECK(get("d/settings") == "new");
+    CHECK(run(card->remove("d/spare")) == 0);
+    put("d/empty", "start");
+    CHECK(write("d/empty", std::string(600, 'x')) == K32_ERR_NOSPC);
+    CHECK(card->close("d/empty") == 0);
+    CHECK(get("d/empty").empty());
 }

@@ -11,7 +11,9 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <cstring>
 #include <map>
 #include <optional>
 #include <utility>
@@ -25,11 +27,18 @@ namespace {
 
 constexpr size_t cluster_bytes = 512, entries_per_cluster = 16;
 constexpr int first_descriptor = 10000;
+// Few, so that a rename's two entries are sometimes in one sector and sometimes in two.
+constexpr size_t entries_per_sector = 2;
+constexpr size_t entry_bytes = 32, cluster_offset = 26;
+constexpr uint8_t deleted_mark = 0xE5;
+constexpr uint32_t unknown_count = UINT32_MAX;
 
 struct Entry {
     std::string name;
     bool is_directory = false;
     std::string data{};
+    uint16_t cluster = 0; // a rename keeps it
+    size_t slot = 0;      // of its directory entry, counted over the whole card
 };
 // Its data reach the card when it is synced.
 struct File {
@@ -45,6 +54,8 @@ struct Listing {
 bool has_bus, has_pull_up, is_inserted, is_readable, is_initialized, is_mounted;
 int writes_left = -1, crc_rejections;
 size_t max_files;
+uint16_t last_cluster;
+FATFS volume{FS_FAT32, 0, card_bytes / cluster_bytes + 2, 0, {}};
 std::map<std::string, Entry> entries; // by path in lower case
 std::map<int, File> files;
 std::optional<std::pair<std::string, Entry>> last_listed; // stat() answers from it once
@@ -96,6 +107,32 @@ int look_up(const std::string &key) {
                                                        : ENOENT;
 }
 
+size_t free_slot() {
+    size_t slot = 0;
+    while (std::any_of(entries.begin(), entries.end(),
+                       [&](const auto &each) { return each.second.slot == slot; })) {
+        slot++;
+    }
+    return slot;
+}
+
+void read_sector(size_t sector, uint8_t *into) {
+    std::memset(into, 0, sizeof volume.win);
+    for (const auto &[key, entry] : entries) {
+        if (entry.slot / entries_per_sector == sector) {
+            uint8_t *stored = into + entry.slot % entries_per_sector * entry_bytes;
+            stored[0] = 'N';
+            std::memcpy(stored + cluster_offset, &entry.cluster, sizeof entry.cluster);
+        }
+    }
+}
+
+// FatFs frees the clusters of an entry, whoever else has them.
+void check_sole_owner(const std::string &key) {
+    const auto shares = [&](const auto &each) { return each.second.cluster == entries.at(key).cluster; };
+    CHECK(std::count_if(entries.begin(), entries.end(), shares) == 1);
+}
+
 int add(std::string_view path, Entry entry) {
     const std::string key = ascii_lower(path);
     if (const int error = look_up(key); error != ENOENT) {
@@ -112,6 +149,8 @@ int add(std::string_view path, Entry entry) {
         return fail(EIO);
     }
     entry.name = after_last(path, '/');
+    entry.cluster = entry.cluster != 0 ? entry.cluster : ++last_cluster;
+    entry.slot = free_slot();
     entries[key] = std::move(entry);
     return 0;
 }
@@ -121,7 +160,12 @@ int add(std::string_view path, Entry entry) {
 void insert_new(bool is_fat) {
     entries = {{"/sd", {"", true}}};
     is_readable = is_fat;
+    volume.free_clst = 0;
     insert();
+}
+
+void forget_free_count() {
+    volume.free_clst = unknown_count;
 }
 
 void reject_crc(int count) {
@@ -189,6 +233,7 @@ esp_err_t esp_vfs_fat_sdspi_mount(const char *, const sdmmc_host_t *, const sdsp
 esp_err_t esp_vfs_fat_info(const char *, uint64_t *total, uint64_t *free) {
     *total = card_bytes;
     *free = free_bytes();
+    volume.free_clst = uint32_t(*free / cluster_bytes);
     return is_initialized ? ESP_OK : ESP_FAIL;
 }
 
@@ -202,6 +247,43 @@ esp_err_t esp_vfs_fat_sdcard_unmount(const char *, sdmmc_card_t *card) {
 esp_err_t sdmmc_get_status(sdmmc_card_t *card) {
     CHECK((is_mounted && card != nullptr));
     return is_initialized || !has_pull_up ? ESP_OK : ESP_ERR_TIMEOUT;
+}
+
+esp_err_t sdmmc_read_sectors(sdmmc_card_t *, void *into, size_t first, size_t) {
+    read_sector(first, static_cast<uint8_t *>(into));
+    return is_initialized ? ESP_OK : ESP_ERR_TIMEOUT;
+}
+
+esp_err_t sdmmc_write_sectors(sdmmc_card_t *, const void *data, size_t first, size_t) {
+    if (!write_succeeds()) {
+        return ESP_ERR_TIMEOUT;
+    }
+    std::erase_if(entries, [&](const auto &each) {
+        const size_t slot = each.second.slot;
+        const uint8_t start = static_cast<const uint8_t *>(data)[slot % entries_per_sector * entry_bytes];
+        return slot / entries_per_sector == first && start == deleted_mark;
+    });
+    return ESP_OK;
+}
+
+FRESULT f_opendir(FF_DIR *directory, const char *) {
+    directory->obj.fs = &volume;
+    return is_initialized ? FR_OK : FR_DISK_ERR;
+}
+
+FRESULT f_closedir(FF_DIR *) {
+    return FR_OK;
+}
+
+// It leaves the sector of the entry in the volume's window.
+FRESULT f_stat(const char *path, FILINFO *) {
+    const std::string key = "/sd" + ascii_lower(path);
+    if (const int error = look_up(key)) {
+        return error == EIO ? FR_DISK_ERR : FR_NO_FILE;
+    }
+    volume.winsect = uint32_t(entries[key].slot / entries_per_sector);
+    read_sector(volume.winsect, volume.win);
+    return FR_OK;
 }
 
 ssize_t __real_read(int, void *, size_t);
@@ -219,6 +301,9 @@ int __wrap_open(const char *path, int flags, int) {
         return fail(error != 0 ? error : (flags & O_CREAT) != 0 ? EACCES : ENOENT);
     }
     const bool truncates = (flags & O_CREAT) != 0 && (flags & O_TRUNC) != 0;
+    if (truncates) {
+        check_sole_owner(key);
+    }
     const int descriptor = files.empty() ? first_descriptor : files.rbegin()->first + 1;
     files[descriptor] = {key, truncates ? "" : entries[key].data, truncates};
     return descriptor;
@@ -307,6 +392,7 @@ int __wrap_unlink(const char *path) {
     if (error != 0) {
         return fail(error);
     }
+    check_sole_owner(key);
     entries.erase(key);
     return 0;
 }
@@ -315,7 +401,7 @@ int __wrap_rmdir(const char *path) {
     return __wrap_unlink(path);
 }
 
-// It never replaces anything.
+// It never replaces anything. It writes the new entry, and then deletes the old one.
 int __wrap_rename(const char *from, const char *to) {
     const std::string key = ascii_lower(from);
     if (const int error = look_up(key)) {
@@ -324,13 +410,16 @@ int __wrap_rename(const char *from, const char *to) {
     const int result = add(to, entries[key]);
     if (result == 0) {
         CHECK(!ascii_lower(to).starts_with(key + "/")); // FatFs would lose the directory
-        entries.erase(key);
         for (auto inside = entries.lower_bound(key + "/");
              inside != entries.end() && inside->first.starts_with(key + "/");) {
             auto moved = entries.extract(inside++);
             moved.key().replace(0, key.size(), ascii_lower(to));
             entries.insert(std::move(moved));
         }
+        if (!write_succeeds()) {
+            return fail(EIO);
+        }
+        entries.erase(key);
     }
     return result;
 }

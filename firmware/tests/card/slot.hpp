@@ -12,6 +12,8 @@ constexpr size_t card_bytes = 256 * 1024;
 void insert_new(bool is_fat);
 // The card rejects the command that enables CRC so many times.
 void reject_crc(int count);
+// The card has no stored count of its free clusters, until they are counted.
+void forget_free_count();
 void pull();
 // Inserts the pulled card again. It does not respond until it is initialized.
 void insert();

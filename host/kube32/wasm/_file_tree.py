@@ -69,8 +69,8 @@ def unlink(place: Place) -> os.stat_result:
     return found
 
 
-def rename(source: Place, target: Place) -> os.stat_result | None:
-    """Returns what it has replaced."""
+def rename(source: Place, target: Place, spare_bytes: int) -> os.stat_result | None:
+    """Returns what it has replaced. The pod can name paths that are `spare_bytes` longer than the target's."""
     check_change(source)
     check_change(target)
     room = source.room
@@ -92,6 +92,8 @@ def rename(source: Place, target: Place) -> os.stat_result | None:
         _check_empty(target)
     elif replaced:
         freed += replaced.st_size
+    if is_folder(found) and room.path_bytes(target.names) > room.path_bytes(source.names):
+        _check_reach(source, spare_bytes)
     growth = _path_growth(source, target, is_folder(found)) if room.is_limited else 0
     if not room.fits_snapshot(growth - freed):
         raise NoRoom
@@ -112,6 +114,13 @@ def _check_parent(place: Place) -> None:
 def _check_empty(folder: Place) -> None:
     if folder.entries():
         raise Refusal("K32_ERR_NOTEMPTY")
+
+
+def _check_reach(folder: Place, spare_bytes: int) -> None:
+    """Raises if a path in the folder is more than `spare_bytes` longer than the folder's own."""
+    below = confined.walk(names.join(folder.room.mount.source, folder.names))
+    if any(len(os.fsencode(f"/{entry.path}")) > spare_bytes for entry in below):
+        raise Refusal("K32_ERR_NAMETOOLONG")
 
 
 def _path_growth(source: Place, target: Place, has_content: bool) -> int:

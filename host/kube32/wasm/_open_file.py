@@ -25,7 +25,7 @@ class OpenFile:
     flags: int
     opened_ms: int
     position: int = 0
-    replaced: bytes = b""
+    replaced: bytes | None = None
     has_failed: bool = False
     is_removed: bool = False
 
@@ -44,7 +44,7 @@ class OpenFile:
         """Raises NoRoom or OSError. An empty write ends a rewrite, as it does in a board's flash."""
         is_settled = not len(data) or now_ms - self.opened_ms > ABI.limits["file_rewrite_ms"]
         if is_settled and not self.has_failed:
-            self.replaced = b""
+            self.replaced = None
         size = os.fstat(self.fd).st_size
         start = size if self.flags & _APPEND else self.position
         if start + len(data) > LARGEST:
@@ -78,7 +78,7 @@ class OpenFile:
         if self.is_removed:
             return
         try:
-            if self.has_failed and self.replaced:
+            if self.has_failed and self.replaced is not None:
                 self.place.room.recount(content=len(self.replaced) - os.fstat(self.fd).st_size)
                 os.ftruncate(self.fd, 0)
                 write_at(self.fd, self.replaced, 0)

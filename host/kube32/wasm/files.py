@@ -208,14 +208,14 @@ class FileTable:
 
         return self._guarded(unlink)
 
-    def rename(self, path: str, target: str) -> int:
-        """Replaces a file or an empty directory at `target`."""
+    def rename(self, path: str, target: str, spare_bytes: int = ABI.limits["file_path_bytes"]) -> int:
+        """Replaces a file or an empty directory at `target`. The pod can name paths `spare_bytes` longer than that."""
 
         def rename() -> int:
             source = self._mounts.resolve(path)
             _file_tree.check_change(source)
             place = self._mounts.resolve(target)
-            if replaced := _file_tree.rename(source, place):
+            if replaced := _file_tree.rename(source, place, spare_bytes):
                 self._note_removal(replaced)
             _report_change(place)
             return 0
@@ -281,14 +281,14 @@ class FileTable:
         access = _OPENINGS[flags & _ACCESS]
         if room.mount.read_only and (access != os.O_RDONLY or flags & _TRUNCATE):
             raise PermissionError(errno.EROFS, path)
-        fd = _create(place, access, bool(flags & _EXCLUSIVE)) if flags & _CREATE else place.open(access, 0)
+        fd, is_new = _open_or_create(place, access, flags)
         try:
             found = os.fstat(fd)
             if not stat.S_ISREG(found.st_mode):
                 raise IsADirectoryError(errno.EISDIR, path)
             file = _File(fd, place, path, flags, self._now_ms())
             if flags & _TRUNCATE:
-                if 0 < found.st_size <= ABI.limits["file_rewrite_bytes"]:
+                if not is_new and found.st_size <= ABI.limits["file_rewrite_bytes"]:
                     file.replaced = _content_of(place, found.st_size)
                 os.ftruncate(fd, 0)
                 room.resize(found.st_size, 0)
@@ -315,7 +315,10 @@ class FileTable:
         return 0
 
 
-def _create(place: Place, access: int, exclusive: bool) -> int:
+def _open_or_create(place: Place, access: int, flags: int) -> tuple[int, bool]:
+    """Returns the OS's descriptor, and whether the file is new."""
+    if not flags & _CREATE:
+        return place.open(access, 0), False
     try:
         found = place.open(access, 0)
     except FileNotFoundError:
@@ -323,8 +326,8 @@ def _create(place: Place, access: int, exclusive: bool) -> int:
             raise PermissionError(errno.EROFS, place.names[-1:]) from None
         place.room.add_file(place.names)
     else:
-        if not exclusive:
-            return found
+        if not flags & _EXCLUSIVE:
+            return found, False
         os.close(found)
         raise FileExistsError(errno.EEXIST, place.names[-1:])
     try:
@@ -333,7 +336,7 @@ def _create(place: Place, access: int, exclusive: bool) -> int:
         place.room.remove_file(0, place.names)
         raise
     _report_change(place)
-    return made
+    return made, True
 
 
 def _content_of(place: Place, size: int) -> bytes:

@@ -9,6 +9,7 @@
 #include "kube32/hardware/slow_calls.hpp"
 #include "kube32/wasm/files.hpp"
 
+#include <cstdio>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,10 @@ class CardSlot {
     virtual bool responds() = 0;
     // False if it fails.
     virtual bool measure(wasm::VolumeSpace &into) const = 0;
+    // False if `measure` would first have to count the free clusters, which takes seconds.
+    virtual bool knows_space() const { return true; }
+    // As in the C library.
+    virtual int rename(const char *from, const char *to) { return std::rename(from, to); }
     // For a card that is not FAT: spells an absolute path as FAT would find it. False if FAT refuses a name.
     virtual bool apply_fat_names(std::string &) const { return true; }
 
@@ -64,6 +69,8 @@ class Card {
     // A file or an empty directory; K32_ERR_EXIST for another directory.
     virtual async::Task<int32_t> remove(std::string_view path) = 0;
     async::Task<int32_t> remove_all(std::string path);
+    // K32_ERR_NAMETOOLONG if a path in this directory, or below it, has more than `most_bytes`.
+    async::Task<int32_t> check_paths(std::string path, size_t most_bytes);
     // Replaces a file or an empty directory at `to`, which must be of the same kind. K32_ERR_EXIST for
     // another directory.
     virtual async::Task<int32_t> rename(std::string_view from, std::string_view to) = 0;
@@ -72,6 +79,8 @@ class Card {
     virtual async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
                                       std::string &into) = 0;
     virtual async::Task<int32_t> space(wasm::VolumeSpace &into) = 0;
+    // False while `space` would keep the other slow calls waiting for seconds.
+    virtual bool knows_space() const { return true; }
 
     // Uploads share the temporary file `upload_path`.
     async::Turn upload;
@@ -108,6 +117,7 @@ class SlotCard final : public Card {
     async::Task<int32_t> list(std::string_view path, std::string_view after, char mark, size_t most,
                               std::string &into) override;
     async::Task<int32_t> space(wasm::VolumeSpace &into) override;
+    bool knows_space() const override { return knows_space_; }
 
   private:
     friend class CardJob;
@@ -131,6 +141,7 @@ class SlotCard final : public Card {
     CardSlot &slot_;
     CardSlot::State state_ = CardSlot::State::empty;
     bool is_pinned_ = false;
+    bool knows_space_ = false; // as of the last job
     // Only jobs use this. Consecutive pieces of one file share a descriptor, because FAT opens files slowly.
     struct {
         CardSlot::State state = CardSlot::State::empty;
@@ -147,6 +158,8 @@ class SlotCard final : public Card {
 class CardListing {
   public:
     CardListing(Card &card, std::string_view path) : card_(card), path_(path) {}
+    // Continues after this subdirectory.
+    void skip_to(std::string_view directory);
     // False at the end, or with `error`.
     async::Task<bool> next();
 

@@ -51,7 +51,10 @@ class Volume {
     virtual int32_t list(std::string_view path, std::vector<std::string> &names) = 0;
     // The caller has checked the kinds of the paths, and that the parent of the new one is a directory.
     virtual int32_t make_directory(std::string_view) { return abi::K32_ERR_PERM; }
-    virtual int32_t rename(std::string_view, std::string_view) { return abi::K32_ERR_PERM; }
+    // It refuses a longer name if a path within `from` is more than `spare_bytes` longer than `from`.
+    virtual int32_t rename(std::string_view /*from*/, std::string_view /*to*/, size_t /*spare_bytes*/) {
+        return abi::K32_ERR_PERM;
+    }
     virtual VolumeSpace space() { return {}; }
 };
 
@@ -91,7 +94,8 @@ class FileTable {
     // The names in a directory in order.
     int32_t list(std::string_view path, std::vector<std::string> &names);
     int32_t stat(std::string_view path, uint32_t &size) const;
-    int32_t rename(std::string_view from, std::string_view to);
+    // The pod can name paths that are `spare_bytes` longer than `to`.
+    int32_t rename(std::string_view from, std::string_view to, size_t spare_bytes);
     int32_t make_directory(std::string_view path) const;
     int32_t unlink(std::string_view path);
     int32_t space(std::string_view path, VolumeSpace &into) const;

@@ -29,7 +29,7 @@ class MemoryVolume final : public Volume {
     int32_t remove(std::string_view path) override;
     int32_t list(std::string_view path, std::vector<std::string> &names) override;
     int32_t make_directory(std::string_view path) override;
-    int32_t rename(std::string_view from, std::string_view to) override;
+    int32_t rename(std::string_view from, std::string_view to, size_t spare_bytes) override;
     VolumeSpace space() override;
 
     // Puts a file there, with the directories that lead to it. A path that ends with / is a directory.

@@ -314,6 +314,26 @@ struct sdspi_device_config_t {
 // --- sdmmc_cmd.h
 struct sdmmc_card_t;
 esp_err_t sdmmc_get_status(sdmmc_card_t *card);
+esp_err_t sdmmc_read_sectors(sdmmc_card_t *card, void *into, size_t first, size_t count);
+esp_err_t sdmmc_write_sectors(sdmmc_card_t *card, const void *data, size_t first, size_t count);
+
+// --- ff.h
+enum FRESULT { FR_OK, FR_DISK_ERR, FR_NO_FILE = 4 };
+enum { FS_FAT32 = 3 };
+struct FATFS {
+    uint8_t fs_type;
+    uint32_t free_clst, n_fatent, winsect;
+    uint8_t win[512];
+};
+struct FF_DIR {
+    struct {
+        FATFS *fs;
+    } obj;
+};
+struct FILINFO;
+FRESULT f_opendir(FF_DIR *directory, const char *path);
+FRESULT f_closedir(FF_DIR *directory);
+FRESULT f_stat(const char *path, FILINFO *facts);
 
 // --- esp_vfs_fat.h
 struct esp_vfs_fat_mount_config_t {

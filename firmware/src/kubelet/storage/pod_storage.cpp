@@ -73,7 +73,7 @@ std::optional<async::Task<int32_t>> PodStorage::start(const wasm::DeviceCall &ca
     case Function::k32_fs_mkdir:
         return make_directory(std::move(place));
     case Function::k32_fs_rename:
-        return rename(files, std::move(place), files.resolve(target));
+        return rename(files, std::move(place), files.resolve(target), file_path_bytes - call.arguments[3]);
     case Function::k32_fs_read:
     case Function::k32_fs_write:
     case Function::k32_fs_seek:
@@ -153,7 +153,7 @@ async::Task<int32_t> PodStorage::use_descriptor(wasm::PodServices &services, was
             file.position = uint32_t(std::exchange(result, int32_t(buffer.size())));
             const bool is_due = card_.is_flash() || file.position % card_check_bytes <= buffer.size();
             wasm::VolumeSpace space;
-            if (is_due && !file.mount->is_reported_full) {
+            if (is_due && card_.knows_space() && !file.mount->is_reported_full) {
                 const int32_t error = co_await card_.space(space);
                 if (error == 0 && space.is_nearly_full()) {
                     services.note_nearly_full(*file.mount);

@@ -31,7 +31,7 @@ class PodStorage {
     async::Task<int32_t> list(std::string path, wasm::DeviceCall call);
     async::Task<int32_t> remove(wasm::FileTable &files, Place place, bool may_be_open);
     async::Task<int32_t> make_directory(Place place);
-    async::Task<int32_t> rename(wasm::FileTable &files, Place from, Place to);
+    async::Task<int32_t> rename(wasm::FileTable &files, Place from, Place to, size_t spare_bytes);
     async::Task<int32_t> use_descriptor(wasm::PodServices &services, wasm::DeviceCall call);
     int32_t close(wasm::FileTable &files, uint32_t descriptor);
     async::Task<int32_t> read(const std::string &path, uint32_t at, MutableBytes into);

@@ -116,7 +116,8 @@ async::Task<int32_t> PodStorage::make_directory(Place place) {
     co_return co_await card_.make_directory(path);
 }
 
-async::Task<int32_t> PodStorage::rename(wasm::FileTable &files, Place from, Place to) {
+// The pod can name paths that are `spare_bytes` longer than `to`.
+async::Task<int32_t> PodStorage::rename(wasm::FileTable &files, Place from, Place to, size_t spare_bytes) {
     if (const int32_t error = wasm::FileTable::check_rename(from, to)) {
         co_return error;
     }
@@ -140,7 +141,13 @@ async::Task<int32_t> PodStorage::rename(wasm::FileTable &files, Place from, Plac
     if (const int32_t error = wasm::FileTable::check_replacement(kind_of(size), kind_of(replaced))) {
         co_return error;
     }
-    const int32_t error = co_await card_.rename(source, target);
+    int32_t error = 0;
+    if (size == K32_ERR_ISDIR && target.size() > source.size()) {
+        error = co_await card_.check_paths(source, source.size() + spare_bytes);
+    }
+    if (error == 0) {
+        error = co_await card_.rename(source, target);
+    }
     if (error == 0) {
         files.note_rename(nullptr, source, target);
         std::erase(written_, target);

@@ -166,7 +166,10 @@ uint64_t HostCall::k32_fs_rename() {
     std::string to;
     int32_t error = any_path(a[0], a[1], from);
     error = error != 0 ? error : any_path(a[2], a[3], to);
-    return result(error != 0 || waits_for_storage(from, to) ? error : services().files().rename(from, to));
+    if (error != 0 || waits_for_storage(from, to)) {
+        return result(error);
+    }
+    return result(services().files().rename(from, to, file_path_bytes - a[3]));
 }
 
 uint64_t HostCall::k32_fs_mkdir() {

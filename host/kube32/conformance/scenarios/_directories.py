@@ -11,7 +11,7 @@ from kube32.conformance.scenarios import _flash, files
 from kube32.conformance.scenarios.firmware import _tested_only
 from kube32.conformance.scenarios.placement import _CLAIM
 from kube32.conformance.session import OCTETS, Session
-from kube32.contract import CONSTANTS, NAMES
+from kube32.contract import ABI, CONSTANTS, NAMES
 
 _FILE, _DIRECTORY = 0x8000, 0x4000
 _READ, _CREATE, _REWRITE = 0, 0x42, 0x242
@@ -95,6 +95,38 @@ def _invalid_rows(at: str) -> list[Row]:
     ]
 
 
+def _long_name_rows(at: str) -> list[Row]:
+    """A directory's new name must leave the paths below it short enough to be opened."""
+    below = "b/" + "f" * 40
+    longest = at.ljust(ABI.limits["file_path_bytes"] - len(f"/{below}"), "n")
+    return [
+        *(((_MKDIR, f"{at}deep{path}"), 0) for path in ("", "/a", "/b")),
+        ((_OPEN, f"{at}deep/{below}", _CREATE), 0),
+        *_closed(0),
+        ((_RENAME, f"{at}deep", f"{longest}n"), Errors.NAMETOOLONG),
+        ((_RENAME, f"{at}deep", longest), 0),
+        *(((_UNLINK, f"{longest}{path}"), 0) for path in (f"/{below}", "/b", "/a", "")),
+    ]
+
+
+def _failed_save_rows(path: str, fitting: int) -> list[Row]:
+    """The volume has space for `fitting` more bytes. A new file stays partial, and an empty one stays empty."""
+    save = [
+        ((_OPEN, path, _REWRITE), 0),
+        ((_WRITE, 0, "n" * fitting), fitting),
+        ((_WRITE, 0, "n" * fitting), Errors.NOSPC),
+        *_closed(0),
+    ]
+    return [
+        *save,
+        ((_STAT, path, _SIZE), _FILE, struct.pack("<I", fitting)),
+        ((_OPEN, path, _REWRITE), 0),
+        *_closed(0),
+        *save,
+        ((_STAT, path, _SIZE), _FILE, bytes(4)),
+    ]
+
+
 def _path_rows(error: int, *path: object) -> list[Row]:
     """Every function, with a path that none may accept."""
     calls = [(_STAT, *path, _SIZE), (_MKDIR, *path), (_UNLINK, *path), (_SPACE, *path, _BYTES)]
@@ -108,6 +140,7 @@ async def _expect_directories(pod: Agent, at: str) -> None:
         raise Skipped("a node of 0.6.0 or earlier has no directories")
     await pod.expect("valid calls", *_valid_rows(at))
     await pod.expect("invalid calls", *_invalid_rows(at))
+    await pod.expect("a longer name", *_long_name_rows(at))
     for path in (f"{at}..", f"{at}../escape", f"{at}old/../../../escape", "/escape"):
         await pod.expect(f"the path {path}", *_path_rows(Errors.NOENT, path))
     for name in (b"a\0", b"\xff"):
@@ -138,6 +171,7 @@ async def empty_dir(s: Session) -> None:
         ((_SPACE, "/other/none", _BYTES), 0, struct.pack("<QQ", 100, 11)),
     )
     s.expect("the old file", await pod.file("/other/renamed"), b"o" * 89)
+    await pod.expect("failed saves", *_failed_save_rows("/other/new", 11))
     event = await containers.event(s, "agent", "VolumeNearlyFull", "/other")
     s.expect("the Event's count", event.get("count", 1), 1)
 
@@ -179,6 +213,8 @@ async def flash(s: Session) -> None:
     await pod.expect(
         "a full volume",
         ((_SPACE, "", _BYTES), 0, struct.pack("<QQ", total, 0)),
+        ((_UNLINK, "file"), 0),
+        *_failed_save_rows("file", 500),
         *(((_OPEN, "file", _REWRITE), 0), ((_WRITE, 0, "old"), 3), *_closed(0)),
         *(
             ((_OPEN, "file", _REWRITE), 0),

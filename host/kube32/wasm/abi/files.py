@@ -86,7 +86,8 @@ class FileFunctions:
         source = self._any_path(path, length)
         if isinstance(source, int):
             return source
-        return self._change(partial(self._files.rename, source), target, target_length)
+        rename = partial(self._files.rename, source, spare_bytes=_MOST["file_path_bytes"] - target_length)
+        return self._change(rename, target, target_length)
 
     def _stat(self, path: int, length: int, out: int) -> int:
         if not self._memory.holds(out, _SIZE.size):
