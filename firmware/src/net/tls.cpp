@@ -8,6 +8,7 @@
 #include "work_ticket.hpp"
 
 #include "kube32/async/signal.hpp"
+#include "kube32/base/assert.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/base/shortage.hpp"
 #include "kube32/formats/sha256.hpp"
@@ -49,15 +50,7 @@ constexpr uint32_t short_heap_wait_ms = 2500;
 constexpr uint32_t backlog_gap_ms = 250; // a longer pause between its requests ends it
 constexpr uint32_t heap_poll_ms = 20;
 constexpr size_t gcm_expansion_bytes = 24; // of a record: nonce and tag
-
-// An error of mbedTLS is the sum of a high-level and a low-level code.
-bool is_out_of_memory(int code) {
-    const int low = -(-code & 0x7F);
-    const int high = code - low;
-    return low == MBEDTLS_ERR_MPI_ALLOC_FAILED || low == MBEDTLS_ERR_ASN1_ALLOC_FAILED ||
-           high == MBEDTLS_ERR_SSL_ALLOC_FAILED || high == MBEDTLS_ERR_X509_ALLOC_FAILED ||
-           high == MBEDTLS_ERR_ECP_ALLOC_FAILED || high == MBEDTLS_ERR_PK_ALLOC_FAILED;
-}
+constexpr size_t alert_bytes = 2;          // its level and description
 
 static_assert(RecordReader::oversized == MBEDTLS_ERR_SSL_INVALID_RECORD);
 static_assert(limits::tls_record_bytes == 2048, "see MBEDTLS_SSL_MAX_FRAG_LEN_2048");
@@ -151,6 +144,15 @@ int request_small_records(mbedtls_ssl_config &config, bool is_server) {
 
 } // namespace
 
+// An error of mbedTLS is the sum of a high-level and a low-level code.
+bool is_out_of_memory(int code) {
+    const int low = -(-code & 0x7F);
+    const int high = code - low;
+    return low == MBEDTLS_ERR_MPI_ALLOC_FAILED || low == MBEDTLS_ERR_ASN1_ALLOC_FAILED ||
+           high == MBEDTLS_ERR_SSL_ALLOC_FAILED || high == MBEDTLS_ERR_X509_ALLOC_FAILED ||
+           high == MBEDTLS_ERR_ECP_ALLOC_FAILED || high == MBEDTLS_ERR_PK_ALLOC_FAILED;
+}
+
 Error tls_error(std::string_view what, int code) {
     char why[128];
     mbedtls_strerror(code, why, sizeof why);
@@ -203,6 +205,7 @@ struct Tls::Context {
         mbedtls_ssl_set_bio(&ssl, this, send, receive, nullptr);
     }
     ~Context() {
+        is_closing = true;
         mbedtls_ssl_close_notify(&ssl);
         mbedtls_ssl_free(&ssl);
     }
@@ -221,9 +224,22 @@ struct Tls::Context {
         return code;
     }
     int read(MutableBytes into) {
-        const int got = mbedtls_ssl_read(&ssl, into.data(), into.size());
+        const bool parses_record = mbedtls_ssl_get_bytes_avail(&ssl) == 0;
+        const bool has_buffer = !parses_record || hold_buffer_for_alert();
+        const int got =
+            has_buffer ? mbedtls_ssl_read(&ssl, into.data(), into.size()) : MBEDTLS_ERR_SSL_ALLOC_FAILED;
         release_receive_buffer();
+        if (free_send_buffer(ssl)) {
+            send_buffer.release();
+        }
         return got;
+    }
+    // Without PSRAM, the buffer holds only an alert. That is safe: it outlasts the read only with an unsent
+    // alert in it, and the next write then does nothing but send that.
+    bool hold_buffer_for_alert() {
+        const size_t content_bytes = has_small_records() ? alert_bytes : size_t(limits::tls_record_bytes);
+        const bool is_counted = send_buffer.is_acquired() || send_buffer.acquire(content_bytes);
+        return is_counted && allocate_send_buffer(ssl, content_bytes);
     }
     // A client always writes small records, because its peer may be a kubelet that accepts no others.
     int write(Bytes data) {
@@ -248,7 +264,9 @@ struct Tls::Context {
         }
     }
     static int send(void *self, const unsigned char *data, size_t size) {
-        const ssize_t sent = socket_send(static_cast<Context *>(self)->socket.number(), {data, size});
+        const Context &context = *static_cast<Context *>(self);
+        KUBE32_ASSERT(context.send_buffer.is_acquired() || context.is_closing);
+        const ssize_t sent = socket_send(context.socket.number(), {data, size});
         return result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
     }
     static int receive(void *self, unsigned char *into, size_t size) {
@@ -267,6 +285,10 @@ struct Tls::Context {
         });
         if (!is_header && context.records.body_left() == 0 && context.is_abandoned_hello()) {
             return MBEDTLS_ERR_SSL_CONN_EOF;
+        }
+        // A handshake can send an encrypted alert too. ESP-IDF frees this buffer after the step.
+        if (delivered > 0 && !allocate_send_buffer(context.ssl, limits::tls_record_bytes)) {
+            return MBEDTLS_ERR_SSL_ALLOC_FAILED;
         }
         const size_t announced = is_header ? context.records.body_left() : 0;
         return announced == 0 || context.receive_buffer.acquire(announced) ? delivered
@@ -292,7 +314,8 @@ struct Tls::Context {
     size_t received = 0; // bytes
     int step_result = 0;
     bool has_record = false;
-    bool is_broken = false; // by a socket error, which mbedTLS takes for the end of the stream
+    bool is_closing = false; // ESP-IDF allocates the send buffer for the last alert by itself
+    bool is_broken = false;  // by a socket error, which mbedTLS takes for the end of the stream
 };
 
 class Tls::Session final : public Stream {
@@ -353,7 +376,7 @@ class Tls::Session final : public Stream {
         if (!state.is_server && is_out_of_memory(code)) {
             memory::node_shortage.note_failure(loop_.now_ms());
         }
-        co_return tls_error("handshake", code);
+        co_return tls_error("handshake", has_wrong_usage() ? MBEDTLS_ERR_X509_CERT_VERIFY_FAILED : code);
     }
 
     async::Task<void> readable() override {
@@ -423,6 +446,13 @@ class Tls::Session final : public Stream {
     async::Task<void> peer(int code) { co_await turn(code); }
     async::Task<void> handshake_step() {
         return off_loop(loop_, [context = context_] { context->step_result = context->handshake(); });
+    }
+    // mbedTLS reports a certificate that is meant for another purpose as a malformed message.
+    bool has_wrong_usage() const {
+        const uint32_t flags = mbedtls_ssl_get_verify_result(&ssl_);
+        const bool is_verified = context_->state->verifies_peer && flags != UINT32_MAX;
+        return is_verified &&
+               (flags & (MBEDTLS_X509_BADCERT_KEY_USAGE | MBEDTLS_X509_BADCERT_EXT_KEY_USAGE)) != 0;
     }
     // Where certificates are optional, the handshake succeeds even with one that failed verification.
     void remember_peer() {

@@ -10,12 +10,47 @@
 
 #include <mbedtls/platform.h>
 #include <mbedtls/ssl.h>
+#include <mbedtls/version.h>
 
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
+#ifdef CONFIG_MBEDTLS_DYNAMIC_BUFFER
+// ESP-IDF declares these in a private header. The first does nothing while a send buffer is allocated.
+extern "C" int esp_mbedtls_add_tx_buffer(mbedtls_ssl_context *ssl, size_t content_bytes);
+extern "C" int esp_mbedtls_free_tx_buffer(mbedtls_ssl_context *ssl);
+#endif
+
 namespace kube32::net {
+
+// mbedTLS answers a damaged record or a request to renegotiate with an alert, from within the call that
+// reads. ESP-IDF allocates no send buffer for that call, and an encrypted alert overruns the idle one.
+// Call this before mbedTLS parses a record. False if the heap is exhausted.
+inline bool allocate_send_buffer([[maybe_unused]] mbedtls_ssl_context &ssl,
+                                 [[maybe_unused]] size_t content_bytes) {
+#ifdef CONFIG_MBEDTLS_DYNAMIC_BUFFER
+    const bool encrypts = ssl.MBEDTLS_PRIVATE(transform_out) != nullptr;
+    return !encrypts || esp_mbedtls_add_tx_buffer(&ssl, content_bytes) == 0;
+#else
+    return true;
+#endif
+}
+
+// Frees the send buffer, unless a part of its record is still unsent. True if it did.
+inline bool free_send_buffer(mbedtls_ssl_context &ssl) {
+#if MBEDTLS_VERSION_MAJOR >= 3
+    const bool is_sent = ssl.MBEDTLS_PRIVATE(out_left) == 0;
+#else
+    const bool is_sent = ssl.out_left == 0;
+#endif
+#ifdef CONFIG_MBEDTLS_DYNAMIC_BUFFER
+    if (is_sent) {
+        esp_mbedtls_free_tx_buffer(&ssl);
+    }
+#endif
+    return is_sent;
+}
 
 // ESP-IDF 5.5 sizes the receive buffer for one record. After a warning alert, an empty record or a handshake
 // fragment, mbedTLS reads the next record into the same buffer, so any peer could overflow it.
@@ -65,6 +100,7 @@ class RecordBuffer {
         return bytes == bytes_ || resize(bytes);
     }
     void release() { resize(idle_bytes); }
+    bool is_acquired() const { return bytes_ > idle_bytes; }
 
   private:
     // ESP-IDF's header, and the largest record header, IV, MAC and padding.

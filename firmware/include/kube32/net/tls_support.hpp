@@ -13,6 +13,8 @@ namespace kube32::net {
 
 // Describes an error code of mbedTLS.
 Error tls_error(std::string_view what, int code);
+// Whether an error code of mbedTLS reports a failed allocation.
+bool is_out_of_memory(int code);
 
 // Without state, so that the loop and the crypto task can both use it.
 inline int tls_random(void *, unsigned char *into, size_t size) {

@@ -62,9 +62,9 @@ async::Task<void> run_key_job(async::Loop &loop, const std::shared_ptr<KeyJob> &
     return net::off_loop(loop, [job, step] { job->code = ((*job).*step)(); });
 }
 
-// With keys of our own, nothing else makes mbedTLS fail.
-Error no_memory_for_keys() {
-    return Error(ErrorKind::memory, "not enough memory to create a certificate");
+Error key_error(int code) {
+    return net::is_out_of_memory(code) ? Error(ErrorKind::memory, "not enough memory to create a certificate")
+                                       : net::tls_error("cannot create a certificate", code);
 }
 
 async::Task<Result<Certificate>> make_certificate(async::Loop &loop, const KeyPair &authority,
@@ -78,7 +78,7 @@ async::Task<Result<Certificate>> make_certificate(async::Loop &loop, const KeyPa
     job->message = x509::to_be_signed(as_text(serial), subject, public_key, key_id);
     co_await run_key_job(loop, job, &KeyJob::sign);
     if (job->code != 0) {
-        co_return no_memory_for_keys();
+        co_return key_error(job->code);
     }
     co_return Certificate{x509::certificate_pem(job->message, as_text({job->output, job->output_bytes})),
                           hex(serial)};
@@ -97,7 +97,7 @@ async::Task<Result<KeyPair>> generate_key_pair(async::Loop &loop) {
     const auto job = std::make_shared<KeyJob>();
     co_await run_key_job(loop, job, &KeyJob::generate);
     if (job->code != 0) {
-        co_return no_memory_for_keys();
+        co_return key_error(job->code);
     }
     co_return KeyPair{reinterpret_cast<const char *>(job->output), std::string(as_text(job->public_key))};
 }
@@ -152,7 +152,7 @@ async::Task<Result<Certificate>> Authority::sign(std::string_view request_pem, c
     co_await run_key_job(loop_, job, &KeyJob::verify);
     if (job->code != 0) {
         co_return job->code == MBEDTLS_ERR_MPI_ALLOC_FAILED
-            ? no_memory_for_keys()
+            ? key_error(job->code)
             : Error::of(ErrorKind::refused, text::identity::request_signature);
     }
     auto certificate = co_await issue(request.public_key, subject);
