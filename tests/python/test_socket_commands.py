@@ -7,9 +7,15 @@ import threading
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
+from datetime import UTC, datetime
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.conformance.broker import self_signed
 from tests.conftest import SimCluster, own_port
@@ -192,3 +198,68 @@ def test_dev_reloads_a_server_and_names_a_new_destination(desk, node, tmp_path):
         dev.save("while True:", "if not server: server.connect(('127.0.0.1', 9))\nwhile True:", "main.py")
         dev.until("deployment/live may connect to 127.0.0.1:9")
     desk.cli("remove", "live", "--yes")
+
+
+CERTIFICATE_CHECK = """
+    import socket, ssl
+    from kube32 import route
+
+    def verdict(name, root):
+        tcp = socket.socket()
+        tcp.connect(("127.0.0.1", {port}))
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(cadata=root)
+        try:
+            context.wrap_socket(tcp, server_hostname=name).close()
+            return "trusted"
+        except (OSError, ValueError) as error:
+            return type(error).__name__
+        finally:
+            tcp.close()
+
+    verdicts = []
+    route("/")(lambda request: verdicts)
+    for name, root in {cases!r}:
+        verdicts.append(verdict(name, root))
+"""
+
+
+def test_both_nodes_judge_a_certificate_alike(desk, node, tmp_path):
+    server, client = ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH
+    cases = [
+        ("good.test", certificate("*.test", server), "trusted"),
+        ("good.test", certificate("GOOD.test", server), "trusted"),
+        ("good.test", certificate("other.test", server), "ValueError"),
+        ("good.test", certificate("*.lan", server), "ValueError"),
+        ("very.good.test", certificate("*.test", server), "ValueError"),
+        ("good.test", certificate("good.test", client), "ValueError"),
+    ]
+    port = own_port()
+    main = CERTIFICATE_CHECK.format(port=port, cases=[(name, pair[0]) for name, pair, _ in cases])
+    with socket.create_server(("127.0.0.1", port)) as listener:
+        listener.settimeout(PATIENCE_S)
+        desk.cli("deploy", write(tmp_path / "checks", {"main.py": main}), "--node", node)
+        for _, pair, _ in cases:
+            (tmp_path / "pair.pem").write_text("".join(pair))
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(tmp_path / "pair.pem")
+            with listener.accept()[0] as plain, suppress(OSError):
+                plain.settimeout(PATIENCE_S)
+                with context.wrap_socket(plain, server_side=True) as secure:
+                    secure.recv(1)
+        desk.until("it has all verdicts", lambda: len(ask(desk, "checks")) == len(cases))
+    assert ask(desk, "checks") == [expected for _, _, expected in cases]
+    desk.cli("remove", "checks", "--yes")
+
+
+def certificate(name, usage):
+    """A self-signed certificate and its key, in PEM."""
+    key = ec.generate_private_key(ec.SECP256R1())
+    subject = x509.Name([x509.NameAttribute(NameOID.ORGANIZATION_NAME, "test")])
+    start, end = datetime(2020, 1, 1, tzinfo=UTC), datetime(2049, 1, 1, tzinfo=UTC)
+    builder = x509.CertificateBuilder(subject, subject, key.public_key(), 1, start, end)
+    builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), critical=False)
+    builder = builder.add_extension(x509.ExtendedKeyUsage([usage]), critical=False)
+    public = builder.sign(key, hashes.SHA256()).public_bytes(Encoding.PEM)
+    return public.decode(), key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()

@@ -9,6 +9,7 @@ import inspect
 import logging
 import socket
 import ssl
+import sys
 from collections.abc import Awaitable, Callable, Sequence
 from functools import cached_property
 from typing import Any
@@ -19,6 +20,7 @@ import aiohttp
 from kube32.contract import ABI, CONSTANTS, NAMES, text
 from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
+from kube32.formats._server_names import ClientContext
 from kube32.formats.headers import is_for_servers
 from kube32.formats.objects import Obj
 from kube32.formats.service_call import ServiceCall
@@ -104,7 +106,10 @@ class Dialer:
 
     @cached_property
     def _tls(self) -> ssl.SSLContext:
-        context = ssl.create_default_context()
+        context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_default_certs()
+        if sys.version_info >= (3, 13):  # as its ssl.create_default_context does
+            context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN | ssl.VERIFY_X509_STRICT
         if self._roots:
             context.load_verify_locations(cadata=self._roots)
         return context

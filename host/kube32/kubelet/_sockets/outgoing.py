@@ -9,6 +9,7 @@ from functools import partial
 from typing import Protocol
 
 from kube32.contract import ABI, text
+from kube32.formats._server_names import ClientContext
 from kube32.formats.objects import Obj
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.stream import Stream
@@ -164,7 +165,7 @@ class Outgoing:
     def _context(self, request: TlsRequest) -> ssl.SSLContext:
         if request.verifies and not request.roots:
             return self._reviews.gateway.trusted()
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
         if not request.verifies:
             context.check_hostname = False
             context.verify_mode = ssl.CERT_NONE
