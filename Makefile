@@ -107,6 +107,9 @@ firmware-boards: $(VENV)/.test ## Build the firmware for this machine with the h
 	$(BIN)/kube32-build build --board devkit --target k32node
 	$(BIN)/kube32-build build --board cardputer --target k32node
 
+firmware-compilers: $(VENV)/.test ## Compile the portable firmware with ESP-IDF's flags under GCC 14.2 and 16; needs make deps
+	$(BIN)/python scripts/compilers.py $(ARGS)
+
 docs: $(VENV)/.docs ## Build the manual as a searchable site in build/site, or in SITE
 	$(BIN)/python scripts/docs_site.py $(if $(SITE),"$(SITE)")
 

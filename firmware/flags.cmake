@@ -3,10 +3,14 @@
 
 set(KUBE32_FLAGS -fno-exceptions -fno-rtti -fno-strict-aliasing -ffunction-sections -fdata-sections)
 
-# What ESP-IDF's own flags refuse, as far as all compilers agree about it. Where the compiler is a pinned one, all
-# warnings are errors (KUBE32_STRICT).
-set(KUBE32_WARNINGS -Wall -Wextra -Wshadow -Werror=narrowing -Werror=unused-label)
+# No warning is an error in a user's build, because the next compiler finds new ones. Where the compiler is a pinned
+# one, they are errors (KUBE32_STRICT, and scripts/compilers.py).
+set(KUBE32_WARNINGS -Wall -Wextra -Wshadow)
 set(KUBE32_STRICT -Werror=all -Wno-error=deprecated-declarations)
+# In a chip's unity files these warnings are false, or depend on what the optimizer inlines. Host builds report the
+# true ones.
+set(KUBE32_UNITY_WARNINGS -Wno-shadow -Wno-subobject-linkage -Wno-maybe-uninitialized -Wno-error=array-bounds
+  -Wno-error=restrict)
 
 # The interpreter's loop: merged tails and shared jumps would undo its threaded dispatch.
 set(KUBE32_INTERPRETER_FLAGS -O2 -fno-gcse -fno-crossjumping -fno-reorder-blocks-and-partition)

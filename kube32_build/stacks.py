@@ -14,7 +14,8 @@ from pathlib import Path
 _NODE = re.compile(r'^node: \{ title: "([^"]+)" label: "([^"]*)"')
 _EDGE = re.compile(r'^edge: \{ sourcename: "([^"]+)" targetname: "([^"]+)"')
 # A coroutine's body in GCC's names: behind the name of the function that others call. Some assemblers take no dots.
-_BODY = re.compile(r".*\d(_Z.+)[.$]Frame[.$]actor")
+# GCC 16 closes the frame's name with an E.
+_BODY = re.compile(r".*\d(_Z.+)[.$]FrameE?[.$]actor")
 _FRAME = re.compile(r"\\n(\d+) bytes \((\w+)")
 
 

@@ -44,6 +44,15 @@ if [ "$packages" != "$base" ] && { [ ! -x "$prefix/bin/kube-apiserver" ] || [ ! 
     fi
 fi
 
+# The newer compiler of `make firmware-compilers`.
+compiler=${prefix%/*}/gcc-16
+if [ "$packages" != "$base" ] && [ "$(uname -m)" = x86_64 ] && [ ! -d "$compiler/conda-meta" ]; then
+    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
+        echo "Installing: GCC 16"
+        "$conda" create --quiet --yes --prefix "$compiler" --override-channels --channel conda-forge gxx_impl_linux-64=16.2
+    fi
+fi
+
 if ! command -v apt-get >/dev/null; then
     echo "make deps needs apt-get. Install your system's equivalents of these Debian packages:" $packages >&2
     exit 2

@@ -199,7 +199,7 @@ async::Task<void> ApiServer::handle(net::Exchange &exchange) {
     co_await send_answer(call, result);
 }
 
-async::Task<void> ApiServer::refuse(net::Exchange &exchange, uint32_t status) {
+async::Task<void> ApiServer::refuse_malformed(net::Exchange &exchange, uint32_t status) {
     Call call(cluster_);
     call.exchange = &exchange;
     Answer result = malformed_head(status);

@@ -198,7 +198,7 @@ async::Task<bool> Exchange::answer(uint32_t status, std::string_view type, std::
     co_return sent;
 }
 
-async::Task<void> Handler::refuse(Exchange &exchange, uint32_t status) {
+async::Task<void> Handler::refuse_malformed(Exchange &exchange, uint32_t status) {
     co_await exchange.answer(status, "text/plain", reason_phrase(status));
 }
 
@@ -473,7 +473,7 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
     }
     if (fault != Fault::none) {
         exchange.close_after();
-        co_await handler_.refuse(exchange, status_of(fault));
+        co_await handler_.refuse_malformed(exchange, status_of(fault));
     } else {
         co_await handle(exchange);
         if (!exchange.has_begun() && exchange.is_awaited()) {

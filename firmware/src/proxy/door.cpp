@@ -9,6 +9,7 @@
 #include "kube32/generated/names.hpp"
 #include "kube32/proxy/paths.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace kube32::proxy {

@@ -212,6 +212,8 @@ def test_cmake_takes_the_lists_and_finds_all_sources(devkit: Path, tmp_path: Pat
         env={**os.environ, "IDF_PATH": str(idf)}, capture_output=True, text=True, check=False,
     )  # fmt: skip
     assert done.returncode == 0, done.stderr
+    assert "COMPILE_OPTIONS: -Werror becomes -Wno-error" in done.stdout
+    assert "-Werror" not in (devkit / "components/kube32/CMakeLists.txt").read_text()
 
 
 def test_a_second_render_touches_only_what_has_changed(tmp_path: Path) -> None:

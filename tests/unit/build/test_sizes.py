@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
+from kube32_build import stacks
 from kube32_build.main import app
 from tests.unit.build.sized_program import built as built
 from tests.unit.device import images
@@ -53,6 +54,11 @@ def test_a_later_build_is_compared_with_an_earlier_one(built: Path, tmp_path: Pa
         wrong.exit_code == 2
         and "before.json is not a report from kube32-build size BOARD --json" in wrong.output
     )
+
+
+@pytest.mark.parametrize("suffix", ["$Frame$actor", ".Frame.actor", "$FrameE$actor"])
+def test_a_coroutine_is_recognized_by_the_names_of_gcc_13_and_16(suffix):
+    assert stacks.coroutine(f"f.cpp:_Z4workPZ4workvE13_Z4work{suffix}") == "_Z4work"
 
 
 def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None:

@@ -12,7 +12,7 @@ class ApiServer final : public net::Handler {
     explicit ApiServer(Cluster &cluster, bool is_plaintext = false)
         : cluster_(cluster), is_plaintext_(is_plaintext) {}
     async::Task<void> handle(net::Exchange &exchange) override;
-    async::Task<void> refuse(net::Exchange &exchange, uint32_t status) override;
+    async::Task<void> refuse_malformed(net::Exchange &exchange, uint32_t status) override;
     // Watches, logs and proxied requests.
     bool ends_with_client(const net::RequestHead &head) const override;
 

@@ -86,7 +86,7 @@ class Handler {
     // dropped.
     virtual bool ends_with_client(const RequestHead &) const { return false; }
     // Answers a request whose head is malformed or too large.
-    virtual async::Task<void> refuse(Exchange &exchange, uint32_t status);
+    virtual async::Task<void> refuse_malformed(Exchange &exchange, uint32_t status);
 };
 
 class Server {
