@@ -7,9 +7,20 @@ from typing import Any
 
 import click
 
+from kube32.formats.boards import readable
 from kube32.system import needs_unix
 from kube32.system.shell import pip_install
-from kube32_build import boards, build, chosen, failing, images, listing, project, signing_commands
+from kube32_build import (
+    _board_conflicts,
+    boards,
+    build,
+    chosen,
+    failing,
+    images,
+    listing,
+    project,
+    signing_commands,
+)
 from kube32_build.boards import Board
 from kube32_build.signing import SigningKey
 
@@ -82,8 +93,10 @@ def make_image(
 def list_boards(context: click.Context, as_json: bool) -> None:
     """List the built-in and custom boards."""
     own = chosen.own_folder(context)
-    with failing.told():
-        found = [boards.board(name, own) for name in boards.names(own)]
+    found, errors = readable(own)
+    for board in found:
+        for conflict in _board_conflicts.find(board):
+            click.echo(f"kube32-build: {conflict}", err=True)
     for path in boards.skipped(own):
         click.echo(
             f"kube32-build: skipped {path}: a board file's name may contain only letters, digits, - and _, "
@@ -93,6 +106,8 @@ def list_boards(context: click.Context, as_json: bool) -> None:
     print(listing.as_json(found) if as_json else listing.table(found), end="", flush=True)
     if not as_json:
         click.echo(listing._NOTE, err=True)
+    if errors:  # boards that extend a faulty one may have the same error
+        raise failing.failed("\nkube32-build: ".join(dict.fromkeys(map(str, errors))))
 
 
 def show_sizes(board: Board, source: Path | None, against: Path | None, as_json: bool) -> None:

@@ -7,7 +7,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from kube32.formats.boards import VARIABLE as VARIABLE
-from kube32.formats.boards import user_folder
+from kube32.formats.boards import readable, user_folder
 from kube32_build import boards
 
 
@@ -19,12 +19,9 @@ def own_folder(context: click.Context | None) -> Path | None:
 
 def known() -> list[boards.Board]:
     """All boards of the running command. A file with a mistake is skipped with a note."""
-    own, found = own_folder(click.get_current_context()), []
-    for name in boards.names(own):
-        try:
-            found.append(boards.board(name, own))
-        except boards.BoardError as error:
-            click.echo(f"kube32-build: skipped {error}", err=True)
+    found, errors = readable(own_folder(click.get_current_context()))
+    for error in errors:
+        click.echo(f"kube32-build: skipped {error}", err=True)
     return found
 
 

@@ -15,7 +15,7 @@ from kube32 import __version__, caches
 from kube32.contract import paths
 from kube32.formats.components import all_components, is_selected
 from kube32.formats.disk import write_atomic
-from kube32_build import _folders, _link_order, firmware, partitions, tcp
+from kube32_build import _board_conflicts, _folders, _link_order, firmware, partitions, tcp
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
 from kube32_build.templating import environment
@@ -103,6 +103,8 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
     if not board.is_esp:
         raise BuildError(f"{board.id} has no ESP chip; build it with kube32-build build {board.id}")
     partitions.of_board(board)
+    if fatal := [str(conflict) for conflict in _board_conflicts.find(board) if conflict.is_fatal]:
+        raise BuildError("; ".join(fatal))
     jinja, facts = environment(), _facts(board)
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}
     found["partitions.csv"] = partitions.for_esp_idf(board.partition_table)
@@ -128,7 +130,7 @@ def write(board: Board, folder: Path, link: bool = False) -> list[str]:
     """
     before = _record(folder)
     wanted = files(board, with_sources=not link)
-    notes = _keep_changed(folder, before, wanted)
+    notes = [*map(str, _board_conflicts.find(board)), *_keep_changed(folder, before, wanted)]
     # Whoever is killed from here on leaves files of which none is the user's.
     _put_record(folder, board, before | dict.fromkeys(wanted, UNDER_WAY))
     for name in before.keys() - wanted.keys():

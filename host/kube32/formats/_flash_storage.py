@@ -5,39 +5,27 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, NAMES
+from kube32.formats import _partition_table
 from kube32.formats.objects import Obj, annotation
-from kube32.formats.text_files import TextError, read_text
-
-_TABLE_BYTES = 1 << 18
-_ROW = r"(?m)^\s*{}\s*,\s*data\s*,[^,\n]*,([^,\n]*),([^,\n]*),?\s*$"
-_UNITS = {"k": 1 << 10, "m": 1 << 20}
-_MMU_PAGE = 0x10000
 
 
 def is_in_table(table: Path) -> bool:
     """Whether it has a `storage` partition that the firmware can use. A build reports an invalid table."""
-    offset, size = _partition(table, "storage")
-    return offset % _MMU_PAGE == 0 and size >= CONSTANTS.flash_storage_partition_bytes
+    storage = _partition(table, "storage")
+    return storage is not None and not _partition_table.storage_problem(storage)
 
 
 def modules_partition_bytes(table: Path) -> int:
     """The size of the partition for modules and saved pods; 0 if the table does not tell."""
-    return _partition(table, "modules")[1]
+    modules = _partition(table, "modules")
+    return modules.size if modules else 0
 
 
-def _partition(table: Path, name: str) -> tuple[int, int]:
-    """Its offset and size, or zeros."""
+def _partition(table: Path, name: str) -> _partition_table.Partition | None:
     try:
-        row = re.search(_ROW.format(name), read_text(table, _TABLE_BYTES).replace("\r", "\n"))
-        return (_number(row[1]), _number(row[2])) if row else (0, 0)
-    except (OSError, TextError, ValueError):
-        return 0, 0
-
-
-def _number(field: str) -> int:
-    text = field.strip().lower()
-    unit = _UNITS.get(text[-1:])
-    return int(text[:-1], 0) * unit if unit else int(text, 0)
+        return next((one for one in _partition_table.rows(table) if one.name == name), None)
+    except _partition_table.PartitionError:
+        return None
 
 
 def capacity_of(node: Obj) -> int:

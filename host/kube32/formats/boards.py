@@ -197,6 +197,22 @@ def layouts(own: Path | None = None) -> dict[str, Layout]:
     return {layout.name: layout for name in names(own) for layout in board(name, own).hardware}
 
 
+def readable(own: Path | None = None) -> tuple[list[Board], list[BoardError]]:
+    """The boards whose files are correct, and the error of each other file."""
+    found, errors = [], []
+    for name in names(own):
+        try:
+            found.append(board(name, own))
+        except BoardError as error:
+            errors.append(error)
+    return found, errors
+
+
+def readable_layouts(own: Path | None = None) -> dict[str, Layout]:
+    """The hardware of the boards whose files are correct, and of their variants, by name."""
+    return {layout.name: layout for one in readable(own)[0] for layout in one.hardware}
+
+
 def _suits_native_code(found: dict[str, Any]) -> bool:
     """The default of native_code. An image with the compiler might not fit in a custom or small OTA slot."""
     if found["chip"] != "esp32s3" or not found.get("large_instruction_cache"):

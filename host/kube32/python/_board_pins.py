@@ -13,9 +13,7 @@ def offered(*, as_outputs: bool) -> frozenset[int]:
 
 @cache
 def _offered(own: Path | None, as_outputs: bool) -> frozenset[int]:
-    try:
-        layouts = boards.layouts(own).values()
-    except boards.BoardError:  # the commands that use the faulty board report it
-        layouts = boards.layouts().values()
+    # The commands that use a faulty board or folder report it.
+    layouts = (boards.readable_layouts(own) or boards.layouts()).values()
     outputs = frozenset(pin for layout in layouts for pin in layout.free)
     return outputs if as_outputs else outputs.union(*(layout.input for layout in layouts))

@@ -41,12 +41,13 @@ def _warn_of_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
 
 
 def _layout(name: str) -> Layout:
-    """A broken file of another board matters only if the name is not a file's."""
+    """A broken file of another board matters only if no correct file has the name."""
     own = boards.user_folder()
     try:
         if name in boards.names(own) and (layouts := boards.board(name, own).hardware):
             return layouts[0]
-        known = boards.layouts(own)
+        known = boards.readable_layouts(own)
+        known = known if name in known else boards.layouts(own)
     except boards.BoardError as error:
         raise StartError(str(error)) from None
     if name not in known:

@@ -13,8 +13,8 @@ LED = {"chip": "ws2812", "pin": 21}
 @pytest.mark.parametrize(
     ("section", "cause"),
     [
-        ({"led": LED, "infrared": {"pin": 21}}, "GPIO 21 has two uses: LED and infrared LED"),
-        ({"pins": {"free": [19]}}, "GPIO 19 has two uses: USB port and pins.free"),
+        ({"led": LED, "infrared": {"pin": 21}}, "GPIO 21 has two uses: LED, and also infrared LED"),
+        ({"pins": {"free": [19]}}, "GPIO 19 has two uses: USB port, and also pins.free"),
         ({"pins": {"free": [35]}}, "GPIO 35 has two uses: flash and PSRAM"),
         ({"infrared": {"pin": 44}}, "GPIO 44 has two uses: console"),
         ({"led": LED | {"pin": 23}}, "hardware.led.pin 23 is not a GPIO number"),

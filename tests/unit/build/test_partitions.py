@@ -31,7 +31,7 @@ def test_a_wrong_layout_is_refused_with_its_line(file: Path, tmp_path: Path) -> 
     shutil.copy(file, tmp_path / "wrong.csv")
     with pytest.raises(PartitionError) as refused:
         partitions.read(tmp_path / "wrong.csv")
-    assert str(refused.value).removeprefix(str(tmp_path / "wrong.csv")) == expected
+    assert str(refused.value).splitlines()[0].removeprefix(str(tmp_path / "wrong.csv")) == expected
 
 
 def test_the_binary_table_is_the_one_of_esp_idf(tmp_path: Path) -> None:

@@ -258,7 +258,7 @@ def _conflicts(layout: Layout) -> Iterator[str]:
     for use, pins in {**layout.reserved, "pins.free": layout.free, "pins.input": layout.input}.items():
         for pin in pins:
             if pin in uses:
-                yield f"GPIO {pin} has two uses: {uses[pin]} and {use}"
+                yield f"GPIO {pin} has two uses: {uses[pin]}, and also {use}"
             uses[pin] = use
     for pins in (*layout.i2c.values(), *layout.uart.values(), layout.pulled_up):
         if len(set(pins) & set(layout.free)) != len(pins):
