@@ -12,6 +12,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/messages_roles.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
@@ -104,6 +105,15 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     return made;
 }
 
+// Shows in STATUS what keeps a node that has joined from becoming Ready, such as a full store.
+void note_obstacle(const Options &options, const kubelet::Kubelet &kubelet, Commands &commands) {
+    if (const std::string_view refusal = kubelet.registration_problem(); !refusal.empty()) {
+        commands.note_state(words(text::backup::register_failed, options.name, refusal));
+    } else if (const std::string_view failure = kubelet.lease_problem(); !failure.empty()) {
+        commands.note_state(words(text::backup::lease_failed, options.name, failure));
+    }
+}
+
 async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubelet &kubelet, Machine &machine,
                       Commands &commands) {
     for (auto &[name, value] : machine.facts("STATUS")) {
@@ -116,6 +126,9 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
         commands.note_state(safe_boot_state());
     }
     while (!kubelet.ready().is_set() && !is_over(machine, commands)) {
+        if (!options.is_safe_boot) {
+            note_obstacle(options, kubelet, commands);
+        }
         machine.heard(kubelet.renewed_ms());
         co_await loop.sleep(worker_look_ms);
     }

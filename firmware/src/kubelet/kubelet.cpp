@@ -192,6 +192,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     uint16_t pod_port() const { return services_.listeners().pod_port(); }
     uint64_t renewed_ms() const { return lease_.renewed_ms(); }
     std::string_view lease_problem() const { return lease_.problem(); }
+    std::string_view registration_problem() const { return reporter_.refusal(); }
     Facts facts(std::string_view command) {
         return console_facts(command, options_, registry_, services_, loop_.now_ms() - began_ms_);
     }
@@ -505,6 +506,10 @@ uint64_t Kubelet::renewed_ms() const {
 
 std::string_view Kubelet::lease_problem() const {
     return state_->lease_problem();
+}
+
+std::string_view Kubelet::registration_problem() const {
+    return state_->registration_problem();
 }
 
 Facts Kubelet::facts(std::string_view command) const {

@@ -2,8 +2,11 @@
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages_backup.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/hardware/board.hpp"
 
@@ -41,6 +44,9 @@ async::Task<bool> NodeReporter::report() {
     if (is_new) {
         answer = co_await node_.api.create(client::path_of("v1", "", "nodes", ""),
                                            node_object(nullptr, options_, now()));
+    }
+    if (is_new || answer.ok()) {
+        note_creation(answer);
     }
     client::ObjectPtr before = std::move(answer.object);
     if (answer.ok() && before == nullptr) {
@@ -97,6 +103,16 @@ async::Task<bool> NodeReporter::report() {
         }
     }
     co_return answer.ok();
+}
+
+// Logs each new cause of a refusal. The Lease reports a control plane that does not respond.
+void NodeReporter::note_creation(const client::Answer &answer) {
+    const bool is_refused = answer.status != 0 && !answer.ok();
+    const std::string_view cause = is_refused ? answer.explained() : std::string_view();
+    if (is_refused && cause != refusal_) {
+        node_log::print(words(text::backup::register_failed, options_.name, cause));
+    }
+    refusal_ = cause;
 }
 
 // The Node did not fit in the heap. A strategic merge keeps the conditions of others, but this node's own

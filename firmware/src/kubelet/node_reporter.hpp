@@ -22,12 +22,16 @@ class NodeReporter {
     // Reports until it is cancelled. While the heap is short, it closes the spare connections of `server`.
     async::Task<void> keep(net::Server &server);
 
+    // Why the API server last refused to create the Node; empty once it exists.
+    std::string_view refusal() const { return refusal_; }
+
     async::Signal registered;
 
   private:
     async::Task<void> changed(net::Server &server, bool was_full, bool had_card);
     async::Task<bool> report();
     async::Task<bool> report_unread(const std::string &path);
+    void note_creation(const client::Answer &answer);
     void tell_news();
     NodeNow now() const;
     bool is_nearly_full() const;
@@ -38,6 +42,7 @@ class NodeReporter {
     Departure &departure_;
     SavedStates &states_;
     async::Signal &has_changed_;
+    std::string refusal_;
     double mops_ = 0; // of the interpreter
     // The last status patch.
     struct {

@@ -213,6 +213,8 @@ class Backup:
         """its data is missing from the control plane's storage: push the module again"""
     def no_data(self) -> str:
         """<no data>"""
+    def register_failed(self, *, node: object, cause: object) -> str:
+        """node {node} cannot register at the control plane: {cause}"""
     def lease_failed(self, *, node: object, cause: object) -> str:
         """node {node} cannot renew its Lease at the control plane: {cause}"""
     def lease_renewed(self, *, node: object) -> str:

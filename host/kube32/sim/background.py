@@ -3,6 +3,7 @@
 import os
 import re
 import signal
+import sys
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -30,6 +31,7 @@ _ESP_IDF_LOG = re.compile(r"[EWI] \(\d+\) ")  # of a board in QEMU
 # A driver keeps what matters as saved state.
 _DRIVER_RESTARTS = re.compile(r"cannot save pod \S+-driver, container driver, ")
 _LEASE_FAILED = text.backup.lease_failed(node="\0", cause="").partition("\0")[2]
+_REGISTER_FAILED = text.backup.register_failed(node="\0", cause="").partition("\0")[2]
 _OPTIONS = ("KUBE32_NAME", "KUBE32_DATA_DIR", "KUBE32_NETWORK", "KUBE32_TOKEN")
 
 
@@ -85,6 +87,7 @@ def _launch(cluster: ClusterFolder, record: Record) -> tuple[Process, int]:
 
 def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> None:
     process, begin = _launch(cluster, record)
+    unread = begin
     try:
         while cluster.facts().get("pid") != process.pid:
             if process.poll() is not None:
@@ -92,6 +95,7 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
                 raise StartError(
                     said[-1] if said else f"{cluster.name} exited with code {process.returncode}"
                 )
+            unread = _pass_on(cluster, unread, _print_refusal)
             time.sleep(_LOOK_S)
         then()
     except BaseException:
@@ -99,6 +103,12 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
             processes.signal_child(process, signal.SIGTERM)
             process.wait()
         raise
+
+
+def _print_refusal(line: str) -> None:
+    """A node that the control plane refuses keeps trying, so the user must learn what it waits for."""
+    if _REGISTER_FAILED in line:
+        print(f"kube32-sim: {line}; it keeps trying", file=sys.stderr, flush=True)
 
 
 def _spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:

@@ -84,6 +84,8 @@ class Kubelet {
     uint16_t ingress_port() const;
     // Why its Lease has not been renewed for too long; empty while it is.
     std::string_view lease_problem() const;
+    // Why the API server refuses to create its Node; empty if it does not.
+    std::string_view registration_problem() const;
     Facts facts(std::string_view command) const;
     // Adds its pods, its free memory and its address.
     void describe(hardware::NodeStatus &status) const;

@@ -3,6 +3,7 @@ admin_only:     "only an administrator may read a backup, which contains the CA 
 incomplete:     "a restore into {folder} was interrupted: run it again"
 module_missing: "its data is missing from the control plane's storage: push the module again"
 no_data:        "<no data>"
+register_failed: "node {node} cannot register at the control plane: {cause}"
 lease_failed:   "node {node} cannot renew its Lease at the control plane: {cause}"
 lease_renewed:  "node {node} has reached the control plane again"
 other_ca:       "the server's CA does not match this node's cluster CA. If the control plane was replaced, restore its backup, or join the node again"

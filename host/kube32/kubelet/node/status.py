@@ -98,6 +98,7 @@ class NodeStatus:
         # Set when the node is about to stop: then it stays marked as such.
         self.leaving = False
         self.registered = asyncio.Event()
+        self._refusal = ""
         self.node: Obj = {}
 
     async def run(self) -> None:
@@ -146,7 +147,7 @@ class NodeStatus:
         except ApiError as error:
             if error.code != HTTPStatus.NOT_FOUND:
                 raise
-            self.node = await self._create()
+            self.node = await self._register()
             self._sent = None
         self._tell_reach()
         if self._again or not self.registered.is_set():
@@ -165,6 +166,18 @@ class NodeStatus:
         if cause != self._unreached:
             self._unreached = cause
             _LOG.warning("node %s: %s", self._name, cause or found.get("message") or "reachable again")
+
+    async def _register(self) -> Obj:
+        """Creates the Node, and logs each new cause of a refusal."""
+        try:
+            created = await self._create()
+        except ApiError as error:
+            if error.message != self._refusal:
+                _LOG.warning("%s", text.backup.register_failed(node=self._name, cause=error.message))
+            self._refusal = error.message
+            raise
+        self._refusal = ""
+        return created
 
     async def _create(self) -> Obj:
         try:
