@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
 from typing import TypeVar
+from urllib.parse import urlsplit
 
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiClient, ApiError
@@ -86,11 +87,22 @@ async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> 
 
 
 def _if_stopped(access: ClusterAccess) -> str:
-    """What to do if it is a cluster of this computer that was stopped, "" if it is none."""
+    """What to do if the cluster is a simulator of this computer or a board on its USB link; otherwise ""."""
     name = access.context.removeprefix("kube32-")
     if name == access.context or not access.server.startswith("https://127.0.0.1:"):
         return ""
-    return f"; if the cluster is stopped, run kube32-sim start {name}"
+    from kube32.formats import _linked_boards
+    from kube32.formats._home import home
+
+    if link := _linked_boards.control_plane_at(urlsplit(access.server).port):
+        if link.is_running:
+            return (
+                f"; plug in its board ({link.path}). kube32-build link status shows the link's last problem"
+            )
+        return f"; the link to its board ({link.path}) is stopped: run kube32-build link start"
+    if (home() / name).is_dir():
+        return f"; if the cluster is stopped, run kube32-sim start {name}"
+    return f"; this computer has no cluster {name}, and no board is linked at that port"
 
 
 def run_in_cluster(
