@@ -10,6 +10,7 @@ from multidict import CIMultiDict
 
 from kube32.client.transport import Body, ClientResponse, ConnectFailed, Query, Transport, TransportError
 from kube32.contract import CONSTANTS
+from kube32.formats._http_errors import cause_of
 from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.urls import exact_url
 from kube32.system import sockets
@@ -19,10 +20,7 @@ _CONNECT_TIMEOUT_S = 10
 
 def error_line(error: BaseException) -> str:
     """Returns in one line, for people, why a request of aiohttp has failed."""
-    if isinstance(error, aiohttp.ClientConnectorError) and not isinstance(error, aiohttp.ClientSSLError):
-        # "Connection refused" is all that a user needs of it. asyncio puts other words into strerror.
-        return sockets.cause(error.os_error) or str(error)
-    return (str(error) or type(error).__name__).replace("\n", " ")
+    return cause_of(error)
 
 
 def watch_socket(sock: socket.socket) -> None:

@@ -18,6 +18,7 @@ from kube32.api.listener.plain import SERVER, Date, Plain
 from kube32.api.listener.upgrade import upgraded
 from kube32.api.schema.bodies import JSON
 from kube32.contract import Limits
+from kube32.formats._http_errors import cause_of
 from kube32.formats.abandoned_requests import was_reset
 from kube32.system.sockets import check_no_overlap
 
@@ -147,7 +148,7 @@ class Front:
             except TimeoutError:
                 raise BodyCut(f"no data received for {self._stall_s:g} s") from None
             except (ClientError, RequestPayloadError, ConnectionError) as error:
-                raise BodyCut(str(error) or type(error).__name__) from None
+                raise BodyCut(cause_of(error)) from None
             if not chunk:
                 return
             yield chunk

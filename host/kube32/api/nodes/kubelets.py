@@ -25,11 +25,11 @@ from kube32.api.nodes.names import node_server_name
 from kube32.api.nodes.small_records import offer_small_records
 from kube32.api.status import ApiFailure, not_found
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats._http_errors import cause_of
 from kube32.formats.abandoned_requests import ResettingResponse
 from kube32.formats.generation import Attempt, Receiver, Sender
 from kube32.formats.urls import exact_url
 from kube32.store import Store
-from kube32.system import sockets
 
 _CHUNK = 65536
 # Must be less than limits.kubelet_answer_ms: on a reused connection, an old read deadline may still be running.
@@ -329,7 +329,7 @@ def _no_proof(node: str) -> str:
 def _failure(node: str, address: str, error: Exception) -> ApiFailure:
     """Converts a connection error to an ApiFailure."""
     code = 503
-    cause = str(error) or type(error).__name__
+    cause = cause_of(error)
     if isinstance(error, TimeoutError):
         connecting = isinstance(error, aiohttp.ConnectionTimeoutError)
         code, cause = (503, "connection timed out") if connecting else (504, text.migration.no_answer())
@@ -337,8 +337,6 @@ def _failure(node: str, address: str, error: Exception) -> ApiFailure:
         code, cause = 502, str(error.certificate_error)
     elif isinstance(error, (aiohttp.ClientSSLError, aiohttp.ClientResponseError)):
         code = 502
-    elif isinstance(error, aiohttp.ClientConnectorError):
-        cause = sockets.cause(error.os_error) or cause
     elif isinstance(error, aiohttp.ServerDisconnectedError):
         cause = text.migration.closed()
     message = text.answers.node_unreachable(node=node, address=address, cause=cause)
