@@ -277,3 +277,30 @@ def test_ifconfig_has_the_address_of_the_node():
     source = "import network\nprint(network.WLAN().ifconfig()[0])"
     assert start(source, env={"KUBE32_NODE_IP": "192.0.2.1"}).log == ["192.0.2.1"]
     assert start(source).log == ["127.0.0.1"]
+
+
+@pytest.mark.parametrize(
+    "setting", ["verify_callback = print", "check_hostname = True", "minimum_version = 772", "options = 1"]
+)
+@pytest.mark.parametrize("module", ["ssl", "tls"])
+def test_a_security_setting_that_the_node_cannot_apply_raises(module, setting):
+    pod = start(f"""
+        import {module}
+        context = {module}.SSLContext({module}.PROTOCOL_TLS_CLIENT)
+        context.verify_mode = {module}.CERT_OPTIONAL
+        context.{setting}
+        context.wrap_socket(connected()).write(b"secret")
+    """).run(300)
+    assert pod.log[-1].startswith(f"NotImplementedError: a pod's TLS has no {setting.split()[0]}")
+    assert (pod.peers[0].received, pod.peers[0].is_closed) == (b"", True)
+
+
+def test_tls_verifies_unless_the_program_clearly_declines():
+    pod = start("""
+        import ssl
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.verify_mode, context.check_hostname, context.verify_callback = 4, True, None
+        context.wrap_socket(connected(), server_hostname="a")
+        context.load_verify_locations(cadata=b"")
+    """).run(300)
+    assert (pod.peers[0].tls, pod.log[-1]) == (("a", b"", 1), "ValueError: invalid cert")

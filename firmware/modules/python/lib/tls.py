@@ -17,10 +17,14 @@ _WRITABLE = const(4)
 _EMFILE = const(24)
 _EOPNOTSUPP = const(95)
 _UNTRUSTED = const(129)
+_UNSUPPORTED = const("verify_callback check_hostname verify_flags minimum_version options")
 
 
 class SSLContext:
-    """Only CERT_REQUIRED verifies the server: against the loaded roots, or without any against the cluster's."""
+    """Only CERT_REQUIRED verifies the server: against the loaded roots, or without any against the cluster's.
+
+    `wrap_socket` raises NotImplementedError for a setting that the node cannot apply, such as `verify_callback`.
+    """
 
     def __init__(self, protocol: int) -> None:
         self.verify_mode = CERT_REQUIRED
@@ -29,6 +33,8 @@ class SSLContext:
     def load_verify_locations(self, _roots: bytes | str) -> None:
         """Adds roots in PEM, or sets one in DER."""
         roots = bytes(memoryview(_roots))
+        if not roots:  # it would stand for the cluster's
+            raise ValueError("invalid cert")
         are_both_pem = b"-----BEGIN" in roots and b"-----BEGIN" in self._trusted
         self._trusted = self._trusted + b"\n" + roots if are_both_pem else roots
 
@@ -46,7 +52,11 @@ class SSLContext:
         """Starts TLS on a connected socket, and returns that socket."""
         if server_side or sock._is_udp:
             raise OSError(_EOPNOTSUPP, "a pod has TLS only as a TCP client")
-        verifies = self.verify_mode == CERT_REQUIRED
+        verifies = self.verify_mode not in (CERT_NONE, CERT_OPTIONAL)
+        for name in _UNSUPPORTED.split():
+            if getattr(self, name, None) and not (verifies and name == "check_hostname"):
+                sock.close()
+                raise NotImplementedError(f"a pod's TLS has no {name}: use CERT_REQUIRED")
         if verifies and not server_hostname:
             raise ValueError("CERT_REQUIRED requires server_hostname")
         link = sock._linked()
