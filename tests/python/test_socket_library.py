@@ -304,3 +304,57 @@ def test_tls_verifies_unless_the_program_clearly_declines():
         context.load_verify_locations(cadata=b"")
     """).run(300)
     assert (pod.peers[0].tls, pod.log[-1]) == (("a", b"", 1), "ValueError: invalid cert")
+
+
+@pytest.mark.parametrize("call", ["s.read(8)", "s.read()", "s.readinto(bytearray(8))", "s.readline()"])
+def test_the_next_read_gets_the_bytes_from_before_a_timeout(call):
+    source = f"s = connected()\ns.settimeout(1)\nattempt(lambda: {call})\nprint(s.readline())"
+    pod = start(source, greeting=[b"ab", b"cd"]).run(1500)
+    pod.peers[0].incoming.append(b"ef\n")
+    assert pod.run(100).log == ["ETIMEDOUT", r"b'abcdef\n'"]
+
+
+@pytest.mark.parametrize("call", ["readexactly(8)", "read()", "readline()"])
+def test_the_next_read_gets_the_bytes_of_a_cancelled_one(call):
+    source = f"""
+        import asyncio
+        async def main():
+            reader, _ = await asyncio.open_connection("db.example", 1)
+            try:
+                await asyncio.wait_for(reader.{call}, 1)
+            except asyncio.TimeoutError:
+                print(await reader.readline())
+        asyncio.run(main())
+    """
+    pod = SocketPod(source, greeting=[b"ab", b"cd"]).run(1500)
+    pod.peers[0].incoming.append(b"ef\n")
+    assert pod.run(100).log == [r"b'abcdef\n'"]
+
+
+def test_a_byte_that_arrives_together_with_a_timeout_is_not_lost():
+    source = """
+        import asyncio
+        async def main():
+            reader, _ = await asyncio.open_connection("db.example", 1)
+            while True:
+                try:
+                    print((await asyncio.wait_for_ms(reader.readexactly(1), 10))[0])
+                except asyncio.TimeoutError:
+                    pass
+        asyncio.run(main())
+    """
+    pod = SocketPod(source, clock_step_ms=1).run(100)
+    for number in range(100):
+        pod.peers[0].incoming.append(bytes([number]))
+        pod.run(20 + number % 11)
+    assert pod.run(100).log == [str(number) for number in range(100)]
+
+
+def test_dropped_sockets_are_closed_before_the_node_is_asked_for_another():
+    class Counting(SocketPod):
+        def k32_net_connect(self, *arguments):
+            self.log.append(str(len(self.sockets) == self.most))
+            return super().k32_net_connect(*arguments)
+
+    pod = Counting(PRELUDE + "for _ in range(8):\n    connected()").run(1000)
+    assert pod.log == ["False"] * 8

@@ -82,11 +82,8 @@ class Link:
 
     def connect(self, address: tuple[str, int], flags: int) -> None:
         self.address = address
-        result = self.open(_NET_CONNECT, *address, flags)
-        if result == -_EMFILE:
-            gc.collect()
-            result = self.open(_NET_CONNECT, *address, flags)
-        check(result)
+        gc.collect()  # closes the dropped sockets, before the node would log that none is left
+        check(self.open(_NET_CONNECT, *address, flags))
 
     def accept(self, port: int, flags: int) -> int:
         peer = bytearray(6)

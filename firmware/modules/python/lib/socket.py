@@ -126,8 +126,8 @@ class socket(io.IOBase):
             self._link = None
             _net.check(-_ETIMEDOUT if result == -_EAGAIN else result)
 
-    def _take(self, size: int) -> bytes | None:
-        """Up to `size` bytes, or None for EAGAIN."""
+    def _take(self, size: int, taken: bytes = b"") -> bytes | None:
+        """Up to `size` bytes, or None for EAGAIN. After an error, the next read starts with the bytes `taken`."""
         if self._ahead or not size:
             data, self._ahead = self._ahead[:size], self._ahead[size:]
             return data
@@ -137,6 +137,8 @@ class socket(io.IOBase):
             result = self._linked().recv(buffer)
         if result == -_EAGAIN:
             return None
+        if result < 0:
+            self._ahead = bytes(taken)
         _net.check(result)
         return bytes(memoryview(buffer)[:result])
 
@@ -155,7 +157,7 @@ class socket(io.IOBase):
         """Waits for `size` bytes, or for the end. Without blocking, it returns what has arrived, or None."""
         left = -1 if size is None else size
         data = b""
-        while part := self._take(left if 0 <= left < _PART_BYTES else _PART_BYTES):
+        while part := self._take(left if 0 <= left < _PART_BYTES else _PART_BYTES, data):
             data += part
             left -= len(part)
         return data or part
@@ -164,7 +166,7 @@ class socket(io.IOBase):
         """As `read`. Returns the count."""
         view, count = _net.bytes_of(buf), 0
         size = nbytes if 0 <= nbytes < len(view) else len(view)
-        while part := self._take(min(size - count, _PART_BYTES)):
+        while part := self._take(min(size - count, _PART_BYTES), view[:count]):
             view[count : count + len(part)] = part
             count += len(part)
         return None if part is None and not count else count
@@ -172,7 +174,7 @@ class socket(io.IOBase):
     def readline(self, size: int = -1) -> bytes | None:
         """As `read`, but it also stops after a newline."""
         line = b""
-        while part := self._take(size if 0 <= size < _LINE_BYTES else _LINE_BYTES):
+        while part := self._take(size if 0 <= size < _LINE_BYTES else _LINE_BYTES, line):
             if end := part.find(b"\n") + 1:
                 self._ahead = part[end:] + self._ahead
                 return line + part[:end]
