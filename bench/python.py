@@ -20,7 +20,7 @@ from bench.callgrind import Profile
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
 from kube32.contract import limits_for
-from kube32.python import _library, archive, runtime
+from kube32.python import _library, _private_modules, archive, runtime
 from kube32.python._references import references_of
 from kube32.python.builder import source
 
@@ -116,7 +116,10 @@ def _imported(name: str, text: str) -> dict[str, bytes]:
     """The compiled modules of a program: those of the library, or a driver from PyPI."""
     if name not in _DRIVERS:
         paths = _library.reached({"main.py": references_of(ast.parse(text), "main.py")})
-        return {path: _library.compiled(path) for path in paths}
+        modules = _private_modules.packed({path: _library.compiled(path) for path in paths})
+        if name == "dates":  # it measures a private module of the library
+            modules["_calendar.py"] = _library.compiled("_calendar.py")
+        return modules
     folder = runtime.cache_dir() / "drivers" / _DRIVERS[name]
     if not folder.exists():
         output(

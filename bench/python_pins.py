@@ -13,7 +13,7 @@ import wasmtime
 from bench.harness import Report
 from bench.programs import BenchFailed
 from kube32.contract import ABI
-from kube32.python import _library, archive, runtime
+from kube32.python import _library, _private_modules, archive, runtime
 from kube32.python._references import references_of
 
 DEVKIT_US_PER_INSTRUCTION = 0.0285
@@ -40,6 +40,7 @@ class _CountedPod:
 
     def __init__(self, loaded: tuple[Any, Any], source: str) -> None:
         modules = _library.modules_for({"main.py": references_of(ast.parse(source), "main.py")})
+        modules = _private_modules.packed(modules)
         modules["main.py"] = runtime.compiler().compile("main.py", source)
         self._code = io.BytesIO(archive.program(modules).encode())
         self.writes: list[int] = []

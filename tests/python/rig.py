@@ -7,7 +7,7 @@ import textwrap
 import warnings
 from functools import cache
 
-from kube32.python import _library, _optional, archive, compiling, runtime
+from kube32.python import _library, _optional, _private_modules, archive, compiling, runtime
 from kube32.python._references import References, references_of
 
 AGAIN, NOENT = -11, -2
@@ -38,7 +38,7 @@ def packed(sources, flags=0, is_indented=True):
     references = {name: _references(name, text) for name, text in sources.items()}
     library = _library.modules_for(references)
     library |= _optional.for_sockets(library, references.values())
-    return archive.program(compiled | library, flags).encode()
+    return archive.program(compiled | _private_modules.packed(library), flags).encode()
 
 
 @cache

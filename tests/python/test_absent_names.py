@@ -79,6 +79,6 @@ def test_every_built_in_module_is_known():
 )
 def test_no_name_of_the_runtime_is_taken_for_absent(module):
     source = f"import {module}\nfor name in dir({module}): print(name)"
-    found = {name for name in Pod(source).run(100).log if not name.startswith("_")}
+    found = {name for name in Pod(source).run(100).log if not name.startswith(("_", "@"))}
     assert found <= _module_names.names_of(module)
     assert module in _library.paths() or found == _module_names.names_of(module)

@@ -4,6 +4,7 @@ import textwrap
 
 import pytest
 
+from kube32.python import _private_modules
 from tests.python import file_operations
 from tests.python.project_rig import App, project
 
@@ -208,6 +209,74 @@ def test_an_old_node_keeps_the_target_and_reports_a_cut_listing(start, tmp_path)
 @both_nodes
 def test_only_an_old_node_loads_the_imitation(start, is_old):
     main = (
-        "import sys\nsave('a/b', ''), os.rename('a/b', 'c'), os.listdir()\nprint('_old_node' in sys.modules)"
+        "import sys\nsave('a/b', ''), os.rename('a/b', 'c'), os.listdir()\nprint('@old_node' in sys.modules)"
     )
     assert start(main, is_old=is_old).log == [str(is_old)]
+
+
+@pytest.mark.parametrize("settings", [STORAGE, ""])
+@pytest.mark.parametrize(
+    "step", ['os.rename(name, name + ".sent")', 'save(name + ".bak", "")', 'os.mkdir("z" + name)']
+)
+def test_a_loop_over_ilistdir_does_not_meet_the_names_that_it_creates(start, tmp_path, settings, step):
+    names = [f"2027-01-{day:02}.csv" for day in range(1, 61)]
+    store(tmp_path, dict.fromkeys(names, "1"))
+    main = f"""
+        open("{names[0]}").close()
+        seen = []
+        for name, *_ in os.ilistdir():
+            seen.append(name)
+            save("{names[-1]}", "rewritten")
+            {step}
+        print(seen == {names}, len(list(os.ilistdir())) == len(os.listdir()))
+    """
+    assert start(main, settings).run(5000).log == ["True True"]
+
+
+def test_a_loop_over_a_folder_skips_the_folders_that_a_write_creates(start):
+    main = """
+        for day in range(40):
+            save("logs/2027-01-%02d.csv" % day, "")
+        os.chdir("logs")
+        print(len([save("/logs/sent/" + entry[0], "") for entry in os.ilistdir(".")]), len(os.listdir("sent")))
+    """
+    assert start(main).run(5000).log == ["40 40"]
+
+
+def test_an_abandoned_listing_keeps_no_memory(start):
+    main = """
+        import gc
+        def free_after(count):
+            for number in range(count):
+                save("file-%d" % number, ""), os.remove("file-%d" % number)
+            gc.collect()
+            return gc.mem_free()
+        save("a", ""), save("b", "")
+        any(os.ilistdir())
+        print(free_after(5) - free_after(200) < 1000)
+    """
+    assert start(main).run(5000).log == ["True"]
+
+
+@pytest.mark.parametrize("settings", [STORAGE, ""])
+def test_named_functions_work_with_four_files_open_and_the_others_on_demand(start, settings):
+    main = """
+        held = [open("a", "w"), open("b", "w"), open("c", "w"), open("d", "w")]
+        os.rename("a", "e"), os.mkdir("f")
+        print(os.listdir(), os.stat("f")[0], os.rmdir("f"), len(list(os.ilistdir())), os.remove("e"))
+        [file.close() for file in held]
+        print(hasattr(os, "stat" + "vfs"), getattr(os, "get" + "cwd")(), hasattr(os, "mo" + "unt"))
+    """
+    assert start(main, settings).log == ["['b', 'c', 'd', 'e', 'f'] 16384 None 4 None", "True / False"]
+
+
+@both_nodes
+def test_a_project_can_have_modules_with_the_names_of_the_librarys_private_ones(start, is_old):
+    names = sorted(_private_modules.names())
+    main = f"""
+        import micropython, time, {", ".join(names)}
+        save("a/b", ""), os.rename("a/b", "c"), micropython.schedule(print, {" + ".join(f"{n}.OWN" for n in names)})
+        print(os.stat("c")[6], "c" in os.listdir(), os.getcwd(), time.strftime("%Y", time.gmtime(0)))
+    """
+    app = start(main, data={f"{name}.py": "OWN = 1" for name in names}, is_old=is_old)
+    assert app.log == [str(len(names)), "0 True / 1970"]

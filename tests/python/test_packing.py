@@ -9,7 +9,7 @@ from kube32.cli.errors import CliError
 from kube32.cli.python import devices, installing, repl
 from kube32.cli.testing.run import _check_python_memory
 from kube32.cli.testing.subject import subject_of
-from kube32.python import _library, _limits, _memory, archive
+from kube32.python import _library, _limits, _memory, _private_modules, archive
 from tests.python.cluster import write
 from tests.python.rig import Pod, use_flat_runtime
 
@@ -59,7 +59,9 @@ def test_a_module_of_the_project_replaces_that_of_the_library(read):
 
 def test_the_repl_brings_the_modules_that_the_program_lacks():
     pod, source = Pod(""), "import time; time.gmtime(0)[0]; help()"
-    modules = archive.program({path: _library.compiled(path) for path in repl._library_paths([source])})
+    modules = archive.program(
+        _private_modules.packed({path: _library.compiled(path) for path in repl._library_paths([source])})
+    )
     pod.files["/python/repl"] = f"00000001\n{source}\n#library\n{modules}\n".encode()
     assert pod.run(100).log[1:-1] == ["1970", "dir() lists the program's variables"]
 

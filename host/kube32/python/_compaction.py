@@ -3,7 +3,6 @@
 import ast
 import re
 from collections.abc import Collection, Iterable, Mapping
-from functools import lru_cache
 
 from kube32.python import _declared, _library, _memory, _mpy, _omitted, _pruning, runtime
 
@@ -42,8 +41,6 @@ def library_for(
         sources = _pruning.specialized(sources, trees)
         if not _declared.may_set_levels(trees, with_entities=not is_basic):
             sources = {path: _without(text, "only if `set` takes levels") for path, text in sources.items()}
-    # The compiler knows `const` without its import.
-    sources = {path: text.replace("from micropython import const\n", "") for path, text in sources.items()}
     sources = {path: _library._shortened(text) for path, text in sources.items()}
     if _memory._OUTPUT in sources and _memory.is_output(trees):
         # At the end of the driver's set-up, the heap may have no free block of this module's size.
@@ -51,9 +48,9 @@ def library_for(
     if is_tight:  # frequent collections keep the free heap in one piece
         sources[DRIVER] += f"__import__('gc').threshold({_COLLECTION_BYTES})\n"
     if has_reflection:
-        return {path: _compiled(path, text) for path, text in sources.items()}
+        return {path: _library.compiled_text(path, text) for path, text in sources.items()}
     sources = _pruning.pruned(sources, trees)
-    modules = {path: _mpy.Module(_compiled(path, text)) for path, text in sources.items()}
+    modules = {path: _mpy.Module(_library.compiled_text(path, text)) for path, text in sources.items()}
     in_library, in_program = _texts(modules.values()), _texts(map(_mpy.Module, own))
     # A name that the runtime already has, such as that of a constant of uctypes, takes no heap.
     built_in = runtime.runtime().data
@@ -69,12 +66,6 @@ def library_for(
 def _without(source: str, comment: str) -> str:
     """Removes each `if` statement whose line ends with the comment."""
     return re.sub(rf"(?m)^( *)if .*  # {comment}\n(?:\n|\1 .*\n)+", r"\1pass\n", source)
-
-
-@lru_cache(256)
-def _compiled(path: str, source: str) -> bytes:
-    """Tracebacks show the module's name, which is interned anyway, instead of its path."""
-    return runtime.compiler().compile(_library.module_name(path), source, is_stripped=True)
 
 
 def _texts(modules: Iterable[_mpy.Module]) -> set[bytes]:

@@ -3,13 +3,13 @@
 import ast
 import re
 from collections.abc import Iterable, Iterator, Mapping, Set
-from functools import cache
+from functools import cache, lru_cache
 
 import orjson
 
 from kube32.contract import ABI
 from kube32.contract.hardware import _latin1_columns
-from kube32.python import runtime
+from kube32.python import _private_modules, runtime
 from kube32.python._references import References, references_of
 
 ALIASES = {f"u{name}": name for name in ("asyncio", "os", "requests", "select", "time")}
@@ -47,7 +47,8 @@ def with_values(source: str, values: Mapping[str, object]) -> str:
     lines = source.split("\n")
     for at, line in enumerate(lines):
         if (name := line.partition(" = ")[0]) in values:
-            lines[at] = f"{name} = {values[name]!r}"
+            is_constant = line.startswith(f"{name} = const(")
+            lines[at] = f"{name} = const({values[name]!r})" if is_constant else f"{name} = {values[name]!r}"
     return "\n".join(lines)
 
 
@@ -66,7 +67,14 @@ def references(path: str) -> References:
 @cache
 def compiled(path: str) -> bytes:
     """A library module, without line numbers."""
-    return runtime.compiler().compile(path, _shortened(sources()[path]), is_stripped=True)
+    return compiled_text(path, _shortened(sources()[path]))
+
+
+@lru_cache(256)
+def compiled_text(path: str, source: str) -> bytes:
+    """Tracebacks show the module's name, which is interned anyway, instead of its path."""
+    source = source.replace("from micropython import const\n", "")  # the compiler knows it without its import
+    return runtime.compiler().compile(module_name(path), source, is_stripped=True)
 
 
 @cache
@@ -96,11 +104,14 @@ def reached(
     program: Mapping[str, References], *, is_dynamic: bool = False, without: Set[str] = frozenset()
 ) -> list[str]:
     """The paths of the library modules that a program's files may import, directly or through others."""
+    private = _private_modules.names()  # in a program, such a name stands for a module of its own
     names = {name for file in program.values() for name, _ in file.imports}
     names.update(_attributes(list(program.values())), FOR_DYNAMIC_CODE * is_dynamic, ["_repl"])
+    names = {name for name in names if name.partition(".")[0] not in private}
+    own = {path for path in program if module_name(path) not in private}
     words = {word for file in program.values() for word in file.words | file.values | file.strings}
     found: set[str] = set()
-    while more := {path for name in names for path in _run_by(name, program)} - found - without:
+    while more := {path for name in names for path in _run_by(name, own)} - found - without:
         found |= more
         for file in map(references, more):
             words |= file.words

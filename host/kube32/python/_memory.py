@@ -29,6 +29,7 @@ _RARE = {
     "_repl.py",
     "_denied.py",
     "_files.py",
+    "_listing.py",
     "_old_node.py",
     "machine/_deployed.py",
     "kube32/_calibration.py",

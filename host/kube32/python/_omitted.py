@@ -4,12 +4,13 @@ import ast
 from collections.abc import Collection, Iterable, Mapping
 from functools import cache
 
-from kube32.python import _library, _pruning, runtime
+from kube32.python import _library, _private_modules, _pruning, runtime
 from kube32.sdk._loader import imports_in
 
 TABLE = "_renamed"
 """A module of a compact library that only `repl` loads. It prints the words OLD=NEW for the renamed names."""
-LISTING = f"print(*__import__('sys').modules)\ntry: __import__({TABLE!r})\nexcept ImportError: pass"
+_PACKED_TABLE = _private_modules.packed_name(TABLE)
+LISTING = f"print(*__import__('sys').modules)\ntry: __import__({_PACKED_TABLE!r})\nexcept ImportError: pass"
 """Prints a pod's loaded modules, and its TABLE if it has one."""
 _MODULE = "_owner"
 

@@ -4,7 +4,7 @@ import ast
 from collections.abc import Collection, Iterable, Mapping
 
 from kube32.contract import ABI
-from kube32.python import _library, archive, runtime
+from kube32.python import _asyncio_edits, _library, archive
 from kube32.python._references import References
 
 FILESYSTEM, LOCAL_TIME = "_filesystem.py", "_local_time.py"
@@ -21,7 +21,7 @@ _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
 def _variant(path: str, **values: object) -> dict[str, bytes]:
     source = _library.with_values(_library.sources()[path].replace(_ENABLED, ""), values)
-    return {path: runtime.compiler().compile(path, source, is_stripped=True)}
+    return {path: _library.compiled_text(path, source)}
 
 
 def _plain(*paths: str) -> dict[str, bytes]:
@@ -41,12 +41,14 @@ def for_zone_directives(names: Mapping[int, str]) -> dict[str, bytes]:
 
 
 def for_sockets(library: Collection[str], files: Collection[References]) -> dict[str, bytes]:
-    """The whole of `select`, and an `ifconfig` that knows the node's address."""
+    """The whole of `select`, an asyncio for sockets, and an `ifconfig` that knows the node's address."""
     has_sockets = _NET in library
     names_select = any(_names_select(file) for file in files)
     added: dict[str, bytes] = {}
     if _SELECT in library and (has_sockets or names_select):
         added |= _variant(_SELECT) | _plain(_SELECT_REST)
+    if has_sockets:
+        added |= _asyncio_edits.edited(set(library))
     if _NETWORK in library and has_sockets:
         added |= _variant(_NETWORK)
     return added
@@ -75,7 +77,7 @@ def _passes_stream(node: ast.AST) -> bool:
 
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
     """The modules behind `open` and `os`, and the data files, for a pod without volumes of its own."""
-    found = filesystem(files, ("/python",), "") | _variant(_OS) | _plain(*_FILE_PARTS)
+    found = filesystem(files, ("/python",), "") | _plain(_OS, *_FILE_PARTS)
     if files:
         found |= _plain("_data_file.py") | {archive._DATA: b"".join(files.values())}
     return found
@@ -87,8 +89,10 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
     for name, content in files.items():
         index[name] = (start, len(content))
         start += len(content)
-    rewrite_bytes = ABI.limits["file_rewrite_bytes"]
-    return _variant(FILESYSTEM, DATA=index, MOUNTS=tuple(mounts), ROOT=root, REWRITE_BYTES=rewrite_bytes)
+    constants = {"_REWRITE_BYTES": ABI.limits["file_rewrite_bytes"]}
+    constants |= {"_USES_DATA": int(bool(files)), "_USES_ROOT": int(bool(root))}
+    ordered = tuple(dict.fromkeys([root, *mounts] if root else mounts))
+    return _variant(FILESYSTEM, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
 
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:

@@ -2,6 +2,7 @@
 
 import ast
 import re
+from collections.abc import Set
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
@@ -19,10 +20,12 @@ from kube32.python import (
     _esp_stub,
     _failing,
     _library,
+    _linked_os,
     _memory,
     _mistakes,
     _mpy,
     _optional,
+    _private_modules,
     _reading_heap,
     _socket_imports,
     _substitutes,
@@ -109,11 +112,11 @@ class Program:
 
     def packed(self, flags: int = 0) -> str:
         """As archive.program."""
-        modules = self.modules | self.library
+        modules, library = self.modules, _linked_os.linked(self.library, self.words)
         if self.is_compact:
-            # The rare ones load into a full heap, and must stay short.
-            for path in modules.keys() - _memory._RARE - {archive._DATA}:
-                modules[path] = _mpy.Module(modules[path]).interned()
+            modules = _interned(modules)
+            library = _interned(library, _memory._RARE)  # these load into a full heap, and must stay short
+        modules = modules | _private_modules.packed(library)
         if _optional.FILESYSTEM in self.library:
             flags |= archive._MAPS_FILES
         if "display" in self.needs.grants:
@@ -122,10 +125,15 @@ class Program:
         return archive.program(modules, flags)
 
 
+def _interned(modules: dict[str, bytes], excepted: Set[str] = frozenset()) -> dict[str, bytes]:
+    paths = modules.keys() - excepted - {archive._DATA}
+    return modules | {path: _mpy.Module(modules[path]).interned() for path in paths}
+
+
 @cache
 def available() -> frozenset[str]:
     """The top-level modules that a program can import. Most built-in ones also have a name with the prefix u."""
-    library = {path.stem for path in (runtime.OWN / "lib").iterdir()}
+    library = {path.stem for path in (runtime.OWN / "lib").iterdir()} - _private_modules.names()
     return frozenset(
         {*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"}
     )
@@ -208,7 +216,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         (*warnings, *notes),
         files=tuple(trees),
         unused_heap_bytes=_memory.unused_output_bytes(trees.values()),
-        words=frozenset(word for each in references.values() for word in each.words),
+        words=_words_in(references),
         settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
@@ -229,6 +237,13 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     if any(_declared.calls_of("entity", parsed)) and not any(_declared.calls_of("outputs", parsed)):
         basic = _compacted(whole, references, _declared.without_types(parsed), is_basic=True)
     return _extended(replace(whole, compact=_compacted(whole, references, parsed), basic=basic), added)
+
+
+def _words_in(references: dict[str, References]) -> frozenset[str]:
+    words = {word for file in references.values() for word in file.words}
+    if any(name in ("os.*", "uos.*") for file in references.values() for name, _ in file.imports):
+        words.add(_linked_os.ALL_NAMES)
+    return frozenset(words)
 
 
 def _has_sockets(sources: dict[str, _loader.Source], needs: Needs, settings: Settings) -> bool:
@@ -252,7 +267,7 @@ def _optional_modules(program: Program, references: dict[str, References]) -> di
     has_root_folder = is_app and (settings.storage or "chdir" in words)
     if may_read_data or has_root_folder:
         added |= _optional.for_files(settings.files)
-    own = set(map(_library.module_name, program.modules))
+    own = set(map(_library.module_name, program.modules)) - _private_modules.names()
     return {path: code for path, code in added.items() if _library.module_name(path) not in own}
 
 

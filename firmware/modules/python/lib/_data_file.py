@@ -3,6 +3,8 @@
 import binascii
 import io
 
+import _k32
+
 
 class DataFile(io.IOBase):
     def __init__(self, start: int, size: int, is_text: bool) -> None:
@@ -77,6 +79,17 @@ class DataFile(io.IOBase):
 
     def close(self, *_: object) -> None:
         self._chunk = b""
+
+    def _store(self, *arguments: object) -> None:
+        """Copies itself to the file that `open` gives for these arguments. A partial copy would hide it."""
+        target = open(*arguments)  # noqa: SIM115
+        try:
+            with target:
+                while chunk := self.read(1024):
+                    target.write(chunk)
+        except Exception:
+            _k32.fs_remove(arguments[0])
+            raise
 
     def __enter__(self) -> object:
         return self

@@ -8,6 +8,11 @@ _BLOCK_BYTES = 512
 
 
 def rename(old: str, new: str) -> None:
+    _volume.before_creating[0](new)
+    _move(old, new)
+
+
+def _move(old: str, new: str) -> None:
     try:
         _k32.fs_rename(old, new)
     except OSError as error:
@@ -15,11 +20,11 @@ def rename(old: str, new: str) -> None:
         if not is_other_volume or _volume.kind_of(old) != _volume.FILE:
             raise
         with open(old, "rb", -2) as source:  # see streams.c
-            store(source, new)
+            _store(source, new)
         _k32.fs_unlink(old)
 
 
-def store(source: object, place: str) -> None:
+def _store(source: object, place: str) -> None:
     """What is at `place` stays until the copy is complete."""
     copy = place[: place.rfind("/") + 1] + _COPY
     try:
@@ -34,6 +39,7 @@ def store(source: object, place: str) -> None:
 
 
 def mkdir(path: str) -> None:
+    _volume.before_creating[0](path)
     _k32.fs_mkdir(path)
 
 
@@ -46,19 +52,13 @@ def rmdir(path: str) -> None:
 
 
 def ilistdir(path: str = "") -> object:
-    return described(path, _volume.names(path))
+    import _listing
+
+    return _listing.entries(path, _volume.names(path), _normal)
 
 
-def described(path: str, names: object) -> object:
-    """The entries of `ilistdir` for these names in a folder."""
-    import os
-
-    folder = path and path.rstrip("/") + "/"
-    for name in names:
-        if name.endswith("/"):
-            yield name[:-1], _volume.FOLDER, 0, 0
-        else:
-            yield name, _volume.FILE, 0, os.stat(folder + name)[6]
+def _normal(path: str) -> str:
+    return "/" * path.startswith("/") + "/".join([part for part in path.split("/") if part not in ("", ".")])
 
 
 def statvfs(path: str) -> tuple[int, ...]:

@@ -4,22 +4,26 @@ A folder that a release up to 0.6.0 has made is flat: the PVC has logs/a.csv und
 """
 
 import _k32
+from micropython import const
 
-SLASH = "-.-"
-# deploy inserts these: the offset and size of each data file, the paths of the volumes, that of the PVC, and the
-# largest file that survives a failed rewrite.
+# deploy inserts these: the offset and size of each data file, the paths of the volumes, that of the PVC, the
+# largest file that survives a failed rewrite, and whether there are data files and a PVC.
 DATA = {}
-MOUNTS = ()
+_MOUNTS = const(())
 ROOT = ""
-REWRITE_BYTES = 0
+_REWRITE_BYTES = const(0)
+_USES_DATA = const(1)
+_USES_ROOT = const(1)
 
-working_folder = ""
+_FOLDER = const(0x4000)
+
+cwd = ""  # the working folder, as `name_of` gives it
 
 
 def name_of(path: str) -> str:
     """The normal form, which starts with a slash only inside a volume that has a path of its own."""
-    if working_folder and not path.startswith("/"):
-        path = working_folder + "/" + path
+    if cwd and not path.startswith("/"):
+        path = cwd + "/" + path
     parts = []
     for part in path.split("/"):
         if part == "..":
@@ -28,29 +32,22 @@ def name_of(path: str) -> str:
             parts.append(part)
     name = "/".join(parts)
     if path.startswith("/"):
-        if ROOT and f"/{name}/".startswith(ROOT + "/"):
-            return name[len(ROOT) :]
-        for mount in MOUNTS:
+        for mount in _MOUNTS:  # the PVC is first
             if f"/{name}/".startswith(mount + "/"):
-                return "/" + name
+                return name[len(ROOT) :] if mount == ROOT and _USES_ROOT else "/" + name
     return name
 
 
-def is_given_folder(name: str) -> bool:
-    """Whether it exists without being stored."""
-    return name in ("", "sd") or any(each.startswith(name + "/") for each in DATA)
-
-
-def is_flat(place: str) -> bool:
-    """Whether any name starts as those in this flat folder do."""
-    parent, _, last = place.rpartition("/")
+def is_flat(name: str, start: bytes = b"-.,\xff") -> bool:
+    """Whether the node has a name in the flat folder at this path. By default, the folder's marker counts."""
+    parent, _, last = name.rpartition("/")
     first = bytearray(100)
     try:
-        _k32.fs_list_after(parent, last.encode() + b"-.,\xff", first)
+        _k32.fs_list_after(parent, last.encode() + start, first)
     except OSError as error:
         if error.errno not in (2, 7, 22):  # ENOENT, E2BIG, EINVAL
             raise
-    return first.startswith((last + SLASH).encode())
+    return first.startswith((last + "-.-").encode())
 
 
 def place_of(name: str, made: list[str] | None = None) -> str:
@@ -59,14 +56,17 @@ def place_of(name: str, made: list[str] | None = None) -> str:
         return name
     place, parts = ROOT, name.split("/")
     while len(parts) > 1:
-        import _volume
-
         place += "/" + parts.pop(0)
-        kind = _volume.kind_of(place)
-        if kind == _volume.FOLDER:
+        try:
+            kind = _k32.fs_stat(place, bytearray(4))
+        except OSError as error:
+            if error.errno not in (2, 22):  # ENOENT, EINVAL
+                raise
+            kind = 0
+        if kind == _FOLDER:
             continue
         if not _k32.has_directories() or is_flat(place):
-            return place + SLASH + SLASH.join(parts)
+            return "-.-".join([place] + parts)  # noqa: RUF005 - MicroPython has no * in a list
         if made is not None:
             if kind:
                 raise OSError(20, name)  # ENOTDIR
@@ -75,73 +75,49 @@ def place_of(name: str, made: list[str] | None = None) -> str:
     return place + "/" + parts[0]
 
 
-def create(name: str, action: object) -> object:
-    """Calls the action with the node's path, in folders that exist. A failure removes the new ones."""
-    made = []
+def open_stored(name: str, mode: str, function: object = None) -> object:
+    """Raises ENOENT, or EPERM for a new file, if the pod has no storage. `function` takes the place of `open`.
+
+    A mode that creates the file also creates its folders, and a failure removes them again.
+    """
+    made = None if "r" in mode else []
     try:
-        return action(place_of(name, made))
-    except Exception:
+        if _USES_ROOT or name.startswith("/"):
+            return (function or open)(place_of(name, made), mode, -2)  # see streams.c
+    except Exception as error:
         while made:
             _k32.fs_unlink(made.pop())
-        raise
-
-
-def _in_storage(name: str, action: object) -> object:
-    """As `create`. Raises EPERM if the pod has no storage."""
-    try:
-        if ROOT or name.startswith("/"):
-            return create(name, action)
-    except OSError as error:
-        if error.errno != 2:
+        if getattr(error, "errno", 0) != 2:
             raise
-    if name.startswith("/"):
-        raise OSError(2, f"can't open {name}")
-    cause = "the node has no storage" if ROOT else "add 'storage: true' to devices.yaml"
-    raise OSError(1, f"can't open {name}: {cause}")
-
-
-def open_stored(name: str, mode: str) -> object:
-    """Raises ENOENT, or EPERM for a new file, if the pod has no storage."""
-    if "r" not in mode:
-        return _in_storage(name, lambda place: open(place, mode, -2))  # see streams.c
-    try:
-        if ROOT or name.startswith("/"):
-            return open(place_of(name), mode, -2)
-    except OSError as error:
-        if error.errno != 2:
-            raise
-    raise OSError(2, f"can't open {name}")
+    message = "can't open " + name
+    if made is None or name.startswith("/"):
+        raise OSError(2, message)
+    if _USES_ROOT:
+        raise OSError(1, message + ": the node has no storage")
+    else:  # noqa: RET506 - the compiler then drops one of the texts
+        raise OSError(1, message + ": add 'storage: true' to devices.yaml")
 
 
 def open_file(path: str, mode: str) -> object:
     name = name_of(path)
-    if "r" not in mode and is_given_folder(name):
+    if "r" not in mode and name in ("", "sd"):
         raise OSError(21, name)  # EISDIR
-    if name in DATA and not (ROOT and path.startswith(ROOT + "/")):
-        if "x" in mode:
-            raise OSError(17, name)  # EEXIST
-        try:
-            open_stored(name, "r").close()
-        except OSError as error:
-            if error.errno != 2:
-                raise
-            from _data_file import DataFile
+    if _USES_DATA:
+        if "r" not in mode and any(each.startswith(name + "/") for each in DATA):
+            raise OSError(21, name)
+        if name in DATA and not (ROOT and path.startswith(ROOT + "/")):
+            if "x" in mode:
+                raise OSError(17, name)  # EEXIST
+            try:
+                open_stored(name, "r").close()
+            except OSError as error:
+                if error.errno != 2:
+                    raise
+                from _data_file import DataFile
 
-            start, size = DATA[name]
-            if "r" in mode and "+" not in mode:
-                return DataFile(start, size, "b" not in mode)
-            if "w" not in mode or size <= REWRITE_BYTES:  # the node keeps this copy if the rewrite fails
-                _in_storage(name, lambda place: _store(DataFile(start, size, False), place))
+                start, size = DATA[name]
+                if "r" in mode and "+" not in mode:
+                    return DataFile(start, size, "b" not in mode)
+                if "w" not in mode or size <= _REWRITE_BYTES:  # the node keeps this copy if the rewrite fails
+                    open_stored(name, "wb", DataFile(start, size, False)._store)
     return open_stored(name, mode)
-
-
-def _store(source: object, place: str) -> None:
-    """A partial copy would hide the data file."""
-    target = open(place, "wb", -2)  # noqa: SIM115
-    try:
-        with target:
-            while chunk := source.read(1024):
-                target.write(chunk)
-    except Exception:
-        _k32.fs_remove(place)
-        raise

@@ -2,7 +2,9 @@
 
 import _k32
 
-FILE, FOLDER = 0x8000, 0x4000
+FILE = 0x8000
+FOLDER = 0x4000
+before_creating = [id]  # `ilistdir` puts its own function here
 
 
 def names(place: str, after: str = "") -> object:

@@ -38,7 +38,8 @@ static int32_t dispatch(uint32_t number, const uintptr_t *a) {
 
 void raise_host_error(int32_t result, qstr grant, size_t count, const mp_obj_t *arguments) {
     if (result == K32_ERR_PERM && grant != MP_QSTR_) {
-        const mp_obj_t errors = mp_import_name(MP_QSTR__denied, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+        const mp_obj_t errors =
+            mp_import_name(MP_QSTR__at_sign_denied, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
         nlr_raise(mp_call_function_2(mp_load_attr(errors, MP_QSTR_error), MP_OBJ_NEW_QSTR(grant),
                                      mp_obj_new_tuple(count, arguments)));
     }
@@ -59,7 +60,7 @@ static mp_obj_t imitation_of(mp_obj_t function) {
     while (member->value != function) {
         member++;
     }
-    const mp_obj_t module = mp_import_name(MP_QSTR__old_node, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+    const mp_obj_t module = mp_import_name(MP_QSTR__at_sign_old_node, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
     return mp_load_attr(module, MP_OBJ_QSTR_VALUE(member->key));
 }
 

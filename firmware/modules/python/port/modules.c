@@ -152,9 +152,10 @@ void mp_reader_new_file(mp_reader_t *reader, qstr path) {
 // The rarely used functions of the module `micropython` are in the library.
 void micropython_attribute(mp_obj_t module, qstr name, mp_obj_t *result) {
     (void)module;
-    if (result[0] == MP_OBJ_NULL && mp_import_stat("_micropython.mpy") == MP_IMPORT_STAT_FILE) {
-        mp_load_method_maybe(mp_import_name(MP_QSTR__micropython, mp_const_none, MP_OBJ_NEW_SMALL_INT(0)),
-                             name, result);
+    if (result[0] == MP_OBJ_NULL && mp_import_stat("@micropython.mpy") == MP_IMPORT_STAT_FILE) {
+        mp_load_method_maybe(
+            mp_import_name(MP_QSTR__at_sign_micropython, mp_const_none, MP_OBJ_NEW_SMALL_INT(0)), name,
+            result);
     }
 }
 MP_REGISTER_MODULE_DELEGATION(mp_module_micropython, micropython_attribute);

@@ -231,7 +231,8 @@ mp_obj_t mp_builtin_open(size_t count, const mp_obj_t *positional, mp_map_t *key
     mp_arg_parse_all(count, positional, keywords, MP_ARRAY_SIZE(allowed), allowed, given);
     const char *path = mp_obj_str_get_str(given[0].u_obj), *mode = mp_obj_str_get_str(given[1].u_obj);
     if (running_flags & PROGRAM_MAPS_FILES && given[2].u_int != UNMAPPED) {
-        const mp_obj_t files = mp_import_name(MP_QSTR__filesystem, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
+        const mp_obj_t files =
+            mp_import_name(MP_QSTR__at_sign_filesystem, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
         return mp_call_function_2(mp_load_attr(files, MP_QSTR_open_file), given[0].u_obj, given[1].u_obj);
     }
     close_failed_rewrite(given[0].u_obj);

@@ -22,6 +22,7 @@ from kube32.formats.objects import Obj, is_deleting, labels_of, name_of, spec_of
 from kube32.sdk.errors import SdkError
 from kube32.system.shell import END_OF_INPUT
 
+_OWN_FRAMES = ('  File "_repl"', '  File "_repl.py"')  # the second is of programs up to 0.7.0
 _INPUT_BYTES = 2048
 _POLL_S = 0.05
 _TIMEOUT_S = 30
@@ -75,7 +76,7 @@ async def _session(cluster: Cluster, name: str) -> int:
             statements.append(source)
             lines = await _interruptibly(_evaluate_last(cluster, pod, statements), is_interactive)
             print(
-                *(line for line in lines if not line.startswith('  File "_repl.py"')),
+                *(line for line in lines if not line.startswith(_OWN_FRAMES)),
                 sep="\n",
                 end="\n" * bool(lines),
             )
@@ -129,20 +130,22 @@ async def _with_library(evaluate: Callable[[str], Awaitable[list[str]]], stateme
 
     The functions that a compact library omits are added at once.
     """
-    from kube32.python import _library, _omitted, archive
+    from kube32.python import _library, _omitted, _private_modules, archive
 
     words = "".join(await evaluate(_omitted.LISTING)).split()
     needed = _library_paths(statements)
-    missing = [path for path in needed if _library.module_name(path) not in words]
+    missing = [
+        path for path in needed if _private_modules.packed_name(_library.module_name(path)) not in words
+    ]
     if new_names := _omitted.new_names_in(words):
         users = [_parsed(statements[-1]), *(_parsed(_library.sources()[path]) for path in missing)]
         loaded = [path for name, path in _library.paths().items() if name in words]
         if additions := _omitted.modules_for(users, loaded, new_names):
             imports = f"all(__import__('_%d' % n) for n in range({len(additions)}))"
-            await evaluate(f"{imports}\n#library\n{archive.program(additions)}")
+            await evaluate(f"{imports}\n#library\n{archive.program(_private_modules.packed(additions))}")
     if not missing:
         return statements[-1]
-    modules = {path: _library.compiled(path) for path in missing}
+    modules = _private_modules.packed({path: _library.compiled(path) for path in missing})
     return f"{statements[-1]}\n#library\n{archive.program(modules)}"
 
 

@@ -145,7 +145,8 @@ def _generate_headers(tree: Path, clang: list[str], sources: Sequence[str]) -> N
 
     fixed = re.sub(r"(?m)^Q\(.*\)$", r'"\g<0>"', (tree / "py/qstrdefs.h").read_text(encoding="utf-8"))
     fixed = re.sub(r'(?m)^"(Q\(.*\))"$', r"\1", preprocess("qstrs.c", fixed))
-    names = sorted(set(re.findall(r"MP_QSTR_(\w+)", code)))
+    # The names of the library's private modules start with "@", which MicroPython spells thus in C.
+    names = sorted({name.replace("_at_sign_", "@") for name in re.findall(r"MP_QSTR_(\w+)", code)})
     generate("qstrdefs.generated.h", "makeqstrdata.py", fixed + "".join(f"Q({name})\n" for name in names))
     modules = re.findall(r"MP_REGISTER_(?:EXTENSIBLE_)?MODULE(?:_DELEGATION)?\(.*?\);", code)
     generate("moduledefs.h", "makemoduledefs.py", "\n".join(modules))

@@ -49,8 +49,6 @@ def __getattr__(name: str) -> object:
     return getattr(_files, name)
 
 
-# deploy may enable: from _folders import chdir, getcwd, ilistdir, listdir, mkdir, remove, rename, stat, statvfs, unlink
-
 try:  # on an older node, a power cut may have interrupted rename()
     open(".renaming").close()
     __import__("_old_node").finish_renaming()
