@@ -13,7 +13,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
 from kube32.contract import CONSTANTS, text
-from kube32.formats.objects import Obj, is_deleting, is_true, labels_of, node_of, status_of
+from kube32.formats.objects import Obj, condition, is_deleting, is_true, labels_of, node_of, status_of
 from kube32.formats.template_hash import template_hash
 
 _PATIENCE_S = 60
@@ -22,7 +22,10 @@ _POLL_S = 0.1
 _QUIET_S = 3
 # How long a lack of memory may last: nodes report what a deleted pod has freed with their next status update.
 _MEMORY_S = 15
+# How long the API server may refuse the pods, because the controller retries.
+_REFUSED_S = 5
 _NO_CAPACITY = "NoCapacity"
+_FAILED_CREATE = "FailedCreate"
 _TEMPLATE = "pod-template-hash"
 _GENERATION = "pod-template-generation"
 _REJECTED, _FULL = "Rejected", "Full"
@@ -51,18 +54,25 @@ async def wait(
 
     `memory_advice` is added if they lack memory. Raises CliError when they cannot start, or take long.
     """
-    lacking_since = time.monotonic()
+    lacking_since = refused_since = time.monotonic()
 
     async def look() -> list[tuple[str, str]] | None:
-        nonlocal lacking_since
+        nonlocal lacking_since, refused_since
         deployment = await cluster.client.get("Deployment", name, cluster.namespace)
         if _complete(deployment):
             return None
+        refusal = _refusal_of(deployment)
+        if not refusal or await _has_stopping_pods(cluster):
+            refused_since = time.monotonic()
+        elif time.monotonic() - refused_since > _REFUSED_S:
+            raise CliError(f"deployment {name} cannot create its pod: {refusal}", 1)
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
         causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
         if memory_advice and causes:
             troubles.append(("", f"hint: {memory_advice}"))
-        if not causes or any(map(is_deleting, (await cluster.client.list("Pod", cluster.namespace)).items)):
+        if refusal:
+            troubles.append(("", f"deployment {name}: its pod is refused: {refusal}"))
+        if not causes or await _has_stopping_pods(cluster):
             lacking_since = time.monotonic()
         elif time.monotonic() - lacking_since > _MEMORY_S:
             troubles.append((_NO_CAPACITY, f"deployment {name} starts by itself if memory becomes free"))
@@ -103,7 +113,7 @@ async def _dead_ends(cluster: Cluster, node: str, troubles: list[tuple[str, str]
         return [(_NO_CAPACITY, "hint: choose another pin")]
     if _NODE_FULL not in causes:
         return []
-    if any(map(is_deleting, (await cluster.client.list("Pod", cluster.namespace)).items)):
+    if await _has_stopping_pods(cluster):
         return []
     limit = "has no free pod slot"
     with suppress(ApiError, KeyError):
@@ -112,6 +122,10 @@ async def _dead_ends(cluster: Cluster, node: str, troubles: list[tuple[str, str]
         )
     advice = "Delete a Device or a pod, use a constant instead of a number, or move a Device to another node"
     return [(_FULL, f"hint: node {node} {limit}, and each Device, number and rules file takes one. {advice}")]
+
+
+async def _has_stopping_pods(cluster: Cluster) -> bool:
+    return any(map(is_deleting, (await cluster.client.list("Pod", cluster.namespace)).items))
 
 
 def _unchanged(words: str, _: Obj) -> str:
@@ -139,12 +153,22 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
         await asyncio.sleep(_POLL_S)
 
 
+def _is_observed(deployment: Obj) -> bool:
+    return bool(status_of(deployment).get("observedGeneration", 0) >= deployment["metadata"]["generation"])
+
+
+def _refusal_of(deployment: Obj) -> str:
+    """Why the API server has refused the pod that the controller last tried to create, or ""."""
+    failure = condition(deployment, "ReplicaFailure") or {}
+    is_current = failure.get("reason") == _FAILED_CREATE and _is_observed(deployment)
+    return str(failure.get("message", "")) if is_current else ""
+
+
 def _complete(deployment: Obj) -> bool:
     status = deployment.get("status") or {}
     wanted = deployment["spec"].get("replicas", 1)
-    seen = status.get("observedGeneration", 0) >= deployment["metadata"]["generation"]
     counts = [status.get(key, 0) for key in ("replicas", "updatedReplicas", "availableReplicas")]
-    return bool(seen and counts == [wanted] * 3)
+    return _is_observed(deployment) and counts == [wanted] * 3
 
 
 async def _troubles(cluster: Cluster, deployment: Obj, translate: Translate) -> list[tuple[str, str]]:

@@ -305,8 +305,8 @@ def _missing_hardware(site: Site) -> Iterator[str]:
     }
     for start in site.pods:
         bound = replace(start, pod=start.pod | {"spec": spec_of(start.pod) | {"nodeName": name}})
-        _, cause = capacity._place(bound, {name: node}, load)
-        if cause:
-            yield f"{start.subject}: {cause}"
+        _, refusal = capacity._place(bound, {name: node}, load)
+        if refusal:
+            yield f"{start.subject}: {refusal.message}"
         else:
             load.put(bound.pod)

@@ -21,6 +21,7 @@ from kube32.cli.projects import (
     planning,
 )
 from kube32.cli.projects._program import Program
+from kube32.cli.projects._safe_edit import restore
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.contract import NAMES
@@ -86,12 +87,13 @@ async def applied(
         subject = await _lock.subject_of_rules(cluster, planning._rules_name(wanted))
     async with _lock.held(cluster, subject):
         planned = await plan(cluster, wanted, options)
-        await deploying.carry_out(cluster, planned, report)
-        for line in _program.socket_summary(planned.program):
-            report(line)
-        if planned.page:
-            await _report_page(cluster, planned, report)
-        yield planned, await _deployed(cluster, planned)
+        async with restore.after_failure(cluster, planned):
+            await deploying.carry_out(cluster, planned, report)
+            for line in _program.socket_summary(planned.program):
+                report(line)
+            if planned.page:
+                await _report_page(cluster, planned, report)
+            yield planned, await _deployed(cluster, planned)
 
 
 async def run(
@@ -176,7 +178,7 @@ async def _earlier_version(cluster: Cluster, deployment: Obj) -> str:
     if any(labels_of(pod).get("pod-template-hash") != newest for pod in ready):
         return "; the previous version keeps running"
     is_edit = deployment["metadata"]["generation"] > 1
-    return "; no version is running" if is_edit and not ready else ""
+    return restore.NOTHING_RUNS if is_edit and not ready else ""
 
 
 def _may_take_requests(plan: Program) -> bool:

@@ -14,6 +14,7 @@ from kube32.cli.projects import _files, _homing, _objects, _saved_state, _worklo
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import STOPPED, Change
 from kube32.cli.projects._ownership import claim
+from kube32.cli.projects._safe_edit import store
 from kube32.cli.projects.inventory import Inventory
 from kube32.cli.projects.plan import Plan
 from kube32.client.api import ApiError
@@ -82,6 +83,8 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
         actions.warnings.append(f"the program {_saved_state.loss(move.choice, what, move.obstacle)}")
     # Without an edit, nothing else would replace the pod.
     needs_stop = move and (move.state or files.items or found.is_down(move.source) or not change.restarts)
+    if change.replaces_pods and not change.stops_first and any(step.restarts for step in plan.steps):
+        actions.add(partial(store.check_again, cluster, plan, change))
     if not change.stops_first and (needs_stop or _is_replaced(change)):
         add_stop(actions, cluster, found, change, "until it has moved")
     actions.items += files.items

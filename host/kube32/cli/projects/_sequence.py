@@ -23,6 +23,7 @@ from kube32.cli.projects import (
 )
 from kube32.cli.projects._actions import Actions, Report
 from kube32.cli.projects._objects import warn
+from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects.inventory import home_of, rules_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.cli.projects.values import Transfer
@@ -50,6 +51,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     stops_rules_first = plan.deletes_first or (bool(transfers) and restarts_rules)
 
     actions.add(partial(_push_modules, cluster, plan))
+    actions.add(partial(modules.reserve, cluster, plan))
     if page := _page_plan.Rollout.of(cluster, plan):
         actions.add(page.read_history)
     _replacing.add_destination(actions, cluster, plan)

@@ -12,6 +12,7 @@ from kube32.cli.projects import _alias, _deletions, _objects, _placement, _progr
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._ownership import claim, other_owners
 from kube32.cli.projects._program import Program
+from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.client.api import ApiError
@@ -199,7 +200,7 @@ async def _preview(cluster: Cluster, plan: Plan, manifest: Obj) -> Obj:
         freed = {port for obj in plan.deleted_others for port in _node_ports(obj)}
         may_depend = error.code == HTTPStatus.FORBIDDEN and manifest["kind"] in ("Pod", "RoleBinding")
         if not (may_depend or freed & _node_ports(manifest)):
-            raise
+            raise modules.refusal(_objects.short_title(manifest), error) from None
         return manifest
 
 

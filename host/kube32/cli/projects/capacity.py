@@ -1,7 +1,7 @@
 """Checks that the nodes have the pins, pod slots and memory for a plan, by the scheduler's own rules."""
 
 from contextlib import suppress
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 import orjson
 
@@ -15,12 +15,12 @@ from kube32.cli.projects._sites import Start as _Start
 from kube32.cli.projects.inventory import project_of
 from kube32.cli.projects.plan import Plan, Step
 from kube32.client.api import ApiError
-from kube32.contract import K32S, KUBELET, NAMES, limits_for, resource_of
+from kube32.contract import K32S, KUBELET, NAMES, limits_for, resource_of, text
 from kube32.contract.devices import BUILT_IN_MEMORY
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
 from kube32.controllers.load import Load
 from kube32.controllers.resources import allocatable, requests
-from kube32.controllers.scheduling import about_node, choose, reasons_against
+from kube32.controllers.scheduling import Refusal, about_node, choose, reasons_against
 from kube32.formats import _findings
 from kube32.formats._capacity import fit, needs, offers, resources
 from kube32.formats.devices import driver_of
@@ -44,8 +44,15 @@ _CAPACITY_S = 10.0
 _MOST_REPLICAS = 32  # more than a board runs
 # Earlier releases let any new pod wait for capacity, but did not have these.
 _SIGNALS = {"esp32.io/spi", "esp32.io/strip", "esp32.io/edges"}
-# The scheduler's refusals with these words name neither amounts nor users.
-_IN_REFUSALS = {"RMT": resources.RMT_CHANNELS, "not enough memory": resources.REQUESTS}
+_LACKS_MEMORY = (text.scheduling.insufficient, (("resource", "memory"),))
+
+
+@dataclass(frozen=True, slots=True)
+class _Refusal:
+    """`resource` is the one that is short, if the `message` is the scheduler's, which has no amounts or remedies."""
+
+    message: str
+    resource: resources.Resource | None = None
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
@@ -92,15 +99,15 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
     old_rules = _keys([found.rules_pod(name) for name in plan.deleted_rules])
     reserved = {node: _with_crashed_pods(plan, budget) for node, budget in budgets.items()}
 
-    def problem(among: list[_Start], staying: set[tuple[str, str]]) -> str:
+    def problem(among: list[_Start], staying: set[tuple[str, str]]) -> _Refusal | None:
         return _problem(plan, among, gone - staying, reserved)
 
-    def certain_problem(among: list[_Start]) -> str:
+    def certain_problem(among: list[_Start]) -> _Refusal | None:
         """Leaves out crashed pods, because a simulated board reserves no memory for them."""
         return _problem(plan, among, gone, budgets)
 
     if cause := certain_problem([start for start in starts if not start.may_wait]):
-        raise _refusal(plan, cause)
+        raise _error(plan, cause)
     page = [start for change in plan.changes if change.is_page for start in _starts_of(plan, change)]
     for change in [change for change in plan.changes if change.restarts and change.homes]:
         others = [start for start in parts if not start.may_wait] + ([] if change.is_page else page)
@@ -114,9 +121,9 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
                 manifests.avoid_rolling_update(obj, is_node_small=True)
             starts = [start for start in starts if start not in new] + in_place
         elif change.is_main and change.kind == "Deployment" and (cause := certain_problem(others + new)):
-            raise _refusal(plan, cause)
+            raise _error(plan, cause)
     if cause := problem(starts, set()):
-        plan.warnings.append(f"not all pods can start now: {cause}")
+        plan.warnings.append(f"not all pods can start now: {cause.message}")
     # Otherwise the old objects stay until the new Devices run, so that the old rules work meanwhile.
     running = _keys([pod for change in plan.changes if not change.stops_first for pod in change.pods])
     drivers = [start for start in parts if NAMES.label_device in labels_of(start.pod)]
@@ -142,10 +149,9 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
     }
 
 
-def _refusal(plan: Plan, cause: str) -> CliError:
-    parts = [cause]
-    is_of_scheduler = "memory" in cause and "bytes of memory" not in cause  # the others have their remedies
-    if plan.program and plan.main and is_of_scheduler:
+def _error(plan: Plan, refusal: _Refusal) -> CliError:
+    parts = [refusal.message]
+    if plan.program and plan.main and refusal.resource is resources.REQUESTS:
         parts.append(_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
         parts.append(f"deploy --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
@@ -282,8 +288,10 @@ async def _budget(cluster: Cluster, plan: Plan, node: str) -> Obj:
     return plan.budgets[node]
 
 
-def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budgets: dict[str, Obj]) -> str:
-    """Why the pods cannot all start once those with the keys `gone` have ended; "" if they can."""
+def _problem(
+    plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budgets: dict[str, Obj]
+) -> _Refusal | None:
+    """Why the pods cannot all start once those with the keys `gone` have ended; None if they can."""
     nodes, staying = plan.inventory.nodes or {}, _sites.staying(plan, gone)
 
     def shortage(name: str, arriving: list[_Start], *among: resources.Resource) -> str:
@@ -297,31 +305,32 @@ def _problem(plan: Plan, starts: list[_Start], gone: set[tuple[str, str]], budge
 
     all_pods = resources.Need(resources.CLUSTER_PODS, len(staying) + len(starts))
     if starts and (excess := fit.fit(offers.of_cluster([*nodes.values()]), [("", [all_pods])])):
-        return excess[0].message("")
+        return _Refusal(excess[0].message(""))
     for name in sorted({start.node for start in starts} - {""}):
         arriving = [start for start in starts if start.node == name]
         if plan.inventory.is_down(name):
-            return f"{arriving[0].subject}: node {name} is not Ready; try again when it is back"
+            return _Refusal(f"{arriving[0].subject}: node {name} is not Ready; try again when it is back")
         if cause := socket_shortage(name, arriving) or shortage(
             name, arriving, resources.PODS, resources.MEMORY
         ):
-            return cause
+            return _Refusal(cause)
     load, placed = Load(staying.values()), dict[str, list[_Start]]()
     for start in sorted(starts, key=lambda start: not start.node):
-        node, cause = _place(start, nodes, load)
+        node, refusal = _place(start, nodes, load)
         placed.setdefault(node, []).append(start)
         if not node and nodes and all(causes := [socket_shortage(name, [start]) for name in sorted(nodes)]):
-            return causes[0]
-        if cause:
-            among = [resource for word, resource in _IN_REFUSALS.items() if word in cause and node]
-            cause = shortage(node, placed[node], *among) or _explained(cause, start, nodes, staying)
-            return f"{start.subject}: {cause}"
+            return _Refusal(causes[0])
+        if refusal:
+            if node and refusal.resource and (cause := shortage(node, placed[node], refusal.resource)):
+                return _Refusal(f"{start.subject}: {cause}")
+            cause = _explained(refusal.message, start, nodes, staying)
+            return _Refusal(f"{start.subject}: {cause}", refusal.resource)
         load.put(start.pod | {"spec": spec_of(start.pod) | {"nodeName": node}})
     shortages = (
         socket_shortage(name, arriving) or shortage(name, arriving, resources.MEMORY)
         for name, arriving in placed.items()
     )
-    return next(filter(None, shortages), "")
+    return next(map(_Refusal, filter(None, shortages)), None)
 
 
 def _explained(cause: str, start: _Start, nodes: dict[str, Obj], staying: dict[tuple[str, str], Obj]) -> str:
@@ -334,19 +343,30 @@ def _explained(cause: str, start: _Start, nodes: dict[str, Obj], staying: dict[t
     return cause
 
 
-def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, str]:
+def _place(start: _Start, nodes: dict[str, Obj], load: Load) -> tuple[str, _Refusal | None]:
     """The pod's node, and why it cannot run there."""
     if not start.node:
         placement = choose(start.pod, list(nodes.values()), load)
-        return placement.node or "", placement.reason
+        if placement.node:
+            return placement.node, None
+        by_node = reasons_against(start.pod, list(nodes.values()), load, extra_selector=None, exclude="")
+        lacks_memory = any(map(_lacks_memory, by_node.values()))
+        return "", _Refusal(placement.reason, resources.REQUESTS if lacks_memory else None)
     node, request = nodes[start.node], request_of(start.pod)
     if request and (cause := allocation.refusal(node, load.hardware(start.node, start.pod), request)):
-        return start.node, cause
+        lacks_channel = cause == text.hardware.too_few(kind=allocation._RMT_CHANNEL)
+        return start.node, _Refusal(cause, resources.RMT_CHANNELS if lacks_channel else None)
     if node_of(start.pod):  # the scheduler has no say
         named = [name for name in requests(start.pod) if "/" in name and not is_pin_resource(name)]
         missing = [name for name in named if name not in allocatable(node)]
-        return start.node, f"node {start.node} has no {missing[0]}" if missing else ""
+        return start.node, _Refusal(f"node {start.node} has no {missing[0]}") if missing else None
     reasons = reasons_against(start.pod, [node], load, extra_selector=None, exclude="")[start.node]
-    return start.node, (
-        reasons and f"node {start.node} cannot run it: {', '.join(map(about_node, reasons))}"
-    ) or ""
+    if not reasons:
+        return start.node, None
+    message = f"node {start.node} cannot run it: {', '.join(map(about_node, reasons))}"
+    return start.node, _Refusal(message, resources.REQUESTS if _lacks_memory(reasons) else None)
+
+
+def _lacks_memory(reasons: list[Refusal]) -> bool:
+    has_pressure = any(("key", NAMES.taint_memory_pressure) in fields for _, fields in reasons)
+    return has_pressure or _LACKS_MEMORY in reasons

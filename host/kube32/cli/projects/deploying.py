@@ -8,6 +8,7 @@ from kube32.cli.output import print_json
 from kube32.cli.projects import _program, _sequence
 from kube32.cli.projects._actions import Report as Report
 from kube32.cli.projects._objects import warn as warn
+from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects.plan import Plan
 
 
@@ -39,4 +40,5 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
 async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
     """Returns when the Devices and rules run, and the program is applied. Raises CliError, ApiError."""
     actions = await _sequence.actions_for(cluster, plan, report)
-    await actions.run(report)
+    async with modules.released(cluster, plan):
+        await actions.run(report)

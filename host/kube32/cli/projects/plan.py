@@ -118,6 +118,8 @@ class Plan:
     home: str = ""
     """As in Wanted."""
     layout: Layout = field(default_factory=Layout)
+    has_reserved_modules: bool = False
+    """Whether temporary Modules exist for it."""
 
     @property
     def main(self) -> Change | None:

@@ -32,6 +32,7 @@ from kube32.cli.projects._objects import MANAGER as MANAGER
 from kube32.cli.projects._objects import resource_for, update_advice
 from kube32.cli.projects._ownership import claim
 from kube32.cli.projects._ownership import label as label
+from kube32.cli.projects._safe_edit import modules, store
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
 from kube32.cli.projects.plan import Options, Plan, Step
@@ -103,6 +104,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     _workloads.check_owners(plan, wanted)
+    await store.check(cluster, plan)
     await _check_boards(cluster, plan, wanted, options)
     _deletions.warn(plan)
     _warn_of_unknown_devices(plan)
@@ -259,7 +261,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
         )
     except ApiError as error:
         if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
-            raise
+            raise modules.refusal(f"device/{name_of(device)}", error) from None
         # An older board has no server-side apply, and pod.yaml may create the namespace.
         if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE and not (error.is_not_found and plan.program):
             raise CliError(
@@ -335,7 +337,7 @@ async def _validate(cluster: Cluster, obj: Obj) -> None:
     except ApiError as error:
         # The limit of pods is checked later, without those that the plan deletes.
         if "pods" not in error.message or not error.has_cause(text.causes.capacity_exceeded()):
-            raise
+            raise modules.refusal(f"rules/{rules_of(obj)}", error) from None
 
 
 def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[str, Obj]) -> Compiled:

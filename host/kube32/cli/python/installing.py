@@ -202,7 +202,6 @@ async def _install(cluster: Cluster, nodes: list[Obj], wanted: runtime.Runtime) 
         if error.code == HTTPStatus.FORBIDDEN:
             advice = "ask an administrator to deploy any Python program once"
         elif error.code in (HTTPStatus.INSUFFICIENT_STORAGE, HTTPStatus.REQUEST_ENTITY_TOO_LARGE):
-            await cluster.client.delete("Module", wanted.name)
             advice = "delete what is unused of kubectl get modules"
         else:
             raise
