@@ -15,6 +15,7 @@ OWN = paths.FIRMWARE / "modules" / "python"
 """The port and the library."""
 MODULE, NOTICES = "micropython.wasm", "LICENSES.txt"
 _FLAT_MODULE = "micropython-flat.wasm"
+_CHECKSUMS = "SHA256SUMS"
 SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
@@ -82,21 +83,36 @@ def compiler() -> Compiler:
 
 def _built() -> Path:
     folder = cache_dir() / _inputs_digest()
-    if not (folder / MODULE).is_file():
+    if not _is_intact(folder):
         from filelock import FileLock
 
         from kube32.python.builder.assembly import _build_both, python_sources
 
         cache_dir().mkdir(parents=True, exist_ok=True)
         with FileLock(cache_dir() / "lock"):
-            if not (folder / MODULE).is_file():
+            if not _is_intact(folder):
                 module, flat, notices = _build_both(OWN, cache_dir(), _report)
                 folder.mkdir(exist_ok=True)
                 write_atomic(folder / NOTICES, notices.encode(), mode=0o644)
                 write_atomic(folder / SOURCES, python_sources(cache_dir()), mode=0o644)
                 write_atomic(folder / _FLAT_MODULE, flat, mode=0o644)
                 write_atomic(folder / MODULE, module, mode=0o644)
+                write_atomic(folder / _CHECKSUMS, _checksums(folder), mode=0o644)
     return folder / MODULE
+
+
+def _is_intact(folder: Path) -> bool:
+    """Whether a build has completed in this folder, and none of its files has been damaged since."""
+    try:
+        return (folder / _CHECKSUMS).read_bytes() == _checksums(folder)
+    except FileNotFoundError:
+        return False
+
+
+def _checksums(folder: Path) -> bytes:
+    names = (MODULE, _FLAT_MODULE, SOURCES, NOTICES)
+    lines = [f"{hashlib.sha256((folder / name).read_bytes()).hexdigest()}  {name}\n" for name in names]
+    return "".join(lines).encode()
 
 
 def _inputs_digest() -> str:
