@@ -138,3 +138,23 @@ machine.deepsleep(1000)  # note: a pod has no machine.deepsleep: use time.sleep
 """
     files = {"main.py": code, "lib/sensor.py": "import machine\nif input(): machine.deepsleep()"}
     assert_marked(tmp_path / "app", files, "--strict")
+
+
+SENDER = """
+import esp32
+from kube32 import driver
+from machine import Pin
+sender = esp32.RMT(0, pin=Pin(driver.pin("led")), tx_carrier=(36000, 25, 1))
+driver.action("send")(lambda: sender.write_pulses([500, 500]))
+"""
+
+
+def test_the_wiring_of_an_infrared_driver_gets_the_carrier_of_its_code(tmp_path):
+    def project(wiring):
+        device = f"{{driver: ir.py, pins: {{led: 6}}, hardware: {{rmt-tx: '{wiring}'}}}}"
+        return write(tmp_path / "app", {"ir.py": SENDER, "devices.yaml": f"devices: {{ir: {device}}}"})
+
+    assert "rmt-tx: pin=6,carrier=36000,duty=25" in run("deploy", project("pin=6"), "--dry-run").stdout
+    assert not findings(project("pin=6"))
+    (finding,) = findings(project("pin=6,carrier=38000"))
+    assert "it has carrier=36000, and hardware.rmt-tx of device/ir has carrier=38000" in finding["message"]

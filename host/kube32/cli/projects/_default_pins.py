@@ -32,7 +32,7 @@ def grant(plan: Plan, wanted: Wanted) -> list[Obj]:
 def _grant(plan: Plan, manifest: Obj, needs: "Needs", defaults: str) -> bool:
     from kube32.cli.python import _wiring  # slow to import
 
-    has_own_choice = not _wiring.warnings(manifest, needs)
+    has_own_choice = not _wiring._ungranted(manifest, needs)
     if has_own_choice and defaults != EARLIER:
         return False
     step = next((step for step in plan.steps if step.manifest is manifest), None)

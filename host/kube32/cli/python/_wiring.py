@@ -112,7 +112,7 @@ def wire_device(device: Obj, needs: Needs, file: Path) -> None:
         hardware["edges"] = ",".join(sorted(needs.timed_pins))
     listed = [*spec.get("pins", {}).values(), *spec.get("adc", {}).values()]
     listed += [spec.get(bus, {}).get(role) for bus in ("uart", "i2c") for role in PIN_ROLES]
-    listed += _pins(_fields({NAMES.ann_rmt_tx: spec.get("hardware", {}).get("rmt-tx")}, "rmt-tx"))
+    listed += _pins(_transmitter_of(spec))
     hardware |= {f"gpio-input-{pin}": "" for pin in sorted(needs.inputs) if pin not in listed}
     for field, numbers in (("pins", outputs), ("adc", needs.analog)):
         for number in sorted(numbers):
@@ -120,6 +120,34 @@ def wire_device(device: Obj, needs: Needs, file: Path) -> None:
                 spec.setdefault(field, {})[f"gpio{number}"] = number
     if hardware:
         spec["hardware"] = hardware | spec.get("hardware", {})
+
+
+def _transmitter_of(spec: Obj) -> dict[str, int]:
+    """The fields of a Device's hardware.rmt-tx."""
+    written = spec.get("hardware", {}).get("rmt-tx")
+    return _fields({NAMES.ann_rmt_tx: written}, "rmt-tx") if isinstance(written, str) else {}
+
+
+def _known_transmitter(needs: Needs) -> dict[str, int]:
+    """The fields that are constants in the code."""
+    return needs.buses.get("rmt-tx") or needs.transmitter or {}
+
+
+def _transmitter_problem(main: Obj, needs: Needs) -> str:
+    """Why RMT() will raise although the user has wired it, or ""."""
+    if pod := manifests.pod_of(main):
+        given = _fields(pod.get("metadata", {}).get("annotations") or {}, "rmt-tx")
+        place = f"the annotation {NAMES.ann_rmt_tx}"
+    else:
+        given, place = _transmitter_of(spec_of(main)), f"hardware.rmt-tx of device/{name_of(main)}"
+    if not given or "esp32.RMT" not in needs.names:
+        return ""
+    for key, value in _known_transmitter(needs).items():
+        if given.get(key, value) != value:
+            return f"RMT will raise OSError, because it has {key}={value}, and {place} has {key}={given[key]}"
+    if missing := [key for key in ("pin", "carrier", "duty") if key not in given]:
+        return f"RMT will raise OSError, unless {place} also has its {' and '.join(missing)}"
+    return ""
 
 
 def _wire_transmitter(spec: Obj, needs: Needs) -> None:
@@ -131,7 +159,10 @@ def _wire_transmitter(spec: Obj, needs: Needs) -> None:
     if needs.transmitter and len(pins) == 1:
         wiring = _text({"pin": next(iter(pins.values())), **needs.transmitter})
         spec.setdefault("hardware", {}).setdefault("rmt-tx", wiring)
-    taken = _pins(_fields({NAMES.ann_rmt_tx: spec.get("hardware", {}).get("rmt-tx")}, "rmt-tx"))
+    given, known = _transmitter_of(spec), _known_transmitter(needs)
+    if given and (missing := {key: value for key, value in known.items() if key not in given}):
+        spec["hardware"]["rmt-tx"] += f",{_text(missing)}"  # the library compares all three fields
+    taken = _pins(given)
     for name in [name for name, number in pins.items() if number in [*taken]]:
         if isinstance(config := spec.setdefault("config", {}), dict):  # the API server refuses any other
             config[f"rmt-pin.{name}"] = str(pins.pop(name))
@@ -149,6 +180,11 @@ def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> N
 
 
 def warnings(main: Obj, needs: Needs) -> list[str]:
+    """Names the calls that will not get their hardware."""
+    return [*filter(None, [_transmitter_problem(main, needs)]), *_ungranted(main, needs)]
+
+
+def _ungranted(main: Obj, needs: Needs) -> list[str]:
     """Names each call whose hardware is not known, unless the user has granted some of that kind."""
     pod, spec = manifests.pod_of(main), spec_of(main)
     if pod:
