@@ -63,6 +63,8 @@ def notes(files: ProjectFiles, used: set[Path]) -> list[str]:
 def _cause(files: ProjectFiles, file: Path) -> str:
     if file.name in ("pod.yml", "secrets.yml", *MISNAMED):
         return "a project's files end in .yaml"
+    if file in foreign(files) and file.name == DEVICES and files.foreign_setting:
+        return f"it seems to be another tool's, because its {files.foreign_setting} is not valid for Kube32"
     if file in foreign(files):
         return "it defines no Devices or rules for Kube32"
     text = file_at(file).text if file.suffix in (".yaml", ".yml") else ""

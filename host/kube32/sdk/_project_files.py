@@ -15,6 +15,7 @@ import yaml
 from kube32.contract.data import load
 from kube32.formats import _user_files
 from kube32.formats._user_files import UserFile, members_of
+from kube32.formats.names import is_dns_label, is_dns_subdomain
 from kube32.formats.yaml_io import scalars
 from kube32.sdk import _loader
 from kube32.sdk._languages import LANGUAGES
@@ -28,6 +29,8 @@ _OWN_KEYS = {
     DEVICES: ("driver", "kind", "defaults"),
     RULES: ("when", "while", "then", "numbers", "flags", "interlocks"),
 }
+
+_COLLECTIONS: dict[str, type[yaml.Node]] = {"array": yaml.SequenceNode, "object": yaml.MappingNode}
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +86,18 @@ class ProjectFiles:
         if listed := file.fields.get(name.removesuffix(".yaml")):
             empty = yaml.MappingNode if name == DEVICES else yaml.SequenceNode
             return isinstance(listed, empty) and not listed.value
-        return name == DEVICES and bool(file.fields) and file.fields.keys() <= _schemas().keys()
+        return name == DEVICES and self._has_only_settings and not self.foreign_setting
+
+    @property
+    def _has_only_settings(self) -> bool:
+        given = self[DEVICES].fields
+        return bool(given) and given.keys() <= _schemas().keys()
+
+    @cached_property
+    def foreign_setting(self) -> str:
+        """If devices.yaml has only keys that Kube32 also has, the first whose value it cannot have; or ""."""
+        given = self[DEVICES].fields if self._has_only_settings else {}
+        return next((name for name, node in given.items() if not _may_be_setting(name, node)), "")
 
     @cached_property
     def settings(self) -> dict[str, Setting]:
@@ -168,6 +182,19 @@ class ProjectFiles:
 def _schemas() -> dict[str, Any]:
     schemas: dict[str, Any] = load("project.yaml")["fields"]
     return schemas
+
+
+def _may_be_setting(name: str, node: yaml.Node) -> bool:
+    """Whether the value is of the setting's kind. Its reader finds the other mistakes."""
+    schema, setting = _schemas()[name], _setting(name, node, "")
+    if setting.problem:
+        return False
+    if name in ("name", "node", "programNode"):
+        return is_dns_label(setting.value) if name == "name" else is_dns_subdomain(setting.value)
+    kinds = {
+        _COLLECTIONS.get(str(each.get("type")), yaml.ScalarNode) for each in schema.get("anyOf", [schema])
+    }
+    return isinstance(node, tuple(kinds))
 
 
 def _setting(name: str, node: yaml.Node, place: str) -> Setting:

@@ -149,3 +149,20 @@ def test_a_deployment_with_a_device_is_recreated(file, hardware, strategy):
     (file.parents[1] / "main.c").write_text("")
     (deployment,) = planned(str(file.parents[1]), "--hardware", hardware)
     assert deployment["spec"].get("strategy", {}).get("type") == strategy
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["name: Lab bench", "name: bench\nnode: Rack 1", "storage: 4 MB", "files: a.bin", "connect: {usb: 1}"],
+)
+def test_another_tools_devices_yaml_with_only_our_keys_is_left_out(file, text):
+    folder = file.parents[1]
+    (folder / "pod.yaml").write_text(POD_YAML)
+    (folder / "main.c").write_text("")
+    alone = planned(str(folder))
+    (folder / "devices.yaml").write_text(text)
+    done = CliRunner().invoke(app, ["deploy", "--dry-run", str(folder)])
+    assert done.exit_code == 0 and list(yaml.safe_load_all(done.stdout)) == alone
+    assert "devices.yaml is left out: it seems to be another tool's" in done.stderr
+    (folder / "devices.yaml").write_text("name: bench")
+    assert planned(str(folder))[0]["metadata"]["labels"]["kube32.io/project"] == "bench"
