@@ -294,3 +294,12 @@ async def test_a_claim_shows_no_more_than_the_flash_of_its_node_holds(cell: Cell
     await eventually(lambda: shows("1Mi"))
     await with_flash_storage(cell, "b")
     await eventually(lambda: shows("184Ki"))
+
+
+async def test_a_claim_that_names_its_node_is_bound_before_any_pod(cell: Cell) -> None:
+    await cell.start()
+    await claim(cell)
+    selected = {"metadata": {"annotations": {NAMES.ann_selected_node: "b"}}}
+    await cell.client.patch("PersistentVolumeClaim", "data", selected, "default")
+    seen = await bound(cell)
+    assert seen["spec"]["volumeName"] == f"b-pvc-{seen['metadata']['uid']}"

@@ -90,25 +90,29 @@ Value nodes(const Cluster &cluster, const Value &pod) {
     return found;
 }
 
+Failure bind_claim(Cluster &cluster, const Value &claim, std::string_view node) {
+    if (!claim || claim.is("status.phase", "Bound") || !can_be_bound(claim)) {
+        return {};
+    }
+    if (holder(claim) && holder(claim) != node) {
+        return Failure(
+            409, say(text::workloads::claim_elsewhere, namespace_of(claim), name_of(claim), holder(claim)));
+    }
+    // The node comes first: if the rest fails, the next attempt finds the same node.
+    const std::string volume = volume_name(claim, node);
+    K32_TRY(cluster.patch(claim,
+                          make_json("{metadata:{annotations:{$:$}},spec:{volumeName:$,storageClassName:$}}",
+                                    names::ann_selected_node, node, volume, names::storage_class)));
+    K32_TRY(cluster.patch_status(claim, make_json("{phase:'Bound',accessModes:$,capacity:$}",
+                                                  claim.at("spec.accessModes"),
+                                                  claim.at("spec.resources.requests"))));
+    cluster.event(claim, names::event_component_claims, events::ProvisioningSucceeded, volume);
+    return {};
+}
+
 Failure bind(Cluster &cluster, const Value &pod, std::string_view node) {
     for (const Member &use : of(pod)) {
-        const Value claim = claim_for(cluster, pod, use);
-        if (!claim || claim.is("status.phase", "Bound") || !can_be_bound(claim)) {
-            continue;
-        }
-        if (holder(claim) && holder(claim) != node) {
-            return Failure(
-                409, say(text::workloads::claim_elsewhere, namespace_of(pod), use.key(), holder(claim)));
-        }
-        // The node comes first: if the rest fails, the next attempt finds the same node.
-        const std::string volume = volume_name(claim, node);
-        K32_TRY(cluster.patch(
-            claim, make_json("{metadata:{annotations:{$:$}},spec:{volumeName:$,storageClassName:$}}",
-                             names::ann_selected_node, node, volume, names::storage_class)));
-        K32_TRY(cluster.patch_status(claim, make_json("{phase:'Bound',accessModes:$,capacity:$}",
-                                                      claim.at("spec.accessModes"),
-                                                      claim.at("spec.resources.requests"))));
-        cluster.event(claim, names::event_component_claims, events::ProvisioningSucceeded, volume);
+        K32_TRY(bind_claim(cluster, claim_for(cluster, pod, use), node));
     }
     return {};
 }

@@ -141,6 +141,9 @@ class ClaimKeeper final : public Controller {
             const Value &holder = claims::holder(claim);
             return claims::bind(cluster, user, holder ? holder.str() : node_of(user));
         }
+        if (is_ours && claims::holder(claim)) {
+            return claims::bind_claim(cluster, claim, claims::holder(claim).str());
+        }
         if (!is_news(key, true)) {
             return {};
         }

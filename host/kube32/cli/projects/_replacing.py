@@ -10,7 +10,7 @@ from http import HTTPStatus
 from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _files, _homing, _objects, _saved_state, _workloads
+from kube32.cli.projects import _claims, _files, _homing, _objects, _saved_state, _workloads
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import STOPPED, Change
 from kube32.cli.projects._ownership import claim
@@ -89,6 +89,8 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
         add_stop(actions, cluster, found, change, "until it has moved")
     actions.items += files.items
     actions.warnings += files.warnings
+    if change.restarts and _files.claims_in(change.after):
+        actions.add(partial(_claims.prepare, cluster, change))
     apply = partial(_apply, cluster, plan, change, move)
     if not move and (pod := _homing.returning_pod(plan, change)):
         actions.add(apply)

@@ -6,6 +6,9 @@ from dataclasses import dataclass
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, annotation, is_finished, name_of, node_of, spec_of, status_of, uid_of
 
+# Nothing measures it: a claim may use what its node has.
+_MADE_SIZE = "1Gi"
+
 
 @dataclass(frozen=True, slots=True)
 class ClaimUse:
@@ -24,6 +27,13 @@ def claims_of(pod: Obj) -> Iterator[ClaimUse]:
         elif ephemeral is not None:
             template = ephemeral.get("volumeClaimTemplate") or {}
             yield ClaimUse(f"{name_of(pod)}-{volume.get('name', '')}", template)
+
+
+def _made_for(user: str, namespace: str, name: str) -> Obj:
+    """The claim for a pod or workload that names one without a manifest."""
+    meta = {"name": name, "namespace": namespace, "annotations": {NAMES.ann_made_for: user}}
+    spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": _MADE_SIZE}}}
+    return {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": meta, "spec": spec}
 
 
 def uses(pod: Obj, claim: str) -> bool:

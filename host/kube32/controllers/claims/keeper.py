@@ -10,7 +10,7 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, resource_of
 from kube32.controllers.claims.binding import ClaimBinding
-from kube32.controllers.claims.facts import claims_of, class_of, holder_of, is_bound, uses
+from kube32.controllers.claims.facts import _made_for, claims_of, class_of, holder_of, is_bound, uses
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -26,8 +26,6 @@ from kube32.formats.objects import (
 )
 
 _KIND = "PersistentVolumeClaim"
-# Nothing measures it: a claim may use what its node has.
-_MADE_SIZE = "1Gi"
 # The namespace is being deleted, or the claim exists already.
 _NOT_NEEDED = (HTTPStatus.FORBIDDEN, HTTPStatus.CONFLICT)
 
@@ -149,11 +147,13 @@ class ClaimKeeper:
         return namespace_of(pod) == namespace and uses(pod, name)
 
     async def _advance(self, claim: Obj, users: list[Obj]) -> None:
-        """Binds the claim if a pod that uses it is on a node already. If not, the scheduler will."""
+        """Binds the claim if it names its node, or a pod that uses it is on one. If not, the scheduler will."""
         if not status_of(claim).get("phase"):
             await self._patch(claim, {"status": {"phase": "Pending"}}, subresource="status")
         if users and self._binding.is_ours(claim):
             await self._binding.bind(users[0], holder_of(claim) or node_of(users[0]))
+        elif holder_of(claim) and self._binding._can_be_bound(claim):
+            await self._binding._bind(claim, holder_of(claim))
         elif uid_of(claim) not in self._told:
             self._told.add(uid_of(claim))
             self._tell(claim)
@@ -194,10 +194,7 @@ class ClaimKeeper:
         )
         if user is None or is_deleting(user) or self._claims.get(namespace, name) is not None:
             return
-        meta = {"name": name, "namespace": namespace, "annotations": {NAMES.ann_made_for: name_of(user)}}
-        spec = {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": _MADE_SIZE}}}
-        claim = {"apiVersion": "v1", "kind": _KIND, "metadata": meta, "spec": spec}
-        await self._create(claim)
+        await self._create(_made_for(name_of(user), namespace, name))
 
     async def _create(self, claim: Obj) -> None:
         try:

@@ -1,5 +1,5 @@
 // What the scheduler needs to know about PersistentVolumeClaims, which are a node's own storage. A claim is
-// bound to the node of the first pod that uses it.
+// bound to the node that it names, or else to that of the first pod that uses it.
 #pragma once
 
 #include "kube32/api/cluster.hpp"
@@ -19,6 +19,8 @@ std::string problem(const api::Cluster &cluster, const Value &pod);
 bool are_made(const api::Cluster &cluster, const Value &pod);
 // An array of the nodes that have claims of the pod, each once.
 Value nodes(const api::Cluster &cluster, const Value &pod);
+// Binds the claim to the node, unless it is bound or its volume is not ours. 409 if another node has it.
+api::Failure bind_claim(api::Cluster &cluster, const Value &claim, std::string_view node);
 // Binds the pod's unbound claims to the node. 409 if another node has one of them.
 api::Failure bind(api::Cluster &cluster, const Value &pod, std::string_view node);
 
