@@ -9,6 +9,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.cli.projects import (
+    _hidden_files,
     _layout_plan,
     _objects,
     _outputs,
@@ -41,6 +42,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     """Changes nothing. The actions `report` what can be known only when they run. Raises CliError, ApiError."""
     found, actions = plan.inventory, Actions(warnings=list(plan.warnings))
     actions.warnings += _page_plan.unwanted_warnings(plan)
+    actions.warnings += await _hidden_files.warnings(cluster, plan)
     transfers = await _transfers(cluster, plan, actions)
     first = [change for change in plan.changes if change.kind not in _LAST_KINDS]
     last = [change for change in plan.changes if change.kind in _LAST_KINDS]
