@@ -193,3 +193,19 @@ def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
 def test_https_calls_from_a_control_plane_board_get_a_note_about_its_certificate(tmp_path, board, is_noted):
     found = verdict(tmp_path, {"main.py": "import requests\nrequests.get('https://example.com/')"}, board)
     assert (found.problems, any("root certificate" in line for line in found.table)) == ([], is_noted)
+
+
+def test_a_shortage_of_memory_has_the_figures_of_the_table(tmp_path):
+    files = listed(*on_pins("switch", 7), *on_pins("switch", 3, 8)) | {"main.py": LOGGER}
+    found = verdict(tmp_path, files, "cardputer")
+    (problem,) = [each for each in found.problems if "bytes of memory" in each]
+    used, offered, largest = re.search(r"memory +(\d+)Ki +(\d+)Ki  (.*?\))", "\n".join(found.table)).groups()
+    assert largest in problem and f"lacks {(int(used) - int(offered)) * 1024} bytes" in problem
+
+
+def test_check_says_which_warnings_stop_a_deploy(tmp_path):
+    folder = write(tmp_path / "app", listed({"driver": "switch", "pins": {"pin": 15}}))
+    done = run("check", folder, "--board", "cardputer")
+    assert done.exit_code == 0 and "keyboard. On that board, deploy will refuse the project" in done.stdout
+    done = run("check", write(tmp_path / "app", listed(*on_pins("light", 9))), "--board", "devkit")
+    assert "PWM outputs" in done.stdout and "will refuse" not in done.stdout

@@ -2,10 +2,12 @@
 
 from dataclasses import dataclass
 
-from kube32.contract import CONSTANTS, Limits, limits_for
+from kube32.contract import CONSTANTS, NAMES, Limits, hardware, limits_for
 from kube32.formats import boards
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.hardware.layout import Layout
+from kube32.formats.legacy import runs_legacy_abi
+from kube32.formats.objects import Obj, labels_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +56,17 @@ def named(name: str, *, is_worker: bool) -> BoardLimits | None:
     """By the name of a board, a variant or a Node's label. None for a computer. Raises BoardError."""
     board, layout = _find("devkit" if name == "generic" else name)
     return of(board, layout, is_worker=is_worker) if board.is_esp else None
+
+
+def is_simulated(node: Obj) -> bool:
+    """Whether the Node is a simulated board. The firmware on Linux applies its own limits, and is none."""
+    return labels_of(node).get(hardware.NAMES.label_simulator) == "true" and runs_legacy_abi(node)
+
+
+def of_node(node: Obj) -> BoardLimits | None:
+    """The board that a Node's label names, in the node's role. Raises BoardError."""
+    labels = labels_of(node)
+    return named(labels.get(NAMES.label_board, ""), is_worker=NAMES.label_control_plane not in labels)
 
 
 def _find(name: str) -> tuple[boards.Board, Layout | None]:

@@ -1,11 +1,14 @@
 """What the page is told of nodes, pods, Devices and moves: a few plain facts of each object."""
 
+from contextlib import suppress
 from typing import Any
 
 from kube32.contract import NAMES
+from kube32.formats import _board_limits
 from kube32.formats._cards import raw_readings
 from kube32.formats._projects import zone_of
 from kube32.formats.blockers import blockers_of
+from kube32.formats.boards import BoardError
 from kube32.formats.objects import (
     Obj,
     annotation,
@@ -33,10 +36,10 @@ _ROLE = "node-role.kubernetes.io/"
 
 
 def node_item(node: Obj) -> Item:
-    """A node: whether pods can run there, and for how many it has room."""
+    """A node: whether pods can run there, and for how many it has room. A simulated board has the real one's."""
     status, ready = status_of(node), condition(node, "Ready") or {}
     room = status.get("allocatable") or {}
-    info = status.get("nodeInfo") or {}
+    info, real = status.get("nodeInfo") or {}, _real_board(node)
     return {
         "name": name_of(node),
         "ready": is_true(node, "Ready"),
@@ -56,9 +59,17 @@ def node_item(node: Obj) -> Item:
             ),
             "",
         ),
-        "pods": whole_quantity(room.get("pods")) or 0,
-        "memory": whole_quantity(room.get("memory")) or 0,
+        "pods": real.pods if real else whole_quantity(room.get("pods")) or 0,
+        "memory": real.memory_bytes if real else whole_quantity(room.get("memory")) or 0,
+        **({"limitsOf": real.board.id} if real else {}),
     }
+
+
+def _real_board(node: Obj) -> _board_limits.BoardLimits | None:
+    """The board that a node simulates, if its file is known."""
+    with suppress(BoardError):
+        return _board_limits.of_node(node) if _board_limits.is_simulated(node) else None
+    return None
 
 
 def pod_item(pod: Obj) -> Item:

@@ -15,7 +15,7 @@ from kube32.ui.usage import follow_usage
 ANSWERS = {
     "old": (404, {}),
     "odd": (200, {"pods": []}),
-    "board": (200, {"pods": {"default/app": 65536 + 8216}, "podOverheadBytes": 8216}),
+    "board": (200, {"pods": {"default/app": 65536 + 8216}, "podOverheadBytes": 8216, "freeBytes": 1000}),
     "forbidden": (403, {}),
 }
 
@@ -36,4 +36,4 @@ async def test_a_pod_without_a_limit_counts_and_a_refusal_ends_the_polling():
     async with aclosing(feed.lines(1)) as page, asyncio.timeout(PATIENCE_S):
         await anext(page)
         await follow_usage(ApiClient(Nodes()), feed)
-    assert feed.all("usage") == [{"memory": 65536}]
+    assert feed.all("usage") == [{"memory": 65536 + 8216, "capacity": 65536 + 8216 + 1000}]

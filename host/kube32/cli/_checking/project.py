@@ -232,6 +232,8 @@ class _Checker:
             for problem in verdict.problems:
                 if test and test.strict:
                     _findings.report(CliError(problem))
+                elif problem in verdict.refused:
+                    warn(f"{problem}. On that board, deploy will refuse the project")
                 else:
                     warn(problem)
             return board, verdict.table

@@ -6,6 +6,7 @@ The offers come from the board's file if there is no cluster or the node is simu
 import copy
 from collections import Counter
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from kube32.cli import manifests
@@ -17,24 +18,30 @@ from kube32.cli.projects._sites import Site
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, _if_allowed
 from kube32.cli.projects.plan import Plan, Step
-from kube32.contract import NAMES, hardware
+from kube32.contract import NAMES
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import choose
 from kube32.formats import _board_limits
 from kube32.formats._capacity import fit, needs, resources
+from kube32.formats._capacity.offers import offers as offers_of
+from kube32.formats._capacity.resources import Need
 from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
-from kube32.formats.legacy import runs_legacy_abi
-from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of, status_of
+from kube32.formats.hardware.requests import request_of
+from kube32.formats.objects import Obj, annotation, name_of, node_of, spec_of, status_of
 from kube32.sdk.projects import MANIFEST
+
+# A node admits no pod beyond these.
+_ADMITTED = (resources.PODS, resources.MEMORY, resources.REQUESTS)
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """`table` has the lines that show use against capacity."""
+    """`table` has the lines that show use against capacity. `refused` are the `problems` that stop a deploy."""
 
     problems: list[str]
     table: list[str]
+    refused: frozenset[str] = frozenset()
 
 
 def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None) -> Verdict:
@@ -66,8 +73,9 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
     sites = list(map(site_of, nodes))
     plan.warnings += certificate_notes(wanted, sites)
     verdict = judge(plan, wanted, sites)
-    missing = [problem for site in sites for problem in _missing_hardware(site)]
-    return Verdict(missing + verdict.problems, verdict.table + plan.warnings)
+    missing = {problem: start for site in sites for start, problem in _missing_hardware(site)}
+    refused = verdict.refused.union(problem for problem, start in missing.items() if not start.may_wait)
+    return Verdict([*missing, *verdict.problems], verdict.table + plan.warnings, refused)
 
 
 def _named_node(obj: Obj) -> str:
@@ -83,26 +91,55 @@ def _named_nodes(wanted: Wanted) -> Counter[str]:
 def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     """What may keep the plan from working on its boards. `capacity.check` has refused what a node does not admit."""
     problems, table, own = [*_storage.warnings(plan)], list[str](), _titles(plan)
+    refused = set[str]()
     for site in sites:
-        lower_limits = list[str]()
+        lower_limits, lowered = list[str](), dict[str, int]()
         if wanted.python_programs and site.board:
             from kube32.cli.projects import _python_memory  # slow to import
 
             lower_limits = _python_memory.lower_limits_on(wanted, site)
+            lowered = {pod.title: pod.limit - size for pod, size in _python_memory._lowered_on(wanted, site)}
         settled = _settled(site, has_lower_limits=bool(lower_limits))
         offers = {each: amount for each, amount in site.offers.items() if each not in settled}
         for shortage in fit.fit(offers, site.users):
             if own.intersection(shortage.users):
                 problems.append(_message(plan, site, shortage))
+                if shortage.resource in _ADMITTED and plan.steps:
+                    refused.add(problems[-1])
         problems += lower_limits
         if resources.MEMORY in site.offers:
-            table += fit.table(site.title, fit.usage(site.offers, site.users))
+            table += _table(plan, site, lowered)
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 
         on_old_nodes = {start.title for site in sites if site.is_old for start in site.pods}
         problems += _sizing.problems(_sizing.pods_of(wanted), on_old_nodes)
-    return Verdict(list(dict.fromkeys(filter(None, problems))), table)
+    return Verdict(list(dict.fromkeys(filter(None, problems))), table, frozenset(refused))
+
+
+def _table(plan: Plan, site: Site, lowered: dict[str, int]) -> list[str]:
+    """Python pods have the limits that the board gives them, or the lowest ones if those do not fit either.
+
+    `lowered` is by how much the board would lower each limit.
+    """
+    offers, users = dict(site.offers), list(site.users)
+    savings = lowered or (plan.spare_memory if site.shortages(resources.MEMORY) else {})
+    for start in site.pods:
+        users.append((start.title, [Need(resources.MEMORY, -savings.get(start.title, 0))]))
+        if not request_of(start.pod):
+            users.append((start.title, [Need(resources.FLASH, -lowered.get(start.title, 0))]))
+    if resources.FLASH in offers and not site.board and (flash := _flash_bytes(plan, site.node)):
+        users.append(("other data", [Need(resources.FLASH, flash - offers[resources.FLASH])]))
+        offers[resources.FLASH] = flash
+    return fit.table(site.title, fit.usage(offers, users))
+
+
+def _flash_bytes(plan: Plan, name: str) -> int:
+    """That of a running node by its board's file, or 0. The node reports only what is free."""
+    with suppress(BoardError):
+        if board := _board_limits.of_node((plan.inventory.nodes or {})[name]):
+            return offers_of(board).get(resources.FLASH, 0)
+    return 0
 
 
 def certificate_notes(wanted: Wanted, sites: list[Site]) -> list[str]:
@@ -223,18 +260,11 @@ def _stored_module_bytes(plan: Plan, site: Site, installed: dict[str, int]) -> i
     return sum(size if name in stored else installed.get(name, 0) for name, size in users)
 
 
-def _is_simulated(node: Obj) -> bool:
-    """The firmware on Linux also has simulated pins, but it applies its own limits."""
-    return labels_of(node).get(hardware.NAMES.label_simulator) == "true" and runs_legacy_abi(node)
-
-
 def _simulated_board(plan: Plan, node: Obj) -> _board_limits.BoardLimits | None:
-    if not _is_simulated(node):
+    if not _board_limits.is_simulated(node):
         return None
-    labels = labels_of(node)
     try:
-        is_worker = NAMES.label_control_plane not in labels
-        return _board_limits.named(labels.get(NAMES.label_board, ""), is_worker=is_worker)
+        return _board_limits.of_node(node)
     except BoardError as error:
         warning = (
             f"the limits of node {name_of(node)}'s board are not checked: {error}; "
@@ -248,7 +278,7 @@ def _simulated_board(plan: Plan, node: Obj) -> _board_limits.BoardLimits | None:
 def _required_node(plan: Plan, pod: Obj) -> str:
     """The only node that can run the pod, or the scheduler's choice if only simulated boards can; or else ""."""
     able = [node for node in (plan.inventory.nodes or {}).values() if choose(pod, [node], ()).node]
-    if len(able) == 1 or all(map(_is_simulated, able)):
+    if len(able) == 1 or all(map(_board_limits.is_simulated, able)):
         return choose(pod, able, ()).node or ""
     return ""
 
@@ -292,7 +322,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
     return plan
 
 
-def _missing_hardware(site: Site) -> Iterator[str]:
+def _missing_hardware(site: Site) -> Iterator[tuple[_sites.Start, str]]:
     """In a cluster, the planner has already checked this against the node's own pins and parts."""
     name, board, load = site.node, site.board, Load(())
     assert board
@@ -307,6 +337,6 @@ def _missing_hardware(site: Site) -> Iterator[str]:
         bound = replace(start, pod=start.pod | {"spec": spec_of(start.pod) | {"nodeName": name}})
         _, refusal = capacity._place(bound, {name: node}, load)
         if refusal:
-            yield f"{start.subject}: {refusal.message}"
+            yield start, f"{start.subject}: {refusal.message}"
         else:
             load.put(bound.pod)

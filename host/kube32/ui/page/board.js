@@ -73,6 +73,7 @@ function newCard(node, leave, back) {
 function drawCard(card, node, pods) {
   const running = pods.filter((pod) => !pod.ended);
   const used = item("usage", node.name)?.memory ?? running.reduce((sum, pod) => sum + pod.memory, 0);
+  const memory = item("usage", node.name)?.capacity ?? node.memory;
   const known = !node.unknown;
   card.dataset.look = known && !node.ready ? "bad" : node.cordoned ? "closed" : "good";
   const badge = known && !node.ready ? "not ready" : node.cordoned ? "cordoned" : node.roles?.join(", ") ?? "";
@@ -81,11 +82,12 @@ function drawCard(card, node, pods) {
   $(".back", card).hidden = !known || !node.cordoned || !cluster().may.cordon;
   const facts = known
     ? [mixed() && node.system, `${running.length} of ${some(node.pods, "pod")}`,
-      `${used ? `${bytes(used)} of ` : ""}${bytes(node.memory)} memory`, node.memoryPressure && "memory pressure"]
+      `${used ? `${bytes(used)} of ` : ""}${bytes(memory)} memory`, node.limitsOf && `limits of a real ${node.limitsOf}`,
+      node.memoryPressure && "memory pressure"]
     : [some(running.length, "pod")];
   write($(".facts", card), node.message || facts.filter(Boolean).join(" · "));
   $(".room", card).hidden = !known;
-  $(".room i", card).style.width = `${Math.min(100, 100 * Math.max(used / (node.memory || 1), running.length / (node.pods || Infinity)))}%`;
+  $(".room i", card).style.width = `${Math.min(100, 100 * Math.max(used / (memory || 1), running.length / (node.pods || Infinity)))}%`;
   const drivers = pods.filter(deviceOf).length;
   write($(".none", card), drivers ? some(drivers, "Device driver") : "no pods");
   $(".none", card).hidden = !drivers && pods.length > 0;
