@@ -196,7 +196,7 @@ def test_https_calls_from_a_control_plane_board_get_a_note_about_its_certificate
 
 
 def test_a_shortage_of_memory_has_the_figures_of_the_table(tmp_path):
-    files = listed(*on_pins("switch", 7), *on_pins("switch", 3, 8)) | {"main.py": LOGGER}
+    files = listed(*on_pins("switch", 3, memory="30Ki")) | {"main.py": LOGGER}
     found = verdict(tmp_path, files, "cardputer")
     (problem,) = [each for each in found.problems if "bytes of memory" in each]
     used, offered, largest = re.search(r"memory +(\d+)Ki +(\d+)Ki  (.*?\))", "\n".join(found.table)).groups()

@@ -73,7 +73,12 @@ open(n, "w")
         "11: cannot resolve the Device",
         "12: cannot resolve the file",
     ]
-    assert done.exit_code == 0 and not findings(folder)
+    assert done.exit_code == 0 and done.stderr.count("kube32-cli: note: ") == 3
+    assert [(each["line"], each["severity"]) for each in findings(folder)] == [
+        (n, "note") for n in (10, 11, 12)
+    ]
+    write(folder, {"devices.yaml": "storage: true"})
+    assert [each["line"] for each in findings(folder)] == [10, 11]
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from kube32.cli import drivers
 from kube32.cli.modules import needs_of
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import ABI
+from kube32.formats._findings import Note
 
 _URL = re.compile(r"https?://[\w.:-]*", re.ASCII)
 
@@ -41,8 +42,8 @@ def _compiled_code_may_call(wanted: Wanted) -> bool:
 
 
 def unresolved(wanted: Wanted) -> list[str]:
-    """A line for each call with a computed host or file. Such a call may well work, so these are not warnings."""
-    return list(dict.fromkeys(_unresolved(wanted)))
+    """A Note for each call with a computed host, Device or file. Such a call may well work."""
+    return list(map(Note, dict.fromkeys(_unresolved(wanted))))
 
 
 def _unresolved(wanted: Wanted) -> Iterator[str]:
@@ -53,5 +54,5 @@ def _unresolved(wanted: Wanted) -> Iterator[str]:
         for place, text in code.needs.unknown_devices:
             yield f"{place}: cannot resolve the Device of {text}, so it is not checked"
         for call in code.needs.opens:
-            if not call.is_known:
+            if not (call.is_known or code.settings.storage):  # which allows any name
                 yield f"{call.place}: cannot resolve the file of {call.text}, so it is not checked"

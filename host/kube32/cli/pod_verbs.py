@@ -302,8 +302,7 @@ def deploy(
             if is_given and Project(source).has_only_devices:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
         wanted = _folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
-        for line in _destinations.unresolved(wanted):
-            click.echo(f"kube32-cli: note: {line}", err=True)
+        wanted.notes[:0] = _destinations.unresolved(wanted)
         return wanted
 
     def show() -> int:

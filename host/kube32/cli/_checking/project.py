@@ -8,6 +8,7 @@ from pathlib import Path
 
 from kube32._page.format import PASSWORD_VARIABLE
 from kube32.api.schema import schemas
+from kube32.cli import _destinations
 from kube32.cli._checking import admission
 from kube32.cli._checking.lines import Lines
 from kube32.cli._entity_checks import missing_output
@@ -111,6 +112,8 @@ class _Checker:
             self._check_rules(wanted.rules)
         planning._warn_of_unknown_devices(plan, is_complete=True)
         plan.warnings += _environment.warnings(wanted, self._valid)
+        if not _findings.error_count():  # a faulty setting may allow the call
+            plan.warnings += _destinations.unresolved(wanted)
         for obj, code in wanted.python_programs:
             plan.warnings += _output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):

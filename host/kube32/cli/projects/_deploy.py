@@ -25,6 +25,7 @@ from kube32.cli.projects._safe_edit import restore
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options, Plan
 from kube32.contract import NAMES
+from kube32.formats._findings import Note
 from kube32.formats.objects import (
     Obj,
     controller_of,
@@ -66,8 +67,9 @@ def reporter(*, quiet: bool) -> deploying.Report:
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
     wanted = await _adoption.resolved(home(cluster, wanted), wanted)
-    # The planner may refuse a faulty secrets.yaml instead of leaving it out.
+    # The planner may refuse a faulty secrets.yaml instead of leaving it out, and finds out which Notes are new.
     deferred = [note for note in wanted.notes if wanted.secrets_error and note.endswith(wanted.secrets_error)]
+    deferred += [note for note in wanted.notes if isinstance(note, Note)]
     for note in wanted.notes:
         if note not in deferred:
             _objects.warn(note)

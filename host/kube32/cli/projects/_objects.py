@@ -20,9 +20,10 @@ _STOP_S = 120
 
 
 def warn(message: str) -> None:
-    """Prints a warning, unless `check` collects it."""
+    """Prints a warning or a Note, unless `check` collects it."""
     if not _findings.takes_warning(message):
-        print(f"kube32-cli: warning: {message}", file=sys.stderr, flush=True)
+        severity = "note" if isinstance(message, _findings.Note) else "warning"
+        print(f"kube32-cli: {severity}: {message}", file=sys.stderr, flush=True)
 
 
 def print_objects(objects: list[Obj], as_json: bool) -> None:

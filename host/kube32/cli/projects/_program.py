@@ -206,10 +206,9 @@ def socket_summary(program: Program | None) -> list[str]:
 
 def socket_requirements(program: Program | None) -> list[str]:
     """For `check`, which does not know the nodes."""
-    if program is None or program.sockets is None:
+    if not (program and program.sockets and program.sockets.count):
         return []
-    on_usb = ", nor can a board on the USB link" if program.sockets.count else ""
-    return [f"The program uses sockets, so a node of 0.6.0 or earlier cannot run it{on_usb}."]
+    return ["The program uses network sockets, so a board on the USB link cannot run it."]
 
 
 def limit_of(program: Program, obj: Obj) -> int | None:

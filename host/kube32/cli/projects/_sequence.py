@@ -11,6 +11,7 @@ from kube32.cli.modules import push
 from kube32.cli.projects import (
     _hidden_files,
     _layout_plan,
+    _notes,
     _objects,
     _outputs,
     _page_password,
@@ -89,6 +90,8 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         await page.add_actions(actions)
     removal._add_others(actions, cluster, found, old_others)
     removal._add_shared(actions, cluster, found, plan.project, plan.released)
+    actions.warnings = _notes.without_shown(plan, actions.warnings)
+    actions.add(partial(_notes.record, cluster, plan))
     return actions
 
 
@@ -211,5 +214,5 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
         await _stale_rules.mark(cluster, plan)
         lines = await _stale_rules.consequences(cluster, plan, devices, descriptions)
         raise CliError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
-    rules_files.warn(compiled, plan.rules_file)
+    _notes.warn_of_rules(plan, compiled)
     await rule_sets.run(cluster, compiled, plan.rules_pod, report)

@@ -1,11 +1,13 @@
 """Prints the actions of a plan, or runs them."""
 
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
 
-from kube32.cli import rules_files
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
-from kube32.cli.projects import _program, _sequence
+from kube32.cli.projects import _notes, _program, _sequence
 from kube32.cli.projects._actions import Report as Report
 from kube32.cli.projects._objects import warn as warn
 from kube32.cli.projects._safe_edit import modules
@@ -21,15 +23,16 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
         for warning in step.warnings:
             warn(f"device/{step.name}: {warning}")
     if plan.rules:
-        rules_files.warn(plan.rules, plan.rules_file)
+        _notes.warn_of_rules(plan, plan.rules)
     if as_json:
         items = [
             {"object": each.subject, "change": each.change, "detail": each.detail} for each in actions.changes
         ]
         print_json({"items": items})
         return
-    for action in actions.changes:
-        print(action.describe(is_done=False), flush=True)
+    with _counting_unchanged(plan, partial(print, flush=True)) as report:
+        for action in actions.changes:
+            report(action.describe(is_done=False))
     for line in (
         *_program.socket_summary(plan.program),
         *plan.capacity,
@@ -39,6 +42,27 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
 
 async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
     """Returns when the Devices and rules run, and the program is applied. Raises CliError, ApiError."""
-    actions = await _sequence.actions_for(cluster, plan, report)
-    async with modules.released(cluster, plan):
-        await actions.run(report)
+    with _counting_unchanged(plan, report) as brief:
+        actions = await _sequence.actions_for(cluster, plan, brief)
+        async with modules.released(cluster, plan):
+            await actions.run(brief)
+
+
+@contextmanager
+def _counting_unchanged(plan: Plan, report: Report) -> Iterator[Report]:
+    """On a terminal, one last line replaces those of a project's unchanged objects. Scripts get them all."""
+    if not (plan.project and sys.stdout.isatty()):
+        yield report
+        return
+    unchanged = list[str]()
+
+    def brief(line: str) -> None:
+        detail = line.partition(" ")[2]
+        if detail.partition(":")[0] == "unchanged":
+            unchanged.append(line)
+        else:
+            report(line)
+
+    yield brief
+    if unchanged:
+        report(f"{len(unchanged)} object{'s' * (len(unchanged) > 1)} unchanged")

@@ -118,6 +118,8 @@ class Plan:
     home: str = ""
     """As in Wanted."""
     layout: Layout = field(default_factory=Layout)
+    notes: set[str] = field(default_factory=set)
+    """The digests of its notes."""
     has_reserved_modules: bool = False
     """Whether temporary Modules exist for it."""
 
