@@ -12,8 +12,10 @@ import click
 from kube32.cli.cluster import Target
 from kube32.cli.conformance import CLUSTERS, conformance
 from kube32.client.quick_import import collect_seldom
+from kube32.conformance import _quick
 from kube32.conformance.reference import INGRESS
 from kube32.conformance.runner import Result
+from kube32.conformance.scenario import Scenario
 from kube32.conformance.simulator import NodeProcess
 from kube32.conformance.suite import Cluster
 from measure.forks import forking
@@ -64,7 +66,9 @@ class FirmwareCluster:
                 await devkit.start(*options, urlsplit(facts["url"]).netloc)
 
             try:
-                yield Cluster(Path(facts["kubeconfig"]), "", power_cycle, self._firmware, self._note, RUN)
+                yield Cluster(
+                    Path(facts["kubeconfig"]), "", power_cycle, self._firmware, self._note, RUN, _is_quick
+                )
             except Exception:
                 self._keep_log()
                 raise
@@ -81,6 +85,11 @@ class FirmwareCluster:
 
     def _keep_log(self) -> None:
         self.failure_log = (self._nodes[0].folder / "log.txt").read_text(errors="replace")[-2000:]
+
+
+def _is_quick(scenario: Scenario) -> bool:
+    """Both boards have one build, so only the scenarios of --quick are repeated on the Cardputer."""
+    return _quick.includes(scenario, lacks_option=False)
 
 
 def compare(clusters: Sequence[FirmwareCluster], arguments: Sequence[str]) -> int:

@@ -14,6 +14,7 @@ from kube32 import __version__
 from kube32.conformance import suite
 from kube32.conformance.scenario import Scenario
 from tests import warm
+from tests.conformance.support import inventory, listed
 from tests.conftest import BIN, ROOT, SimCluster, own_port
 from tests.patience import PATIENCE_S
 
@@ -39,19 +40,6 @@ def smaller(tmp_path_factory):
         yield cluster
     finally:
         cluster.close()
-
-
-def listed(cluster, path):
-    return json.loads(cluster.http("GET", path)[2])["items"]
-
-
-def inventory(cluster):
-    paths = ("/api/v1/namespaces", "/api/v1/pods", "/api/v1/nodes", "/apis/kube32.io/v1/modules")
-    return [
-        (*map(item["metadata"].get, ("uid", "labels", "annotations")), item.get("spec"))
-        for path in paths
-        for item in listed(cluster, path)
-    ]
 
 
 def test_a_node_is_alike_to_its_own_reference_and_the_cluster_is_left_as_it_was(tested, tmp_path):
@@ -81,7 +69,8 @@ def test_every_selected_scenario_that_does_not_run_is_counted_with_its_reason(te
     for reason in ("needs a simulated board", "needs --disruptive", "board-psram does not serve"):
         assert reason in output and reason in reasons
     software = f"simulator v{__version__}"
-    assert f"Tested node tiny: {software}" in output
+    assert f"Tested node control: {software}" in output and "Tested node tiny" not in output
+    assert "the simulator was only compared with itself" in output
     assert {area.find("properties/property[@name='node.tiny']").get("value") for area in report} == {software}
 
 

@@ -3,98 +3,32 @@
 import asyncio
 import signal
 import sys
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING, Any
 
 import click
 
+from kube32.cli._conformance_options import shared_options
 from kube32.cli.cluster import run_verb
 from kube32.cli.errors import CliError
-from kube32.cli.output import PATH
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats.disk import write_atomic
 from kube32.system.loop import on_signal
 from kube32.system.processes import HANGUP
+
+if TYPE_CHECKING:
+    from kube32.conformance.runner import Result
+    from kube32.conformance.suite import Options
 
 CLUSTERS = "kube32.conformance.clusters"
 """The key in click's `Context.meta` under which `make conformance` passes `suite.Options.clusters`."""
 
 
 @click.command()
-@click.option(
-    "--against",
-    type=PATH,
-    metavar="KUBECONFIG",
-    help="Reference cluster (default: a temporary simulator with the same profiles and nodes).",
-)
-@click.option("--junit", type=PATH, metavar="FILE", help="Write a JUnit XML report.")
-@click.option(
-    "--only",
-    multiple=True,
-    metavar="PATTERN",
-    help="Run only the areas or scenarios that match this name or glob (see --list); repeatable.",
-)
-@click.option("--quick", is_flag=True, help="Run only a short, representative set of scenarios.")
-@click.option(
-    "--jumper",
-    metavar="OUT,IN[,CLOCK]",
-    help="Also test pins, edges, UART and SPI through a wire from GPIO OUT to GPIO IN. SPI needs the unconnected "
-    "GPIO CLOCK. No other pin of a physical board is used.",
-)
-@click.option(
-    "--scenarios",
-    type=PATH,
-    multiple=True,
-    metavar="DIR",
-    help="Run your own scenarios from this folder instead of the built-in ones; repeatable.",
-)
-@click.option("--node", default="", metavar="NAME", help="Compare this node with a simulated node.")
-@click.option(
-    "--strict",
-    is_flag=True,
-    help="Fail if a scenario is skipped although it applies to the cluster and needs no further option or "
-    "optional service.",
-)
-@click.option(
-    "--disruptive",
-    is_flag=True,
-    help="Also run the scenarios that modify, drain or add nodes, or fill the cluster to its limits.",
-)
-@click.option(
-    "--rotate-join-token",
-    is_flag=True,
-    help="Also test the rotation of the join token. This revokes all invitations and copies of worker.kubeconfig.",
-)
-@click.option(
-    "--power-cycle",
-    default="",
-    metavar="COMMAND",
-    help="Also test power loss. COMMAND is a shell command that turns the control plane off and on.",
-)
-@click.option(
-    "--fault",
-    default="",
-    metavar="COMMAND",
-    help="Also run the fault injection scenarios. This shell command causes each fault: it receives an action, "
-    "such as power-cut or link-down, and node names.",
-)
-@click.option(
-    "--fault-seed",
-    type=click.IntRange(0),
-    metavar="N",
-    help="With --fault: run only the four fault scenarios that this seed selects. Eight successive seeds cover all 32.",
-)
-@click.option(
-    "--timeout",
-    type=click.IntRange(1),
-    default=120,
-    show_default=True,
-    metavar="SECONDS",
-    help="Time limit for each request or awaited condition.",
-)
-@click.option("--list", "list_only", is_flag=True, help="List the scenarios without running them.")
+@shared_options()
 @click.pass_context
 def conformance(
     context: click.Context,
@@ -119,59 +53,76 @@ def conformance(
     """Compare the cluster with the simulator.
 
     Runs the same scenarios on both, in temporary namespaces, and prints each difference. Exits with 0 if they
-    match, 1 if they differ, and 2 if the comparison could not run.
+    match, 1 if they differ or a node restarts, and 2 if the comparison could not run or a node was lost.
     """
-    from kube32.conformance import report, suite
-    from kube32.conformance.errors import CannotRun
-    from kube32.conformance.runner import Result
-
     target = context.obj
-    options = suite.Options(
-        target.kubeconfig,
-        target.context,
-        against,
-        only,
-        node,
-        strict,
-        disruptive,
-        power_cycle,
-        timeout,
-        scenarios,
-        fault,
-        fault_seed,
-        context.meta.get(CLUSTERS, ()),
-        rotate_join_token,
-        quick,
-        jumper,
+    options = _options(
+        kubeconfig=target.kubeconfig,
+        context=target.context,
+        against=against,
+        only=only,
+        node=node,
+        strict=strict,
+        disruptive=disruptive,
+        power_cycle=power_cycle,
+        timeout=timeout,
+        scenarios=scenarios,
+        fault=fault,
+        fault_seed=fault_seed,
+        clusters=context.meta.get(CLUSTERS, ()),
+        rotate_join_token=rotate_join_token,
+        quick=quick,
+        jumper=jumper,
     )
 
     def verb() -> int:
+        from kube32.conformance import suite
+
         if target.namespace:
             raise CliError("the conformance suite creates its own namespaces: omit --namespace")
-        if list_only and junit:
-            raise CliError("--list runs nothing: omit --junit")
-        if fault_seed is not None and not fault and not list_only:
-            raise CliError("--fault-seed needs --fault")
-        results: list[Result] = []
-        error = "the run was interrupted"
-        write_report(
-            junit, report.junit(results, error)
-        )  # fails early, and replaces the report of an earlier run
-        try:
-            if list_only:
-                for one in suite.matching(options):
-                    print(f"{one.name} {suite.missing_flag(one, options)}".rstrip())
-            elif number := asyncio.run(until_signal(suite.run(options, results))):
-                return 128 + number
-            error = ""
-        except (CannotRun, KubeconfigError) as cause:
-            error = str(cause)
-            raise CliError(error) from None
-        finally:
-            write_report(junit, report.junit(results, error))
-        return int(any(result.problems for result in results))
+        return _judge(options, junit, list_only, suite.run)
 
     run_verb(verb)
+
+
+def _options(timeout: int, **options: Any) -> "Options":
+    from kube32.conformance.suite import Options
+
+    return Options(timeout_s=timeout, **options)
+
+
+def _judge(
+    options: "Options",
+    junit: Path | None,
+    list_only: bool,
+    run: Callable[["Options", list["Result"]], Awaitable[None]],
+) -> int:
+    """Lists or runs the scenarios, writes the report, and returns the exit code. Raises CliError."""
+    from kube32.conformance import report, suite
+    from kube32.conformance.errors import CannotRun
+
+    if list_only and junit:
+        raise CliError("--list runs nothing: omit --junit")
+    if options.fault_seed is not None and not options.fault and not list_only:
+        raise CliError("--fault-seed needs --fault")
+    results: list[Result] = []
+    error = "the run was interrupted"
+    write_report(
+        junit, report.junit(results, error)
+    )  # fails early, and replaces the report of an earlier run
+    try:
+        if list_only:
+            for one in suite.matching(options):
+                print(f"{one.name} {suite.missing_flag(one, options)}".rstrip())
+        elif number := asyncio.run(until_signal(run(options, results))):
+            return 128 + number
+        error = ""
+    except (CannotRun, KubeconfigError) as cause:
+        error = str(cause)
+        raise CliError(error) from None
+    finally:
+        write_report(junit, report.junit(results, error))
+    return int(any(result.problems for result in results))
 
 
 def write_report(junit: Path | None, content: bytes) -> None:

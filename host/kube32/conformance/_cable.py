@@ -11,6 +11,7 @@ from kube32.conformance.session import Session
 from kube32.conformance.simulator import NodeProcess
 from kube32.formats._link_frames import NAMES
 from kube32.system import processes
+from kube32.system._tether import tether
 from kube32.system.loop import open_unix_connection
 
 _LINK_COMMAND = (sys.executable, "-P", "-m", "kube32_build.main", "link", "start", "--foreground")
@@ -78,6 +79,7 @@ class Cable:
                 stderr=log,
                 env=environment,
             )
+        self._s.cleanup.callback(tether(process))
         self._s.cleanup.push_async_callback(process.wait)
         self._s.cleanup.callback(processes.signal_child, process, processes.KILL)
 

@@ -21,7 +21,7 @@ ALWAYS = (
 )
 WITH_THEIR_OPTION = (
     *("jumper/*", "drain/deployment", "limits/watches", "revocation/join-token-rotation"),
-    *("saved-state/survives-a-power-cut", "faults/*"),
+    *("saved-state/survives-a-power-cut", "reset/*", "faults/*"),
 )
 
 

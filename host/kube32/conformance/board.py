@@ -83,7 +83,7 @@ class Bench:
     async def device(self, name: str, driver: str, **spec: Any) -> None:
         """Creates a Device. The driver's Module is deleted after the scenario, unless it was there."""
         if (await self.s.send("GET", self.s.path("Module", f"driver-{driver}"))).code == 404:
-            self.s.cleanup.push_async_callback(self.s.delete, "Module", f"driver-{driver}")
+            self.s.delete_afterwards("Module", f"driver-{driver}")
         await self.s.create("Device", name, spec={"driver": driver, "nodeName": self.node, **spec})
 
     async def delete_device(self, name: str) -> None:
@@ -109,7 +109,7 @@ class Bench:
     async def put(self, path: str, body: Any, code: int = 200, *, undo: bytes | None = None) -> Any:
         """Sets an input, and returns the response's body. `undo` is its value after the scenario."""
         if undo is not None:
-            self.s.cleanup.push_async_callback(self.s.send, "PUT", self._path + path, undo)
+            self.s.undo_with("PUT", self._path + path, undo)
         return await self.s.compare(
             f"{path} {body!s:.40}", code, "POST" if path == "keys" else "PUT", self._path + path, body
         )
@@ -118,12 +118,10 @@ class Bench:
         """Connects parts until the scenario ends. Discovery is off meanwhile, because its labels would stay."""
         setting = NAMES.label_i2c_scan
         before = (await self.s.get("Node", self.node))["metadata"]["labels"].get(setting)
-        self.s.cleanup.push_async_callback(
-            self.s.patch, "Node", self.node, metadata={"labels": {setting: before}}
-        )
+        self.s.undo_with("PATCH", self.s.path("Node", self.node), {"metadata": {"labels": {setting: before}}})
         await self.s.patch("Node", self.node, metadata={"labels": {setting: "false"}})
         for name, definition in parts.items():
-            self.s.cleanup.push_async_callback(self.s.send, "DELETE", f"{self._path}parts/{name}")
+            self.s.undo_with("DELETE", f"{self._path}parts/{name}")
             await self.put(f"parts/{name}", definition)
 
     async def expect_pin(self, number: int, **fields: Any) -> None:
@@ -170,9 +168,13 @@ def on_each_board(
             for node in _boards(s.side, device):
                 bench = Bench(s, node)
                 state = await bench.remote.state()
-                if state["parts"] or state["warnings"] or _owners(state):
+                if owners := _owners(state):
                     raise Skipped(
-                        f"the simulated hardware of node {node.name} is in use or has attached parts or warnings"
+                        f"the simulated hardware of node {node.name} is in use by {', '.join(sorted(owners))}"
+                    )
+                if state["parts"] or state["warnings"]:
+                    raise Skipped(
+                        f"the simulated hardware of node {node.name} has attached parts or warnings"
                     )
                 await steps(bench)
                 for pod in await s.items("Pod"):
@@ -181,6 +183,7 @@ def on_each_board(
 
         return scenario(
             on_node=True,
+            _visits_each_board=True,
             only_if=Needs(
                 f"a simulated board with {device}; it never uses a physical board's pins",
                 lambda side: bool(_boards(side, device)),

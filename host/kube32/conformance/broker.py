@@ -24,6 +24,7 @@ from cryptography.x509.oid import NameOID
 from kube32.conformance.errors import Unmet
 from kube32.contract import paths
 from kube32.system import processes
+from kube32.system._tether import tether
 
 if TYPE_CHECKING:
     import aiomqtt
@@ -106,6 +107,7 @@ class Broker:
                 stdout=log,
                 stderr=log,
             )
+        tether(self._process)
         deadline = asyncio.get_running_loop().time() + _START_S
         while " running" not in self.log:
             if self._process.returncode is not None or asyncio.get_running_loop().time() > deadline:

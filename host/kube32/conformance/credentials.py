@@ -101,7 +101,7 @@ async def add_user(s: Session, title: str, *groups: str, certificate: bool = Fal
     name = f"{s.namespace}-{title}"
     subject = ",".join([f"CN={name}", *(f"O={group}" for group in groups)])
     key, request = certificate_request(subject, digest=hashes.SHA384()) if certificate else ("", "")
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{USERS}/{name}")
+    s.undo_with("DELETE", f"{USERS}/{name}")
     status = (await s.call("POST", USERS, user_body(name, groups=groups, request=request)))["status"]
     return Credential(pem=key + status["certificate"]) if certificate else Credential(status["token"])
 
@@ -117,7 +117,7 @@ async def invite(s: Session, nodes: int = 1) -> Credential:
 async def join_node(s: Session, name: str, credential: Credential) -> tuple[Credential, Credential]:
     """Joins a node that has no kubelet and no Node object. Returns its token and its certificate."""
     key, request = certificate_request(node_subject(name))
-    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=name))
+    s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=name))
     async with session_as(s, credential) as node:
         status = (await node.call("POST", JOIN_PATH, join_body(name, request=request)))["status"]
     return Credential(status["token"]), Credential(pem=key + status["certificate"])

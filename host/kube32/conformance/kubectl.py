@@ -48,6 +48,7 @@ async def _started(
         "GOGC": "400",
         "GOMAXPROCS": "1",
     }
+    await s._save_record()
     process = await asyncio.create_subprocess_exec(
         *program,
         *options,

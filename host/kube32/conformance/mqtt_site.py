@@ -13,7 +13,7 @@ from kube32.conformance.broker import USERNAME, Broker, Recorder, find_mosquitto
 from kube32.conformance.errors import Skipped
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import Scenario, scenario
-from kube32.conformance.session import OCTETS, Session, manifest
+from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Side
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import STATUS_PATH, WORDS
@@ -44,7 +44,7 @@ class Site:
             "cluster": CLUSTER,
         }
         encoded = {key: base64.b64encode(value.encode()).decode() for key, value in (data | changes).items()}
-        secret = manifest("Secret", WORDS["secret_name"], data=encoded)
+        secret = self.s._shared_manifest("Secret", WORDS["secret_name"], data=encoded)
         exists = (await self.s.send("GET", _SECRET)).code == 200
         stored = await self.s.call(*(("PUT", _SECRET) if exists else ("POST", _SECRETS)), secret)
         revision = stored["metadata"]["resourceVersion"]

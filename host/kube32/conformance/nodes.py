@@ -9,10 +9,22 @@ from kube32.conformance.simulator import NodeProcess
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
 from kube32.formats.objects import Obj, metadata_of, spec_of
 
+# What the scenarios and data/commands.yaml set on the user's nodes.
+_CHANGED = {"labels": ["disk"], "annotations": ["example.com/room", NAMES.ann_interp_mops]}
+_TAINT = "example.com/only"
 
-async def restore_afterwards(s: Session, name: str) -> None:
-    """After the scenario a schedulable node gets its labels and annotations back, and is schedulable again."""
-    before = metadata_of(await s.get("Node", name))
+
+async def restore_afterwards(s: Session, name: str, *, cordons: bool = True) -> None:
+    """After the scenario a schedulable node gets its labels and annotations back, and is schedulable again.
+
+    A later run undoes less, because the user may have changed the node since: only what scenarios change, and a
+    cordon only if this scenario `cordons` the node.
+    """
+    before, path = metadata_of(await s.get("Node", name)), s.path("Node", name)
+    changed = {key: {one: before.get(key, {}).get(one) for one in names} for key, names in _CHANGED.items()}
+    s._note_undo("PATCH", path, {"metadata": changed, "spec": {"unschedulable": None} if cordons else {}})
+    is_own_taint = {"op": "test", "path": "/spec/taints/0/key", "value": _TAINT}
+    s._note_undo("PATCH", path, [is_own_taint, {"op": "remove", "path": "/spec/taints/0"}])
 
     async def restore() -> None:
         now = metadata_of(await s.get("Node", name))
@@ -65,10 +77,10 @@ async def temporary_worker(s: Session) -> NodeProcess:
     worker = NodeProcess(s.namespace, s.folder)
     invitation = await s.call("POST", JOIN_PATH, join_request(nodeName=worker.name, invite=True))
     outlast_invitation(s)
-    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
+    s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
-    s.cleanup.push_async_callback(s.send, "DELETE", lease)
-    s.cleanup.push_async_callback(s.delete, "Node", worker.name)
+    s.undo_with("DELETE", lease)
+    s.delete_afterwards("Node", worker.name)
     s.cleanup.push_async_callback(worker.stop)
     options = ("--worker", "--ephemeral", "--profile", s.side.limits.profile, "--join", s.side.access.server)
     await worker.start(*options, token=invitation["status"]["token"])

@@ -1,4 +1,4 @@
-"""Starts the reference: a simulated cluster with the tested cluster's profiles, node names and capacities."""
+"""Starts the reference: a simulated cluster with the tested cluster's profiles, node names, capacities and storage."""
 
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -11,7 +11,7 @@ from kube32.conformance.fault_cluster import FaultCluster
 from kube32.conformance.side import Node, Side, connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import NAMES
-from kube32.formats import boards
+from kube32.formats import _flash_storage, boards
 from kube32.formats.objects import annotation, spec_of, status_of
 from kube32.formats.quantity import parse as parse_quantity
 
@@ -27,7 +27,7 @@ async def reference_for(tested: Side, folder: Path) -> AsyncIterator[Side]:
         options.append("--enable-flash")
     if tested.psram_bytes:
         options += ["--cluster-limits", str(tested.psram_bytes)]
-    if tested.inject:
+    if tested.inject or tested._reset:
         async with _with_faults(tested, folder, options) as side:
             yield side
         return
@@ -65,6 +65,7 @@ async def _with_faults(tested: Side, folder: Path, options: list[str]) -> AsyncI
         side = await stack.enter_async_context(connected("reference", Path(facts["kubeconfig"])))
         await _copy_unavailable_nodes(tested, side)
         side.inject = cluster.inject
+        side._reset = partial(cluster.inject, "power-cut")
         side.power_cycle = partial(cluster.inject, "power-cut", first.name)
         side.psram_bytes = tested.psram_bytes
         yield side
@@ -79,6 +80,10 @@ def _node_options(node: Node) -> list[str]:
     options += ["--cpu", offered["cpu"], "--pods", offered["pods"], *INGRESS]
     if board := node.built_in_board or _custom_board(node):
         options += ["--hardware", board]
+    if annotation(node.obj, NAMES.ann_storage) == "false":
+        options += ["--flash-storage", "0"]
+    elif flash_bytes := _flash_storage.capacity_of(node.obj):
+        options += ["--flash-storage", str(flash_bytes)]
     for name, amount in offered.items():
         if name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)) and amount != "0":
             options += ["--resource", f"{name}={amount}"]

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from xml.etree import ElementTree
 
+from kube32.conformance._evidence import participation
 from kube32.conformance.runner import Result
 
 _NAMES_COLUMNS = 96
@@ -20,12 +21,15 @@ def _printable(text: str) -> str:
 def verdict(result: Result) -> str:
     """The end of a scenario's progress line, and its differences."""
     if result.problems:
-        return "DIFFERENT\n" + textwrap.indent(_printable("\n".join(result.problems)), "    ")
+        word = "RESTARTED" if result.restarts else "FAILED ON BOTH" if result.failed_alike else "DIFFERENT"
+        return f"{word}\n" + textwrap.indent(_printable("\n".join(result.problems)), "    ")
     return f"skipped: {result.skipped}" if result.skipped else f"ok ({result.seconds:.1f} s)"
 
 
 def summary(results: Sequence[Result]) -> str:
-    """The accepted differences that occurred, the skipped scenarios, the tested software, and the totals."""
+    """The accepted differences that occurred, the skipped scenarios, the part of each node, and the totals."""
+    absent = [problem for result in results if not result._is_scenario for problem in result.problems]
+    results = [result for result in results if result._is_scenario]
     accepted = sorted({reason for result in results for reason in result.accepted})
     different, skipped = _counts(results)
     totals = (
@@ -34,8 +38,42 @@ def summary(results: Sequence[Result]) -> str:
     )
     lines = [f"Accepted difference: {reason}" for reason in accepted]
     lines += _skipped_by_reason(results)
-    lines += [f"Tested node {node}: {software}" for node, software in _software(results).items()]
-    return _printable("\n".join([*lines, totals]))
+    lines += _node_lines(results)
+    return _printable("\n".join([*lines, totals, *(f"FAILED: {problem}" for problem in absent)]))
+
+
+def _node_lines(results: Sequence[Result]) -> Iterator[str]:
+    software, part = _software(results), participation.of(results)
+    for node, names in part.pods_ran.items():
+        yield f"Tested node {node}: {software[node]}"
+        ran = f"Pods ran on it in {len(names)} scenario{'s' * (len(names) != 1)}"
+        yield _indented(f"{ran}: {', '.join(names)}" if names else "No pod ran on it")
+    for node, reason in part.untested.items():
+        yield f"Node {node} runs the firmware, but was not tested: {reason}"
+    if part.is_simulator_alone:
+        yield participation.SIMULATOR_ALONE
+
+
+def _indented(text: str) -> str:
+    return textwrap.indent(textwrap.fill(text, _NAMES_COLUMNS, break_on_hyphens=False), "    ")
+
+
+def _node_properties(members: Sequence[Result], results: Sequence[Result]) -> dict[str, str]:
+    """The properties of the suite with these members. Which nodes were not tested is said of the whole run."""
+    part, pods_ran = participation.of(results), participation.of(members).pods_ran
+    return {
+        **{f"node.{node}": software for node, software in _software(members).items()},
+        **{f"pods-ran.{node}": " ".join(names) for node, names in pods_ran.items() if names},
+        **{f"untested.{node}": reason for node, reason in part.untested.items()},
+        **({"untested": participation.SIMULATOR_ALONE} if part.is_simulator_alone else {}),
+    }
+
+
+def _add_properties(parent: ElementTree.Element, values: dict[str, str]) -> None:
+    if values:
+        properties = ElementTree.SubElement(parent, "properties")
+        for name, value in values.items():
+            ElementTree.SubElement(properties, "property", name=_printable(name), value=_printable(value))
 
 
 def _skipped_by_reason(results: Sequence[Result]) -> Iterator[str]:
@@ -45,8 +83,7 @@ def _skipped_by_reason(results: Sequence[Result]) -> Iterator[str]:
             names[result.skipped].append(result.name)
     for reason, skipped in names.items():
         yield f"Skipped {len(skipped)}: {reason}"
-        rows = textwrap.fill(", ".join(skipped), _NAMES_COLUMNS, break_on_hyphens=False)
-        yield textwrap.indent(rows, "    ")
+        yield _indented(", ".join(skipped))
 
 
 def _software(results: Sequence[Result]) -> dict[str, str]:
@@ -69,27 +106,20 @@ def junit(results: Sequence[Result], error: str = "", name: str = "kube32-confor
     for area in dict.fromkeys(result.name.partition("/")[0] for result in results):
         members = [result for result in results if result.name.startswith(f"{area}/")]
         suite = ElementTree.SubElement(root, "testsuite", _totals(members), name=area)
-        if nodes := _software(members):
-            properties = ElementTree.SubElement(suite, "properties")
-            for node, software in nodes.items():
-                ElementTree.SubElement(
-                    properties, "property", name=f"node.{node}", value=_printable(software)
-                )
+        _add_properties(suite, _node_properties(members, results))
         for result in members:
             case = ElementTree.SubElement(
                 suite, "testcase", classname=area, name=_printable(result.name), time=f"{result.seconds:.3f}"
             )
-            if result.routes:
-                properties = ElementTree.SubElement(case, "properties")
-                routes = _printable(" ".join(sorted(result.routes)))
-                ElementTree.SubElement(properties, "property", name="routes", value=routes)
+            listed = {"routes": result.routes, "pods-ran": result.pod_nodes}
+            _add_properties(case, {key: " ".join(sorted(values)) for key, values in listed.items() if values})
             if result.problems:
                 text = _printable("\n".join(result.problems))
                 ElementTree.SubElement(case, "failure", message=text.partition("\n")[0]).text = text
             elif result.skipped:
                 ElementTree.SubElement(case, "skipped", message=_printable(result.skipped))
-            if result.accepted:
-                ElementTree.SubElement(case, "system-out").text = "\n".join(sorted(result.accepted))
+            if output := [*sorted(result.accepted), *filter(None, [result.console])]:
+                ElementTree.SubElement(case, "system-out").text = _printable("\n".join(output))
             if result.warnings:
                 ElementTree.SubElement(case, "system-err").text = _printable("\n".join(result.warnings))
     if error:

@@ -69,7 +69,7 @@ async def _send_row(s: Session, step: str, row: list[Any]) -> None:
     if method in ("TRY", "ADD"):
         body, path = varied(s, kind, body or {}), s.path(kind) + "?dryRun=All" * (method == "TRY")
         if method == "ADD" and s.namespace not in path:
-            s.cleanup.push_async_callback(s.delete, kind, body["metadata"]["name"])
+            s.delete_afterwards(kind, body["metadata"]["name"])
         method, ignore = "POST", ()
     elif method in ("EDIT", "SET"):
         body = _expanded(body) if isinstance(body, dict) else body
@@ -81,7 +81,7 @@ async def _send_row(s: Session, step: str, row: list[Any]) -> None:
         path = target if target.startswith("/") else f"/api/v1/namespaces/{s.namespace}/{target}"
     if isinstance(body, dict) and "FINALIZER" in orjson.dumps(body).decode():
         held = s.path(kind, name or body["metadata"]["name"])
-        s.cleanup.push_async_callback(s.send, "PATCH", held, {"metadata": {"finalizers": None}})
+        s.undo_with("PATCH", held, {"metadata": {"finalizers": None}})
     data = body.encode() if isinstance(body, str) else body
     await s.compare(step, code, method, path, data, headers, ignore=ignore)
 

@@ -3,7 +3,8 @@
 import asyncio
 import time
 import traceback
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Collection, Coroutine, Iterable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -11,12 +12,15 @@ from typing import Any
 
 from kube32.client.api import ApiError
 from kube32.conformance import own
+from kube32.conformance._evidence.survival import Witness
 from kube32.conformance.compare import accepted_reason, differences
 from kube32.conformance.errors import CannotRun, Skipped, Unmet
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings, manifest
 from kube32.conformance.side import Side
 from kube32.formats.objects import is_true, name_of, spec_of
+
+_HURRIED_S = 1  # for each step of the cleanup, once a node is lost
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,10 +49,44 @@ class Result:
     warnings: list[str] = field(default_factory=list)
     software: dict[str, str] = field(default_factory=dict)
     """What each node of the tested cluster runs."""
+    pod_nodes: set[str] = field(default_factory=set)
+    """The nodes of the tested cluster on which its pods were seen to run."""
+    subject: str = ""
+    """The node that it has tested, if it was given one."""
+    failed_alike: bool = False
+    """Whether its only problems are expectations that both clusters have missed in the same way."""
+    restarts: list[str] = field(default_factory=list)
+    """Those of its problems that describe an unplanned restart."""
+    console: str = ""
+    """What the tested board printed during a scenario that failed."""
+    _nodes: "_Nodes | None" = None
+    _is_scenario: bool = True
+    """False for the failure of a board that could not take part."""
 
 
-async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Settings, number: int) -> Result:
-    """`sides` are the tested cluster and the reference. With only one, only the expectations are checked."""
+@dataclass(frozen=True, slots=True)
+class _Nodes:
+    """What all results of a run share about the tested cluster's nodes."""
+
+    control_plane: str
+    unused: dict[str, str]
+    """For each firmware node, the reason to report if it takes no part."""
+    has_other_firmware: bool
+    """Whether the reference or the temporary workers run the firmware."""
+
+
+async def run_scenario(
+    scenario: Scenario,
+    sides: Sequence[Side],
+    settings: Settings,
+    number: int,
+    witnesses: Sequence[Witness] = (),
+    planned: Collection[str] = (),
+) -> Result:
+    """`sides` are the tested cluster and the reference. With only one, only the expectations are checked.
+
+    `witnesses` watch their nodes, of which the scenario restarts those in `planned`. Raises CannotRun.
+    """
     result = Result(scenario.name, skipped=next(filter(None, map(scenario.lacking, sides)), ""))
     if result.skipped:
         return result
@@ -56,22 +94,85 @@ async def run_scenario(scenario: Scenario, sides: Sequence[Side], settings: Sett
     for side in sides:
         side.reached.clear()
     sessions = [Session(side, settings, f"{settings.run}-{number}") for side in sides]
+    stops_nodes = scenario.power_cycle or scenario.fault or scenario._resets
+    guard = _Guard(sessions, result)
     try:
-        async with asyncio.TaskGroup() as group:
-            for session in sessions:
-                group.create_task(run_steps(scenario, session, result))
+        try:
+            guard.watch(() if stops_nodes else witnesses)
+            await guard.run(_run_and_observe(scenario, session, result) for session in sessions)
+        finally:
+            guard.watch(witnesses if stops_nodes else ())
+            await uninterrupted(guard.run(_clean_up(scenario, session) for session in sessions))
+        result.routes = {route for side in sides for route in side.reached}
+        if not result.error:
+            await guard.run(_note_restarts(witness, planned, result) for witness in witnesses)
     finally:
-        await uninterrupted(asyncio.gather(*(_clean_up(scenario, session) for session in sessions)))
+        guard.stop()
     if result.error:
         raise result.error
+    _judge(sessions, result, number)
+    result.seconds = time.monotonic() - started
+    return result
+
+
+class _Guard:
+    """Once a node is lost, it cancels the work in progress, and lets the cleanup wait only for a moment."""
+
+    def __init__(self, sessions: Sequence[Session], result: Result) -> None:
+        self._sessions = sessions
+        self._result = result
+        self._watches: list[asyncio.Task[None]] = []
+        self._work: list[asyncio.Task[None]] = []
+
+    def watch(self, witnesses: Sequence[Witness]) -> None:
+        self._watches += [asyncio.create_task(self._end_if_lost(witness)) for witness in witnesses]
+
+    async def run(self, work: Iterable[Coroutine[Any, Any, None]]) -> None:
+        async with asyncio.TaskGroup() as group:
+            self._work = [group.create_task(one) for one in work]
+
+    def stop(self) -> None:
+        for task in self._watches:
+            task.cancel()
+
+    async def _end_if_lost(self, witness: Witness) -> None:
+        self._result.error = await witness.until_lost()
+        for session in self._sessions:
+            session.settings = replace(session.settings, timeout_s=_HURRIED_S)
+            session.side._has_leftovers = True
+        for task in self._work:
+            task.cancel()
+
+
+async def _run_and_observe(scenario: Scenario, session: Session, result: Result) -> None:
+    """The last request shows the pods that the scenario has not read itself, such as those of kubectl."""
+    await run_steps(scenario, session, result)
+    if session.side.label == "tested" and not session._pod_nodes.issuperset(session.nodes):
+        failures = list(session.failures)
+        with suppress(Unmet):
+            await session.send("GET", session.path("Pod"))
+        session.failures[:] = failures
+
+
+async def _note_restarts(witness: Witness, planned: Collection[str], result: Result) -> None:
+    try:
+        result.restarts += await witness.restarts(planned)
+    except CannotRun as error:
+        result.error = error
+
+
+def _judge(sessions: Sequence[Session], result: Result, number: int) -> None:
+    tested = sessions[0]
+    result.pod_nodes = tested._pod_nodes & {node.name for node in tested.side.nodes}
+    result.problems += result.restarts
     for session in sessions:
         result.problems += [f"{session.side.label} cluster: {failure}" for failure in session.failures]
     if len(sessions) == 2 and not result.skipped:
-        compare_sessions(sessions[0], sessions[1], result)
-        result.reference = Recording(number, sessions[1].observations, sessions[1].optional)
-    result.seconds = time.monotonic() - started
-    result.routes = {route for side in sides for route in side.reached}
-    return result
+        reference = sessions[1]
+        compare_sessions(tested, reference, result)
+        result.reference = Recording(number, reference.observations, reference.optional)
+        has_only_failures = len(result.problems) == 2 * len(tested.failures) > 0
+        result.failed_alike = has_only_failures and tested.failures == reference.failures
 
 
 async def uninterrupted(work: Awaitable[object]) -> None:
@@ -159,6 +260,14 @@ async def _clean_up(scenario: Scenario, session: Session) -> None:
         await session.cleanup.aclose()
     except Exception as error:
         session.failures.append(f"cleanup of {session.namespace}: {_described(error, scenario)}")
+        session.side._has_leftovers = True
+    except asyncio.CancelledError:
+        session.side._has_leftovers = True
+        raise
+    if session.side._record is not None and not session.side._has_leftovers:
+        session.side._record.undo.clear()
+        with suppress(Unmet):  # the next change saves it
+            await session._save_record()
 
 
 def compare_sessions(tested: Session, reference: Session, result: Result) -> None:

@@ -30,7 +30,7 @@ class Scenario:
     """Capacity for this many pods with one page of memory."""
     kubectl: bool = False
     on_node: bool = False
-    """It tests the kubelet of Session.nodes[0], so --node selects it."""
+    """It tests the kubelet of Session.nodes[0], so it runs on each board, and --node selects it."""
     disruptive: bool = False
     power_cycle: bool = False
     only_if: Callable[[Side], bool] | None = None
@@ -43,6 +43,10 @@ class Scenario:
     rotates_join_token: bool = False
     jumper: bool = False
     """It uses the pins of --jumper."""
+    _visits_each_board: bool = False
+    """It tests every suitable board in one run."""
+    _resets: bool = False
+    """It resets the tested board through its cable."""
 
     def matches(self, pattern: str) -> bool:
         """Whether --only selects it: by area, title, full name or a shell pattern for one of them."""
@@ -93,4 +97,4 @@ def all_scenarios() -> list[Scenario]:
     for module in pkgutil.iter_modules(scenarios.__path__, f"{scenarios.__name__}."):
         members = vars(import_module(module.name))
         found += [*members.get("SCENARIOS", ()), *(v for v in members.values() if isinstance(v, Scenario))]
-    return sorted(found, key=lambda one: (one.fault, one.power_cycle, one.disruptive))
+    return sorted(found, key=lambda one: (one.fault, one.power_cycle or one._resets, one.disruptive))

@@ -52,7 +52,7 @@ class ScriptedKubelet(StandIn):
         """Joins for a serving certificate, listens, and registers the Node."""
         s = self._s
         key, request = credentials.certificate_request(credentials.node_subject(self.name))
-        s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=self.name))
+        s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=self.name))
         async with credentials.session_as(s, invitation) as node:
             body = credentials.join_body(self.name, request=request, addresses=[HOST])
             issued = (await node.call("POST", JOIN_PATH, body))["status"]

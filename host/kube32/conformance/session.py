@@ -14,6 +14,8 @@ import orjson
 
 from kube32.client.stream import json_lines
 from kube32.conformance import timestamps
+from kube32.conformance._evidence.pods import nodes_in
+from kube32.conformance._record import record
 from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import Normalizer, without
 from kube32.conformance.side import Side
@@ -83,6 +85,7 @@ class Session:
         self.cleanup = AsyncExitStack()
         self.started_s = time.time()
         self.compares_headers = False
+        self._pod_nodes: set[str] = set()  # where the responses have shown this scenario's pods to run
 
     def observe(self, step: str, value: Any, *, optional: bool = False) -> None:
         """Records a JSON value for the comparison. An optional one is compared if both clusters record it."""
@@ -117,6 +120,8 @@ class Session:
                 **(headers or {}),
             }
             body = body if isinstance(body, bytes) else orjson.dumps(body)
+        if method != "GET":
+            await self._save_record()
         try:
             async with await self.side.client.raw(
                 method, path, headers=headers, body=body, timeout_s=self.settings.timeout_s
@@ -130,7 +135,43 @@ class Session:
         if is_own and response.headers.get("Content-Type", "").startswith("application/json"):
             wrong = set(timestamps.implausible(response.data, self.started_s))
             self.failures += sorted(wrong.difference(self.failures))
+            if method == "GET" and b"ontainerStatuses" in response.data:
+                self._pod_nodes |= nodes_in(response.body)
         return response
+
+    def undo_with(self, method: str, path: str, body: Any = None) -> None:
+        """Sends this request after the scenario, or in a later run if this one is killed. Call it before the change."""
+        self.cleanup.push_async_callback(self.send, method, path, body)
+        self._note_undo(method, path, body)
+
+    def delete_afterwards(self, kind: str, name: str) -> None:
+        """Deletes an object after the scenario, and waits until it is gone. Call it before the object is created."""
+        self.cleanup.push_async_callback(self.delete, kind, name)
+        has_recorded_name = resource_of(kind).namespaced or name.startswith(self.settings.run)
+        if not has_recorded_name:
+            self._note_undo("DELETE", self.path(kind, name))
+
+    def _note_undo(self, method: str, path: str, body: Any = None) -> None:
+        """Adds a request to the run's record, which is saved before the next change."""
+        if (
+            self.side._record is not None
+            and (undo := record.Undo(method, path, body)) not in self.side._record.undo
+        ):
+            self.side._record.undo.append(undo)
+
+    async def _save_record(self) -> None:
+        """Raises Unmet, so that no change is made without its record."""
+        if self.side._record is not None:
+            try:
+                await self.side._record.save()
+            except record.FAILURES as error:
+                raise Unmet(
+                    f"cannot record a change in {record.NAMESPACE}: {str(error) or 'no response'}"
+                ) from None
+
+    def _shared_manifest(self, kind: str, name: str, **fields: Any) -> Obj:
+        """A ConfigMap or Secret in kube-system, with the label by which a later run knows it from the user's."""
+        return manifest(kind, name, metadata={"labels": {record.RUN_LABEL: self.settings.run}}, **fields)
 
     async def call(self, method: str, path: str, body: Any = None, headers: Headers | None = None) -> Any:
         """A request that must succeed. Returns its body."""
@@ -175,7 +216,7 @@ class Session:
     async def create(self, kind: str, name: str, **fields: Any) -> Any:
         """Creates an object. One that is not in the namespace is deleted after the scenario."""
         if not resource_of(kind).namespaced:
-            self.cleanup.push_async_callback(self.delete, kind, name)
+            self.delete_afterwards(kind, name)
         if kind == "Device":
             await self._note_driver(fields.get("spec", {}))
         return await self.call("POST", self.path(kind), manifest(kind, name, **fields))

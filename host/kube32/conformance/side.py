@@ -1,9 +1,11 @@
 """One of the two compared clusters: its connection, and its nodes and API resources at the start of the run."""
 
+import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import cache
+from http import HTTPStatus
 from pathlib import Path
 
 import orjson
@@ -11,10 +13,11 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance._jumper import Jumper
+from kube32.conformance._record.record import Record
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.simulator import SIMULATOR
-from kube32.contract import K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
+from kube32.contract import CONSTANTS, K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
 from kube32.contract.data import load
 from kube32.formats import boards
 from kube32.formats.cluster_limits import PROFILE, control_plane_limits
@@ -24,6 +27,7 @@ from kube32.formats.objects import Obj, annotation, is_true, labels_of, name_of,
 from kube32.formats.quantity import parse as parse_quantity
 
 _SMALL_PSRAM_BYTES = 2 << 20
+_SILENCE_S = 2 * CONSTANTS.node_lost_ms / 1000  # by then the control plane has declared a silent node lost
 _layouts = cache(boards.layouts)
 
 
@@ -73,12 +77,15 @@ class Node:
         """The implementation and version that it runs, with the board and digest of its image if it reports them."""
         version = status_of(self.obj).get("nodeInfo", {}).get("kubeletVersion") or "of an unknown version"
         parts = [f"{'firmware' if self.is_firmware else 'simulator'} {version}"]
-        for title, key in (
-            ("platform", NAMES.ann_firmware_kind),
-            ("board", NAMES.ann_firmware_board),
-            ("SHA-256", NAMES.ann_firmware_sha256),
+        built_for = annotation(self.obj, NAMES.ann_firmware_board)
+        board = self.hardware.get("board", built_for) if self.is_firmware else built_for
+        for title, value in (
+            ("platform", annotation(self.obj, NAMES.ann_firmware_kind)),
+            ("board", board),
+            ("built for", built_for if built_for != board else ""),
+            ("SHA-256", annotation(self.obj, NAMES.ann_firmware_sha256)),
         ):
-            if value := annotation(self.obj, key):
+            if value:
                 parts.append(f"{title} {value}")
         if self.is_on_usb_link:
             parts.append("over the USB link (Wi-Fi and TCP are not tested)")
@@ -115,7 +122,7 @@ class Side:
     nodes: list[Node] = field(default_factory=list)
     served: set[str] = field(default_factory=set)
     subject: str = ""
-    """The node that --node names, or its counterpart."""
+    """The node that the current scenario tests, or its counterpart."""
     psram_bytes: int = 0
     """The size class of the board whose cluster limits apply; 0 for none."""
     power_cycle: Callable[[], Awaitable[None]] | None = None
@@ -128,6 +135,14 @@ class Side:
     worker_program: Sequence[str] = SIMULATOR
     """The command of a temporary worker on this computer that runs the tested implementation, if there is one."""
     jumper: Jumper | None = None
+    _record: Record | None = None
+    """A temporary cluster has none, since nothing can be left in it."""
+    _has_leftovers: bool = False
+    """Whether a cleanup has failed, so that the record must stay for the next run."""
+    _reset: Callable[[str], Awaitable[None]] | None = None
+    """Resets the named node, without a shutdown."""
+    _full: frozenset[str] = frozenset()
+    """The boards without capacity for a pod, which the scenarios avoid if there is another node."""
 
     @property
     def limits(self) -> Limits:
@@ -137,7 +152,9 @@ class Side:
     @property
     def schedulable(self) -> list[Node]:
         """The nodes that take pods, starting with the subject."""
-        return sorted((n for n in self.nodes if n.is_schedulable), key=lambda n: n.name != self.subject)
+        nodes = [node for node in self.nodes if node.is_schedulable]
+        usable = [node for node in nodes if node.name not in self._full] or nodes
+        return sorted(usable, key=lambda node: node.name != self.subject)
 
     def should_serve(self, name: str) -> bool:
         """Whether the control plane's profile has a kind ("Pod") or a subresource ("Pod/log")."""
@@ -169,8 +186,26 @@ class Side:
             self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
     async def _node(self, obj: Obj) -> Node:
-        if not is_true(obj, "Ready"):
-            return Node(obj, {})
+        """A worker that was just turned off is Ready until its Lease expires, so this waits for that."""
+        now, name = asyncio.get_running_loop().time, name_of(obj)
+        deadline = now() + _SILENCE_S
+        while is_true(obj, "Ready"):
+            try:
+                return await self._ready_node(obj)
+            except (ApiError, OSError) as error:
+                may_be_off = not isinstance(error, ApiError) or error.code >= HTTPStatus.INTERNAL_SERVER_ERROR
+                if NAMES.label_control_plane in labels_of(obj) or not may_be_off:
+                    raise
+                cause = str(error) or "no response"
+            await asyncio.sleep(1)
+            obj = await self.client.get("Node", name)
+            if is_true(obj, "Ready") and now() > deadline:
+                raise CannotRun(
+                    f"node {name} of the {self.label} cluster is Ready, but does not respond: {cause}"
+                )
+        return Node(obj, {})
+
+    async def _ready_node(self, obj: Obj) -> Node:
         proxy = f"/api/v1/nodes/{name_of(obj)}/proxy"
         hardware = await self._get(f"{proxy}/hardware") if annotation(obj, NAMES.ann_hardware) else {}
         return Node(obj, await self._get(f"{proxy}/capacity"), hardware)

@@ -13,6 +13,7 @@ import orjson
 from kube32.conformance.errors import CannotRun
 from kube32.formats.objects import Obj
 from kube32.system import files, processes
+from kube32.system._tether import tether
 
 SIMULATOR = (sys.executable, "-P", "-m", "kube32.sim")
 _START_S = 300
@@ -21,7 +22,7 @@ _VARIABLES = ("KUBE32_NETWORK", "KUBE32_TOKEN")
 
 
 class NodeProcess:
-    """Runs `program`, which takes kube32-sim's options, with its data in `parent`/`name`."""
+    """Runs `program`, which takes kube32-sim's options, with its data in `parent`/`name`. It ends with this process."""
 
     fork: ClassVar[Callable[..., Awaitable[Any]] | None] = None
     """A faster way to start the simulator. It takes the arguments, environment and log, and returns the process."""
@@ -31,6 +32,7 @@ class NodeProcess:
         self.folder = parent / name
         self._program = program
         self._process: asyncio.subprocess.Process | None = None
+        self._untether: Callable[[], None] = lambda: None
 
     async def start(self, *options: str, token: str = "") -> Obj:
         """Waits until the node is Ready, and returns the content of its ready file. Raises CannotRun."""
@@ -62,6 +64,7 @@ class NodeProcess:
                     env=environment,
                     **processes.DETACHED,  # it must outlive Ctrl-C until the cleanup is complete
                 )
+                self._untether = tether(process)
         deadline = asyncio.get_running_loop().time() + _START_S
         while not ready.exists():
             if process.returncode is not None or asyncio.get_running_loop().time() > deadline:
@@ -76,3 +79,4 @@ class NodeProcess:
         if self._process is not None:
             processes.signal_child(self._process, number)
             await self._process.wait()
+            self._untether()

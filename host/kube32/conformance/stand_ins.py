@@ -77,7 +77,7 @@ async def has_condition(s: Session, kind: str, name: str, type_: str, reason: st
 
 def hold(s: Session, kind: str, name: str) -> list[str]:
     """Finalizers for an object, which are removed after the scenario."""
-    s.cleanup.push_async_callback(s.send, "PATCH", s.path(kind, name), {"metadata": {"finalizers": None}})
+    s.undo_with("PATCH", s.path(kind, name), {"metadata": {"finalizers": None}})
     return ["example.com/hold"]
 
 
@@ -102,7 +102,7 @@ class StandIn:
             "kubernetes.io/hostname": self.name,
             **metadata.get("labels", {}),
         }
-        s.cleanup.push_async_callback(s.send, "DELETE", f"{_LEASES}/{self.name}")
+        s.undo_with("DELETE", f"{_LEASES}/{self.name}")
         await s.create(
             "Node",
             self.name,
@@ -114,7 +114,7 @@ class StandIn:
                 **status,
             },
         )
-        s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+        s.undo_with("DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
         s.cleanup.push_async_callback(self.fall_silent)
         self._renewals = asyncio.create_task(self._renew())
 

@@ -4,20 +4,31 @@ import asyncio
 import os
 import secrets
 import tempfile
-from collections.abc import Awaitable, Callable, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, nullcontext
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, contextmanager, nullcontext, suppress
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
 from kube32.conformance import _quick, fault_matrix, own, report
+from kube32.conformance._evidence.cases import Boards, Case, testing
+from kube32.conformance._evidence.survival import Witness
 from kube32.conformance._jumper import Jumper, jumper_on, parse_pins
-from kube32.conformance.errors import CannotRun
+from kube32.conformance._record import recovery
+from kube32.conformance._record.record import FAILURES, Record
+from kube32.conformance.errors import CannotRun, Unmet
 from kube32.conformance.kubectl import find_kubectl
 from kube32.conformance.reference import reference_for
-from kube32.conformance.runner import Result, check_usable, remove_modules, run_scenario, uninterrupted
+from kube32.conformance.runner import (
+    Result,
+    _Nodes,
+    check_usable,
+    remove_modules,
+    run_scenario,
+    uninterrupted,
+)
 from kube32.conformance.scenario import Scenario, all_scenarios
-from kube32.conformance.session import Settings
+from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Side, connected
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
@@ -35,7 +46,14 @@ class Cluster:
     worker_program: Sequence[str] = SIMULATOR
     finished: Callable[[Result], None] | None = None
     run: str = ""
-    """The prefix of the run's object names, on which hashes of pod templates depend. The default is random."""
+    """The prefix of the run's object names, on which hashes of pod templates depend. The default is random.
+
+    Only a temporary cluster may have one, because the run then leaves no record in it.
+    """
+    _is_repeated: Callable[[Scenario], bool] = lambda _: True
+    """Whether a scenario that tests a node runs on each board. The others choose their node themselves."""
+    _reset: Callable[[str], Awaitable[None]] | None = None
+    """Resets the named board through its cable."""
 
 
 Starter = Callable[[], AbstractAsyncContextManager[Cluster]]
@@ -62,6 +80,10 @@ class Options:
     rotate_join_token: bool = False
     quick: bool = False
     jumper: str | None = None
+    _has_cable: bool = False
+    """Whether the command owns the board, and so may reset it."""
+    _cabled: Cluster | None = None
+    """The cluster of that board, in place of `kubeconfig`."""
 
 
 def matching(options: Options) -> list[Scenario]:
@@ -89,6 +111,8 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
         return "--fault"
     if scenario.power_cycle and not (options.power_cycle or options.clusters):
         return "--power-cycle"
+    if scenario._resets and not options._has_cable:
+        return "kube32-build conformance"
     if scenario.jumper and not options.jumper:
         return "--jumper"
     if scenario.rotates_join_token and not options.rotate_join_token:
@@ -96,8 +120,8 @@ def missing_flag(scenario: Scenario, options: Options) -> str:
     return "--disruptive" if scenario.disruptive and not options.disruptive else ""
 
 
-async def run(options: Options, results: list[Result]) -> None:
-    """Adds a result to `results` for each selected scenario, run or not. Raises CannotRun, KubeconfigError."""
+def _selection(options: Options) -> tuple[list[Scenario], list[Scenario]]:
+    """The scenarios that the options name, and those of them that can run. Raises CannotRun."""
     named = matching(options)
     chosen = [one for one in named if not missing_flag(one, options)]
     flags = " or ".join(sorted({missing_flag(one, options) for one in named} - {""}))
@@ -105,6 +129,12 @@ async def run(options: Options, results: list[Result]) -> None:
         raise CannotRun(f"the selected scenarios need {flags}")
     if any(one.kubectl for one in chosen):
         find_kubectl()
+    return named, chosen
+
+
+async def run(options: Options, results: list[Result]) -> None:
+    """Adds a result to `results` for each selected scenario, run or not. Raises CannotRun, KubeconfigError."""
+    named, chosen = _selection(options)
     starters = options.clusters or [lambda: nullcontext(_named_cluster(options))]
     starters = starters[: 1 if options.against else len(chosen)]
     queue = _Queue(options, chosen, results, is_shared=len(starters) > 1)
@@ -114,7 +144,7 @@ async def run(options: Options, results: list[Result]) -> None:
             if error is not None:
                 raise error
     finally:
-        results += queue.not_run(named)
+        results += [*queue.not_run(named), *queue.absent_boards()]
     print(report.summary(results))
 
 
@@ -123,29 +153,45 @@ def _named_cluster(options: Options) -> Cluster:
         partial(_power_cycle, options.power_cycle, options.timeout_s) if options.power_cycle else None
     )
     program = os.environ.get("KUBE32_K32NODE")
-    return Cluster(options.kubeconfig, options.context, power_cycle, [program] if program else SIMULATOR)
+    cluster = options._cabled or Cluster(options.kubeconfig, options.context)
+    return replace(cluster, power_cycle=power_cycle, worker_program=[program] if program else SIMULATOR)
 
 
 class _Queue:
-    """The scenarios that have not started. Each cluster runs one at a time, so that a board's limits hold."""
+    """The cases that have not started. Each cluster runs one at a time, so that a board's limits hold."""
 
     def __init__(
         self, options: Options, chosen: list[Scenario], results: list[Result], is_shared: bool
     ) -> None:
         self._options, self._chosen, self._results, self._is_shared = options, chosen, results, is_shared
-        self._waiting: list[tuple[int, Scenario]] = []
-        self._total = 0
+        self._cases: list[Case] = []
+        self._waiting: list[tuple[int, Case]] = []
         self._has_failed = False
         self._finished: set[str] = set()
         self._inapplicable: dict[str, str] = {}
+        self._obstacles: dict[str, str] = {}
         self._software: dict[str, str] = {}
+        self._nodes: _Nodes | None = None
 
     def not_run(self, selected: Sequence[Scenario]) -> list[Result]:
-        """A skipped result for each scenario that has none. --strict accepts these."""
+        """A skipped result for each scenario and further case that has none. --strict accepts these."""
+        scenarios = {one.name: one for one in selected} | {case.name: case.scenario for case in self._cases}
         return [
-            Result(one.name, skipped=self._why_not_run(one), software=self._software)
-            for one in selected
-            if one.name not in self._finished
+            Result(name, skipped=self._why_not_run(one), software=self._software, _nodes=self._nodes)
+            for name, one in scenarios.items()
+            if name not in self._finished
+        ]
+
+    def absent_boards(self) -> list[Result]:
+        """With --strict, a failure for each board that could not take part."""
+        return [
+            Result(
+                f"boards/{name}",
+                problems=[f"node {name} could not take part, which fails with --strict: {obstacle}"],
+                _is_scenario=False,
+            )
+            for name, obstacle in self._obstacles.items()
+            if self._options.strict
         ]
 
     def _why_not_run(self, scenario: Scenario) -> str:
@@ -159,16 +205,22 @@ class _Queue:
         try:
             async with AsyncExitStack() as stack:
                 cluster = await stack.enter_async_context(start())
-                folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube32-conformance-")))
+                folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix=recovery.FOLDER_PREFIX)))
                 name = cluster.run or f"conformance-{secrets.token_hex(3)}"
                 settings = Settings(name, folder, options.timeout_s, options.disruptive)
+                stack.enter_context(recovery.locked(settings))
                 sides = await _connect(options, cluster, settings, stack)
-                if not self._total:
-                    self._fill(sides)
-                for side in sides:
-                    stack.push_async_callback(_finish, side, settings)
+                boards = Boards(sides[0], options.node)
+                if not options.scenarios:
+                    sides[0]._full = frozenset(boards.full)
+                    sides[1]._full = frozenset(() if options.against else boards.full)
+                if not self._cases:
+                    self._fill(sides, boards, cluster)
+                tested = [options.node] if options.node else [node.name for node in sides[0].nodes]
+                witnesses = [Witness(sides[0], settings, tested), Witness(sides[1], settings)]
+                await witnesses[0].begin()
                 while self._waiting and not self._has_failed:
-                    result = await self._run_next(sides, settings)
+                    result = await self._run_next(sides, settings, witnesses)
                     if cluster.finished:
                         cluster.finished(result)
                     for side in sides if result.problems else ():
@@ -177,37 +229,91 @@ class _Queue:
             self._has_failed = True
             raise
 
-    def _fill(self, sides: Sequence[Side]) -> None:
+    def _fill(self, sides: Sequence[Side], boards: Boards, cluster: Cluster) -> None:
+        tested, reference = sides
         for side in sides:
             _introduce(side)
-        self._software = {node.name: node.software for node in sides[0].nodes if node.capacity}
-        self._inapplicable = {one.name: one.why_inapplicable(sides[0]) for one in self._chosen}
-        self._waiting = list(enumerate((one for one in self._chosen if not self._inapplicable[one.name]), 1))
-        self._total = len(self._waiting)
-        if not self._total:
+        self._obstacles = boards.obstacles
+        for name, obstacle in boards.obstacles.items():
+            print(f"Note: node {name} runs the firmware, but can take no pod: {obstacle}", flush=True)
+        self._software = {node.name: node.software for node in tested.nodes if node.capacity}
+        has_firmware_reference = any(node.is_firmware for node in reference.nodes if node.capacity)
+        has_other_firmware = has_firmware_reference or tuple(tested.worker_program) != SIMULATOR
+        self._nodes = _Nodes(tested.nodes[0].name, boards.unused, has_other_firmware)
+        for one in self._chosen:
+            cases = boards.cases(one, cluster._is_repeated)
+            self._cases += cases
+            if not cases:
+                with testing([tested], next(iter(boards.subjects), "")):
+                    self._inapplicable[one.name] = one.why_inapplicable(tested)
+        self._waiting = list(enumerate(self._cases, 1))
+        if not self._cases:
             name, reason = next(iter(self._inapplicable.items()))
             raise CannotRun(
                 f"none of the selected scenarios applies to this cluster's profile and nodes ({name}: {reason})"
             )
 
-    async def _run_next(self, sides: Sequence[Side], settings: Settings) -> Result:
-        number, scenario = self._waiting.pop(0)
-        title = f"[{number}/{self._total}] {scenario.name} ... "
+    async def _run_next(
+        self, sides: Sequence[Side], settings: Settings, witnesses: Sequence[Witness]
+    ) -> Result:
+        number, case = self._waiting.pop(0)
+        title = f"[{number}/{len(self._cases)}] {case.name} ... "
         if not self._is_shared:
             print(title, end="", flush=True)
-        able = [side for side in sides if _takes_part(side, scenario)]
-        result = await run_scenario(scenario, able, settings, number)
-        if self._options.strict and self._options.against is None and len(able) < len(sides):
-            result.problems.append(
-                "not compared, which fails with --strict: the reference cluster cannot run this scenario"
-            )
-        if self._options.strict and result.skipped and not scenario.may_skip:
-            result.problems.append(f"skipped with --strict: {result.skipped}")
-        result.software = self._software
-        self._finished.add(scenario.name)
+        for side in sides:
+            if side._record is not None:
+                await side._record.renew()
+        try:
+            with testing(sides, case.subject):
+                result = await self._run(case, sides, settings, number, witnesses)
+        except CannotRun:
+            print(title * self._is_shared + "no verdict", flush=True)
+            raise
+        result.name, result.subject = case.name, case.subject
+        result.software, result._nodes = self._software, self._nodes
+        self._finished.add(case.name)
         self._results.append(result)
         print(title * self._is_shared + report.verdict(result), flush=True)
         return result
+
+    async def _run(
+        self, case: Case, sides: Sequence[Side], settings: Settings, number: int, witnesses: Sequence[Witness]
+    ) -> Result:
+        scenario, options = case.scenario, self._options
+        able = [side for side in sides if _takes_part(side, scenario)]
+        if case.obstacle:
+            result = Result(case.name, skipped=case.obstacle)
+        else:
+            with _planned_restarts(sides[0], scenario) as planned:
+                result = await run_scenario(scenario, able, settings, number, witnesses, planned)
+        if options.strict and options.against is None and len(able) < len(sides):
+            result.problems.append(
+                "not compared, which fails with --strict: the reference cluster cannot run this scenario"
+            )
+        if options.strict and result.skipped and not scenario.may_skip:
+            result.problems.append(f"skipped with --strict: {result.skipped}")
+        return result
+
+
+@contextmanager
+def _planned_restarts(tested: Side, scenario: Scenario) -> Iterator[set[str]]:
+    """Yields the nodes that the scenario restarts. Those of a fault are added when it is injected."""
+    planned = (
+        {tested.nodes[0].name} if scenario.power_cycle else {tested.subject} if scenario._resets else set()
+    )
+    inject = tested.inject
+
+    async def note_and_inject(action: str, *nodes: str) -> None:
+        assert inject is not None
+        if action in ("power-cut", "restart", "no-clock"):
+            planned.update(nodes)
+        await inject(action, *nodes)
+
+    tested.inject = inject and note_and_inject
+    try:
+        yield planned
+    finally:
+        tested.inject = inject
 
 
 def _takes_part(side: Side, scenario: Scenario) -> bool:
@@ -217,15 +323,44 @@ def _takes_part(side: Side, scenario: Scenario) -> bool:
     return scenario.only_if is None or scenario.only_if(side)
 
 
+async def _prepare(side: Side, settings: Settings, stack: AsyncExitStack, *, is_temporary: bool) -> None:
+    """Undoes what killed runs have left, and arranges the removal of what this one adds."""
+    await check_usable(side, settings)
+    stack.push_async_callback(lambda: uninterrupted(_finish(side, settings)))
+    if is_temporary:
+        return
+    if await recovery.recover(side, settings):
+        await side.survey()
+    record = Record(side.client, settings.run, side.modules)
+    side._record = record  # before it exists, so that an interruption deletes it
+    try:
+        await record.create()
+    except FAILURES as error:
+        side._record = None
+        await recovery.forget(Session(side, settings, ""), settings.run)
+        print(f"Note: this run has no record, so no later run can clean up after it: {error}", flush=True)
+        return
+    stack.callback(asyncio.create_task(record.keep_alive()).cancel)
+
+
 async def _finish(side: Side, settings: Settings) -> None:
-    await uninterrupted(remove_modules(side, settings))
+    """After a failed cleanup, the record stays for the next run, which then also removes the Modules."""
+    record, side._record = side._record, None
+    if side._has_leftovers:
+        if record is not None:
+            print(f"Note: the next run removes what {settings.run} has left in the {side.label} cluster")
+        return
+    await remove_modules(side, settings)
+    if record is not None:
+        with suppress(Unmet):  # the next run deletes it
+            await recovery.forget(Session(side, settings, ""), settings.run)
 
 
 async def _connect(
     options: Options, cluster: Cluster, settings: Settings, stack: AsyncExitStack
 ) -> tuple[Side, Side]:
     tested = await stack.enter_async_context(connected("tested", cluster.kubeconfig, cluster.context))
-    await check_usable(tested, settings)
+    await _prepare(tested, settings, stack, is_temporary=bool(cluster.run or options._cabled))
     names = [node.name for node in tested.schedulable]
     if options.node and options.node not in names:
         raise CannotRun(
@@ -233,6 +368,7 @@ async def _connect(
             f"the valid nodes are {', '.join(names) or 'none'}"
         )
     tested.power_cycle, tested.worker_program = cluster.power_cycle, cluster.worker_program
+    tested._reset = cluster._reset
     if options.jumper:
         tested.jumper = _find_jumper(tested, options.node, options.jumper)
     if options.fault:
@@ -244,14 +380,12 @@ async def _connect(
             reference.jumper = tested.jumper
     else:
         reference = await stack.enter_async_context(connected("reference", options.against))
-        await check_usable(reference, settings)
     if reference.identity == tested.identity:
         raise CannotRun(
             f"--against {options.against} is the tested cluster itself; omit it to compare with a simulator"
         )
-    if options.node and reference.schedulable:
-        role = min(names.index(options.node), len(reference.schedulable) - 1)
-        tested.subject, reference.subject = options.node, reference.schedulable[role].name
+    if options.against is not None:
+        await _prepare(reference, settings, stack, is_temporary=False)
     return tested, reference
 
 

@@ -93,11 +93,11 @@ async def _invite(s: Session, worker: Worker, *, plaintext: bool = False) -> Obj
     nodes.outlast_invitation(s)
     worker.token = joined.body["status"]["token"]
     lease = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases/{worker.name}"
-    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
-    s.cleanup.push_async_callback(s.send, "DELETE", lease)
-    s.cleanup.push_async_callback(s.delete, "Node", worker.name)
+    s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=worker.name))
+    s.undo_with("DELETE", lease)
+    s.delete_afterwards("Node", worker.name)
     # The namespace's deletion would otherwise wait for the stopped kubelet.
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+    s.undo_with("DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
     s.cleanup.push_async_callback(worker.cut_power)
     status: Obj = joined.body["status"]
     return status

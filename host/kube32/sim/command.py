@@ -292,6 +292,7 @@ class InOrder(click.Group):
     help="Directory for PVCs and images, with a subdirectory per additional node (default: in the data "
     "directory).",
 )
+@click.option("--flash-storage", type=click.IntRange(0), hidden=True)  # for the reference of conformance
 @click.option("--label", multiple=True, metavar="KEY=VALUE", help="Node label; repeatable.")
 @click.version_option(__version__, message="kube32-sim %(version)s")
 @click.pass_context
@@ -335,6 +336,7 @@ def app(
     hardware: str = "",
     sim_i2c: str = "",
     mdns: str = "",
+    flash_storage: int | None = None,
 ) -> None:
     """Checks the options, then runs until a signal."""
     if context.invoked_subcommand is not None:
@@ -397,6 +399,7 @@ def app(
                 list(label),
                 hardware,
                 sim_i2c,
+                flash_storage,
             ),
             node_ip=check_ip("--node-ip", node_ip) if node_ip else "",
             kubelet_port=kubelet_port,

@@ -22,6 +22,8 @@ def offers_of(options: SimOptions) -> list[Offer]:
         )
 
         add_board(offers[0][1], options.node)
+        if board := offers[0][1].hardware:
+            board.flash_storage_bytes = options.node.flash_storage_bytes or 0
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             _warn_of_real_limits(offers[0][1], is_worker=options.worker)
     return offers
@@ -51,8 +53,11 @@ def _offer_of(seat: Seat, options: SimOptions, limits: Limits) -> NodeOptions:
         resources.setdefault(name, str(flags.pods or limits.node_pods))
     memory_bytes = quantity("--memory", flags.memory) if flags.memory else limits.node_memory_bytes
     resources.setdefault(NAMES.resource_psram, str(memory_bytes))
-    storage = _storage(seat, flags.storage)
-    resources.setdefault(NAMES.resource_sd, str(flags.pods or limits.node_pods))
+    storage, capabilities = None, list(flags.capabilities)
+    if flags.flash_storage_bytes != 0:
+        storage = _storage(seat, flags.storage)
+        resources.setdefault(NAMES.resource_sd, str(flags.pods or limits.node_pods))
+        capabilities.append(_STORAGE_CAPABILITY)
     if flags.i2c:
         resources[NAMES.resource_i2c] = str(flags.i2c)
     return NodeOptions(
@@ -60,7 +65,7 @@ def _offer_of(seat: Seat, options: SimOptions, limits: Limits) -> NodeOptions:
         cpu_millis=quantity("--cpu", flags.cpu, 1000) if flags.cpu else limits.node_cpu_millis,
         pods=flags.pods or limits.node_pods,
         resources=resources,
-        capabilities=tuple(dict.fromkeys([*flags.capabilities, _STORAGE_CAPABILITY])),
+        capabilities=tuple(dict.fromkeys(capabilities)),
         storage=storage,
         labels=labels,
         node_ip=options.node_ip,

@@ -40,6 +40,8 @@ class NodeFlags:
     labels: list[str] = field(default_factory=list)
     hardware: str = ""
     i2c_parts: str = ""
+    flash_storage_bytes: int | None = None
+    """Limits the storage of the --hardware board. With 0, the node has none."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -49,6 +49,7 @@ class Mount:
     `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`. `on_growth` gets the bytes and
     the number of the files whenever one of them rises. `on_change` gets the path below the mount after a new name,
     and after a write that has filled a block. `measure` gives the capacity and the free bytes of a simulated board.
+    `may_grow` decides whether a file may go from one size to another.
     """
 
     path: str
@@ -60,6 +61,7 @@ class Mount:
     on_growth: Callable[[int, int], None] | None = None
     on_change: Callable[[tuple[str, ...]], None] | None = None
     measure: Callable[[], tuple[int, int]] | None = None
+    may_grow: Callable[[int, int], bool] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,6 +112,8 @@ class Room:
 
     def resize(self, before: int, after: int) -> None:
         """Counts a file that goes from `before` to `after` bytes. Raises NoRoom if it may not."""
+        if self.mount.may_grow and not self.mount.may_grow(before, after):
+            raise NoRoom
         self._charge(after - before, 0, 0)
 
     def add_file(self, names: tuple[str, ...] = ()) -> None:

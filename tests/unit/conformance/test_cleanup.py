@@ -24,7 +24,7 @@ async def test_a_pod_that_stays_on_its_node(namespace_code, reported, tmp_path, 
 
     monkeypatch.setattr(Session, "send", send)
     node = SimpleNamespace(name="board", free_pods=1)
-    side = SimpleNamespace(label="tested", schedulable=[node], reached=set())
+    side = SimpleNamespace(label="tested", schedulable=[node], reached=set(), nodes=[node], _record=None)
     result = await run_scenario(Scenario("a/b", no_steps), [side], Settings("run", tmp_path, 0, False), 1)
     (problem,) = result.problems
     assert f"cleanup of run-1: timed out waiting for {reported}" in problem

@@ -49,7 +49,7 @@ async def _set_ready(s: Session, node: str, status: str) -> None:
 async def _deploy(s: Session, name: str, home: str, replicas: int = 1) -> Any:
     template = stand_ins.template(name, nodeName=home, tolerations=stand_ins.tolerations(s))
     spec = {"replicas": replicas, "selector": {"matchLabels": {"app": name}}, "template": template}
-    s.cleanup.push_async_callback(s.delete, "Deployment", name)
+    s.delete_afterwards("Deployment", name)
     return await s.create("Deployment", name, metadata={"labels": {NAMES.label_project: name}}, spec=spec)
 
 

@@ -39,7 +39,7 @@ class _Wired(Bench):
     async def simulate(self, path: str, body: bytes, undo: bytes | None = None) -> None:
         """As `put`, but it is not compared, because a physical board has no such step."""
         if undo is not None:
-            self.s.cleanup.push_async_callback(self.s.send, "PUT", self._path + path, undo)
+            self.s.undo_with("PUT", self._path + path, undo)
         await self.s.call("PUT", self._path + path, body)
 
     async def level(self) -> int:

@@ -57,7 +57,7 @@ async def _runtime_image(s: Session) -> str:
     # It is too large to stay for the other scenarios.
     name = image.removeprefix(NAMES.image_prefix)
     s.cleanup.callback(s.side.modules.discard, name)
-    s.cleanup.push_async_callback(s.delete, "Module", name)
+    s.delete_afterwards("Module", name)
     return image
 
 

@@ -8,7 +8,7 @@ from kube32.conformance.agent import Errors
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.egress import _SETTINGS
-from kube32.conformance.session import Response, Session, manifest
+from kube32.conformance.session import Response, Session
 from kube32.contract import CONSTANTS, NAMES, text
 from kube32.formats.objects import Obj
 
@@ -64,7 +64,9 @@ async def _node_with_pod(s: Session) -> _Node:
 
 async def _configure(s: Session, data: Obj) -> None:
     """Only a firmware control plane reads the ConfigMap."""
-    if (await s.send("POST", _SETTINGS, manifest("ConfigMap", "kube32-egress", data=data))).code == 409:
+    if (
+        await s.send("POST", _SETTINGS, s._shared_manifest("ConfigMap", "kube32-egress", data=data))
+    ).code == 409:
         raise Skipped("the ConfigMap kube-system/kube32-egress is in use")
     s.cleanup.push_async_callback(s.send, "DELETE", f"{_SETTINGS}/kube32-egress")
 

@@ -28,7 +28,7 @@ def _bearer(token: str) -> dict[str, str]:
 
 async def _user(s: Session, group: str) -> dict[str, str]:
     """Adds a user until the scenario ends. Returns the headers of its requests."""
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{_USERS}/{s.namespace}")
+    s.undo_with("DELETE", f"{_USERS}/{s.namespace}")
     user = {"apiVersion": "kube32.io/v1", "kind": "User", "metadata": {"name": s.namespace}}
     return _bearer((await s.call("POST", _USERS, {**user, "spec": {"groups": [group]}}))["status"]["token"])
 
@@ -108,8 +108,8 @@ async def node_revocation(s: Session) -> None:
     invited = await s.call("POST", JOIN_PATH, join_request(nodeName=name, invite=True))
     outlast_invitation(s)
     invitation = _bearer(invited["status"]["token"].partition(".")[2])
-    s.cleanup.push_async_callback(s.send, "DELETE", credentials)
-    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod", "own") + "?gracePeriodSeconds=0")
+    s.undo_with("DELETE", credentials)
+    s.undo_with("DELETE", s.path("Pod", "own") + "?gracePeriodSeconds=0")
     caller = {"securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}}}
     egress = f"{NAMES.path_egress}?port=80&address=192.0.2.9&pod={s.namespace}/"
     async with anonymous(s) as node:

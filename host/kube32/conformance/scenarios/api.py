@@ -138,7 +138,7 @@ async def authentication(s: Session) -> None:
 async def read_only_user(s: Session) -> None:
     """Also: snapshots have the access rules of Secrets."""
     user = {"apiVersion": "kube32.io/v1", "kind": "User", "metadata": {"name": s.namespace}}
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{_USERS}/{s.namespace}")
+    s.undo_with("DELETE", f"{_USERS}/{s.namespace}")
     added = await s.compare("add", 201, "POST", _USERS, {**user, "spec": {"groups": ["kube32:view"]}})
     bearer = {"Authorization": f"Bearer {added['status']['token']}"}
     question = {"spec": {"resourceAttributes": {"verb": "delete", "resource": "pods"}}}
@@ -165,7 +165,7 @@ async def read_only_user(s: Session) -> None:
 @scenario()
 async def finalizers(s: Session) -> None:
     path, release = s.path("ConfigMap", "held"), {"metadata": {"finalizers": None}}
-    s.cleanup.push_async_callback(s.send, "PATCH", path, release)
+    s.undo_with("PATCH", path, release)
     await s.create("ConfigMap", "held", metadata={"finalizers": ["example.com/hold"]})
     await s.compare("delete", 200, "DELETE", path)
     await s.compare(

@@ -84,7 +84,7 @@ async def namespace_deletion(s: Session) -> None:
     secrets = resource_of("Secret").collection_path(name)
     await s.create("Namespace", name)
     await s.call("POST", secrets, manifest("Secret", "held", metadata={"finalizers": ["example.com/hold"]}))
-    s.cleanup.push_async_callback(s.call, "PATCH", f"{secrets}/held", {"metadata": {"finalizers": None}})
+    s.undo_with("PATCH", f"{secrets}/held", {"metadata": {"finalizers": None}})
     await s.call("DELETE", s.path("Namespace", name))
     waiting = await s.wait(
         "Namespace",

@@ -183,9 +183,9 @@ async def stopped_worker_gives_up(s: Session) -> None:
     """After Ctrl-C it does not evict a DaemonSet's pod, and waits 20 s for a pod that a budget protects."""
     worker = await nodes.temporary_worker(s)
     # The namespace's deletion would otherwise wait for the stopped kubelet.
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+    s.undo_with("DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
     for kind, name in (("DaemonSet", "agent"), ("Deployment", "calm")):
-        s.cleanup.push_async_callback(s.delete, kind, name)
+        s.delete_afterwards(kind, name)
     template = await pods.template(
         s, "agent", affinity=pods.on_nodes(worker.name), tolerations=nodes.tolerations(s)
     )

@@ -8,7 +8,7 @@ from kube32.conformance.agent import Agent, Errors, http_call
 from kube32.conformance.broker import self_signed
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
-from kube32.conformance.session import Session, manifest
+from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR
 from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import Obj
@@ -110,7 +110,7 @@ async def _node_that_may_reach(s: Session, root: str) -> str:
     """A board connects through a firmware control plane, which has a ConfigMap. A simulator node has options."""
     allowed = f"{outside.own_address(s)}/32"
     if s.side.nodes[0].is_firmware and s.side.schedulable[0].is_firmware:
-        settings = manifest("ConfigMap", "kube32-egress", data={"allow": allowed, "ca.crt": root})
+        settings = s._shared_manifest("ConfigMap", "kube32-egress", data={"allow": allowed, "ca.crt": root})
         if (await s.send("POST", _SETTINGS, settings)).code == 409:
             raise Skipped("the ConfigMap kube-system/kube32-egress is in use")
         s.cleanup.push_async_callback(s.send, "DELETE", f"{_SETTINGS}/kube32-egress")

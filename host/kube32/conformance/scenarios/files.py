@@ -146,7 +146,7 @@ async def _put(s: Session, files: dict[str, bytes]) -> None:
             *(at for at, char in enumerate(path) if char == "/" and s.settings.run in path[:at]),
             None,
         ):
-            s.cleanup.push_async_callback(s.send, "DELETE", _stored(s, path[:end]))
+            s.undo_with("DELETE", _stored(s, path[:end]))
         await s.call("PUT", _stored(s, path), content, OCTETS)
 
 
@@ -270,7 +270,7 @@ async def storage_endpoint(s: Session) -> None:
         s.observe_response(step, code, replace(response, data=data), ("ms",))
 
     await _put(s, {f"{folder}/deep/a": b""})
-    s.cleanup.push_async_callback(s.send, "DELETE", _stored(s, f"{folder}/b"))
+    s.undo_with("DELETE", _stored(s, f"{folder}/b"))
     for step, code, method, path, body in (
         ("create", 201, "PUT", f"{folder}/b", b"one"),
         ("replace", 200, "PUT", f"{folder}/b", content),

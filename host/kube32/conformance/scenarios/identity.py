@@ -57,7 +57,7 @@ def _invalid_requests(node: str) -> dict[str, str]:
 async def invalid_joins(s: Session) -> None:
     """No certificate is signed for a name or an address that the node does not have."""
     name, invitation = s.namespace, await credentials.invite(s)
-    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=name))
+    s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=name))
     valid = join_body(name)["spec"]["request"]
     changes: list[tuple[int, dict[str, Any]]] = [
         *((422, {"addresses": [one]}) for one in ("0.0.0.0", "kubernetes", "224.0.0.1", "ff02::1")),
@@ -166,7 +166,7 @@ async def open_requests(s: Session) -> None:
     """A revocation ends the node's watches, and refuses writes whose bodies are still to come."""
     name, invitation = s.namespace, await credentials.invite(s)
     token, certificate = await credentials.join_node(s, name, invitation)
-    s.cleanup.push_async_callback(s.delete, "Node", name)
+    s.delete_afterwards("Node", name)
     url = urlsplit(s.side.access.server)
     async with AsyncExitStack() as stack, asyncio.timeout(s.settings.timeout_s):
         watches, writes = [], []
@@ -209,7 +209,7 @@ async def plaintext_listener(s: Session) -> None:
     """It accepts only the latest token of a node that was added for it."""
     name, invitation = s.namespace, await credentials.invite(s, nodes=2)
     add = join_request(nodeName=name, plain=True)
-    s.cleanup.push_async_callback(s.send, "DELETE", NODE_CREDENTIALS_PATH.format(node=name))
+    s.undo_with("DELETE", NODE_CREDENTIALS_PATH.format(node=name))
     if (first := await s.send("POST", JOIN_PATH, add)).code != 201:
         raise Skipped(f"the {s.side.label} cluster has no plaintext listener")
     status = (await s.call("POST", JOIN_PATH, add))["status"]
@@ -275,7 +275,7 @@ async def limits(s: Session) -> None:
     s.expect("a node that has joined can join again", renewed, tokens[0])
     for number in range(s.side.limits.users - len((await s.call("GET", USERS))["items"])):
         await credentials.add_user(s, str(number))
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{USERS}/{s.namespace}")
+    s.undo_with("DELETE", f"{USERS}/{s.namespace}")
     await s.compare("one user too many", 429, "POST", USERS, user_body(s.namespace))
     await credentials.add_user(s, "0", NAMES.group_view)
 
@@ -284,7 +284,7 @@ async def limits(s: Session) -> None:
 async def users(s: Session) -> None:
     """A user has the rights of its groups, and only its latest credential."""
     name, path, readable = f"{s.namespace}-a", f"{USERS}/{s.namespace}-a", s.path("ConfigMap")
-    s.cleanup.push_async_callback(s.send, "DELETE", path)
+    s.undo_with("DELETE", path)
     for step, (code, body) in {
         "reserved name": (422, user_body("system:node:a")),
         "invalid name": (422, user_body("a/b")),

@@ -78,9 +78,9 @@ class _Objects:
 
     async def create(self, obj: Obj) -> Any:
         if not self.resource.namespaced:
-            self.s.cleanup.push_async_callback(self.s.delete, self.kind, name_of(obj))
+            self.s.delete_afterwards(self.kind, name_of(obj))
         if "finalizers" in obj["metadata"]:
-            self.s.cleanup.push_async_callback(self.s.send, "PATCH", self.path(obj), _RELEASE)
+            self.s.undo_with("PATCH", self.path(obj), _RELEASE)
         return await self.write("create", "POST", self.collection, obj)
 
     async def read(self, written: Obj) -> Any:

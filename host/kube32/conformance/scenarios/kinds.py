@@ -18,7 +18,7 @@ async def _verbs(kind: str, s: Session) -> None:
     name = obj["metadata"]["name"]
     collection, path = s.path(kind), s.path(kind, name)
     selected = f"{collection}?fieldSelector=metadata.name={name}"
-    s.cleanup.push_async_callback(s.delete, kind, name)
+    s.delete_afterwards(kind, name)
     await s.compare("create", 201, "POST", collection, obj)
     await s.compare("create again", 409, "POST", collection, obj)
     compare = partial(s.compare, ignore=_OF_CONTROLLERS)

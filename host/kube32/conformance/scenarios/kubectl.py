@@ -101,7 +101,7 @@ async def _area(area: Obj, s: Session) -> None:
         name = _fill(s, pattern)
         if (await s.send("GET", s.path(kind, name))).code != 404:
             raise Skipped(f"the {s.side.label} cluster already has the {kind} {name}")
-        s.cleanup.push_async_callback(s.delete, kind, name)
+        s.delete_afterwards(kind, name)
     await _prepare(s)
     commands = [command for command in area["commands"] if _applies(s, command)]
     if any(command.get("disruptive") for command in commands):
@@ -139,7 +139,7 @@ SCENARIOS = [
 async def documented_manifests(s: Session) -> None:
     """They apply and run, and `kubectl describe` shows <none> only where it does with Kubernetes."""
     folder = await _prepare(s) / "documented"
-    s.cleanup.push_async_callback(s.delete, "Namespace", f"{s.namespace}-documented")
+    s.delete_afterwards("Namespace", f"{s.namespace}-documented")
     for file, entry in DOCUMENTED.items():
         if not _applies(s, entry):
             continue

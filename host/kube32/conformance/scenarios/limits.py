@@ -19,7 +19,7 @@ async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:
     for number in range(most + 1):
         name = f"{s.namespace}-{number}"
         if kind == "Node":
-            s.cleanup.push_async_callback(s.delete, kind, name)
+            s.delete_afterwards(kind, name)
         response = await s.send("POST", s.path(kind), manifest(kind, name, **fields))
         if response.code != 201:
             status: Obj = response.body

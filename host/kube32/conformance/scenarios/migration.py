@@ -188,7 +188,7 @@ async def assets(s: Session) -> None:
     for node, content in ((source, b"source"), (target, b"target")):
         folder = s.path("Node", node, f"proxy/storage/images/{image}")
         for path in (folder, f"{folder}/index.html"):
-            s.cleanup.push_async_callback(s.send, "DELETE", path)
+            s.undo_with("DELETE", path)
         await s.call("PUT", f"{folder}/index.html", content, OCTETS)
     await pods.run_pod(s, "site", module="site", nodeName=source)
     path = s.path("Pod", "site", "proxy/")

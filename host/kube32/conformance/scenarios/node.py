@@ -58,7 +58,7 @@ def _bytes_before_pressure(node: Node) -> int:
 )
 async def memory_pressure(s: Session) -> None:
     node = _small_nodes(s.side)[0]
-    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
+    s.undo_with("DELETE", s.path("Pod"))
 
     async def reports(pressure: bool) -> None:
         found = await s.wait(

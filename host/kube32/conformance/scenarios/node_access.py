@@ -25,11 +25,11 @@ async def _node(s: Session) -> Session:
 
 
 async def _remove_afterwards(s: Session, node: str) -> None:
-    s.cleanup.push_async_callback(s.delete, "Node", node)
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{_LEASES}/{node}")
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
+    s.delete_afterwards("Node", node)
+    s.undo_with("DELETE", f"{_LEASES}/{node}")
+    s.undo_with("DELETE", f"{s.path('Pod')}?gracePeriodSeconds=0")
     for path in (s.path("Node", node), f"{_LEASES}/{node}"):  # in case the node could add one
-        s.cleanup.push_async_callback(s.send, "PATCH", path, {"metadata": {"finalizers": None}})
+        s.undo_with("PATCH", path, {"metadata": {"finalizers": None}})
 
 
 async def _give_objects(s: Session, node: str) -> None:

@@ -84,7 +84,7 @@ async def debounced_input(b: Bench) -> None:
 
 async def _start(b: Bench, driver: str, **spec: Any) -> None:
     if (await b.s.send("GET", b.s.path("Module", f"driver-{driver}"))).code == 404:
-        b.s.cleanup.push_async_callback(b.s.delete, "Module", f"driver-{driver}")
+        b.s.delete_afterwards("Module", f"driver-{driver}")
     await b.s.create("Device", driver, spec={"driver": driver, "nodeName": b.node, "intervalMs": 250, **spec})
 
 

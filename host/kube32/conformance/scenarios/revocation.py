@@ -14,7 +14,7 @@ async def join_token_rotation(s: Session) -> None:
     """Removing a node that had no expiring invitation revokes all invitations. Other nodes stay."""
     name, invitation = s.namespace, await credentials.invite(s, nodes=2)
     path = NODE_CREDENTIALS_PATH.format(node=name)
-    s.cleanup.push_async_callback(s.send, "DELETE", path)
+    s.undo_with("DELETE", path)
     lost = Credential((await s.call("POST", JOIN_PATH, join_body(name)))["status"]["token"])
     await s.compare("dry run", 200, "DELETE", f"{path}?dryRun=All")
     kept = await credentials.join_node(s, f"{name}-kept", invitation)
@@ -33,7 +33,7 @@ async def tokens_of_pods(s: Session) -> None:
     """They end with their node's credentials, although the Pod still exists."""
     name, path = s.namespace, s.path("Pod", "own")
     token, _ = await credentials.join_node(s, name, await credentials.invite(s))
-    s.cleanup.push_async_callback(s.send, "DELETE", f"{path}?gracePeriodSeconds=0")
+    s.undo_with("DELETE", f"{path}?gracePeriodSeconds=0")
     await s.until("the account", lambda: s.items("ServiceAccount"))
     await stand_ins.create_pod(s, "own", {"annotations": {NAMES.ann_restore_from: "saved"}}, nodeName=name)
     request = {"spec": {"boundObjectRef": {"apiVersion": "v1", "kind": "Pod", "name": "own"}}}

@@ -245,8 +245,8 @@ async def power_loss(s: Session) -> None:
 async def _start_cooldown(s: Session) -> None:
     """Leaves a pod on the second node that may not migrate automatically for ten minutes, or until a restart."""
     for name in s.nodes[:2]:
-        await nodes.restore_afterwards(s, name)
-    s.cleanup.push_async_callback(s.send, "DELETE", s.path("Pod"))
+        await nodes.restore_afterwards(s, name, cordons=False)
+    s.undo_with("DELETE", s.path("Pod"))
     await pods.run_pod(
         s,
         "swift",

@@ -1,6 +1,5 @@
 """Logs where a container on a simulated board exceeds a limit of the physical board. Nothing is refused."""
 
-import stat
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -10,8 +9,8 @@ from typing import TYPE_CHECKING
 from kube32.contract import CONSTANTS, NAMES
 from kube32.formats import _fat_names
 from kube32.formats._capacity import resources
-from kube32.formats._flash_storage import bytes_needed
 from kube32.kubelet.calls.buckets import TokenBucket
+from kube32.kubelet.pods._flash_model import FlashModel
 from kube32.system import confined
 from kube32.wasm import Mount
 
@@ -33,7 +32,7 @@ class LimitWarnings:
         from kube32.formats._capacity.offers import offers  # slow to import
 
         self._offers = offers(board)
-        self._storage = storage
+        self._flash = FlashModel(storage, self._offers[resources.STORAGE])
         self._board = board
         self._limits = board.limits
         self._log = log
@@ -81,25 +80,12 @@ class LimitWarnings:
             mount.on_change = partial(self._check_card_name, mount.source)
         elif mount.claim and self._offers[resources.STORAGE]:  # the planner warns of a board without any
             mount.on_change = self._check_flash
-            mount.measure = self._flash_space
-
-    def _flash_used(self) -> int:
-        """By the files of all pods. It stops counting beyond the capacity."""
-        used = bytes_needed([0])
-        for found in confined.walk(self._storage, ignore_errors=True) if self._storage else ():
-            used += bytes_needed([found.status.st_size if stat.S_ISREG(found.status.st_mode) else 0])
-            if used > self._offers[resources.STORAGE]:
-                break
-        return used
-
-    def _flash_space(self) -> tuple[int, int]:
-        capacity = self._offers[resources.STORAGE]
-        return capacity, max(capacity - self._flash_used(), 0)
+            mount.measure = self._flash.space
 
     def _check_flash(self, _: tuple[str, ...]) -> None:
         capacity = self._offers[resources.STORAGE]
         limit = f"stores {capacity} bytes of files"
-        if limit not in self._logged and self._flash_used() > capacity:
+        if limit not in self._logged and self._flash.used() > capacity:
             self._warn(limit, "those of all its pods together take more; delete old data")
 
     def _check_card_name(self, root: Path, path: tuple[str, ...]) -> None:

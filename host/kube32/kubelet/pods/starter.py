@@ -23,6 +23,7 @@ from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource,
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.inputs.volumes import MountFailed
+from kube32.kubelet.pods._flash_model import FlashModel
 from kube32.kubelet.pods._limit_warnings import LimitWarnings
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
@@ -206,6 +207,9 @@ class Starter:
         if services.usage:
             for mount in mounts:
                 services.usage.observe(mount)
+        if node.storage and node.hardware and node.hardware.flash_storage_bytes:
+            for mount in mounts:
+                FlashModel(node.storage.root, node.hardware.flash_storage_bytes).limit(mount)
         words = node.volumes.last_words(pod, container)
         # A volume at the same path goes before the last words.
         services.files.mount(mounts if words is None else [words, *mounts])

@@ -1,0 +1,1 @@
+"""The evidence behind a verdict: which nodes run each scenario, where its pods ran, and whether the nodes survived."""
