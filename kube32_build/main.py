@@ -31,6 +31,7 @@ from kube32_build import (
     updating,
     xtensa,
 )
+from kube32_build._conformance.command import conformance
 from kube32_build.boards import FULL_FLASH_BYTES, Board, default_table
 from kube32_build.device import verbs as device_verbs
 from kube32_build.device._decode_verb import decode
@@ -57,6 +58,7 @@ _PATH = click.Path(path_type=Path)
             "kubeconfig",
             "restore",
             "report",
+            "conformance",
             "decode",
         ),
         "Commands for single steps": ("build", "flash", "provision"),
@@ -350,6 +352,7 @@ for verb in (
     link,
     restore,
     report,
+    conformance,
     decode,
     updating.update_node,
     *signing_commands.COMMANDS,

@@ -164,6 +164,8 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
             allowed += ["backup", "client"]
         if path.match("link/_records.py"):
             allowed += ["sim"]  # links are recorded beside its clusters
+        if path.match("_conformance/*.py"):
+            allowed += ["cli", "conformance"]
         if path.match("setup/cluster.py"):
             allowed += ["cli", "client", "sim"]
         for module, line in imports(path):
