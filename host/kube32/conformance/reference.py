@@ -98,7 +98,7 @@ def _custom_board(node: Node) -> str:
     if not node.hardware:
         return ""
     try:
-        board = node.board_among(boards.layouts(boards.user_folder()))
+        board = node.board_among(boards.readable_layouts(boards.user_folder()))
     except boards.BoardError as error:
         raise CannotRun(str(error)) from None
     if not board:
