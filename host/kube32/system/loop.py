@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from kube32.system import processes
+from kube32.system._unix_paths import short_path
 
 _SELECT_SOCKETS = 512
 _POLL_S = 0.005
@@ -114,9 +115,10 @@ def forget_signal(number: int) -> None:
 
 
 async def open_unix_connection(path: Path) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """As asyncio's. Raises OSError, on Windows always."""
+    """As asyncio's, for a path of any length. Raises OSError, on Windows always."""
     if sys.platform != "win32":
-        return await asyncio.open_unix_connection(path)
+        with short_path(path) as short:
+            return await asyncio.open_unix_connection(short)
     raise OSError(errno.EAFNOSUPPORT, "Unix domain sockets need Linux or macOS")
 
 
