@@ -19,6 +19,9 @@ class Session:
         self.number = number
         self.repeats = 0
         """How often a frame was missing, in either direction."""
+        self.stalls = 0
+        """How often the oldest unacknowledged frame has been repeated."""
+        self.payload_bytes: int = LINK_LIMITS.payload_bytes
         self.frames = 0
         self.is_confirmed = False
         """The board has acknowledged a frame."""
@@ -40,16 +43,21 @@ class Session:
         """Queues a frame that has a sequence number."""
         self._unsent.append((kind, stream, payload))
 
+    def shorten(self, payload_bytes: int) -> None:
+        """From now on, sends short frames, one at a time."""
+        self.payload_bytes, self._window_bytes = payload_bytes, 0
+
     def receive(self, frame: Frame) -> bool:
         """Returns whether it is the next frame with a sequence number."""
         acknowledged = (frame.ack - self._first) % _NUMBERS
         if 0 < acknowledged <= len(self._in_flight):
             for _ in range(acknowledged):
                 self._in_flight.popleft()
-            self._first, self.is_confirmed = frame.ack, True
+            self._first, self.is_confirmed, self.stalls = frame.ack, True, 0
         if frame.type == TYPE.again and frame.stream == self._round:
             self._round = (self._round + 1) % _NUMBERS
             self.repeats += 1
+            self.stalls += 1
             while self._in_flight:
                 self._unsent.appendleft(self._in_flight.pop()[0])
         self.frames += 1
@@ -66,12 +74,20 @@ class Session:
     def send_queued(self, now: float) -> None:
         """Transmits queued frames as far as the window allows."""
         while self._unsent and len(self._in_flight) < LINK_LIMITS.window_frames:
+            self._split_next()
             encoded = self._encode(*self._unsent[0])
             used = sum(size for _, size in self._in_flight)
             if used and used + len(encoded) > self._window_bytes:
                 return
             self._in_flight.append((self._unsent.popleft(), len(encoded)))
             self._transmit(encoded, now)
+
+    def _split_next(self) -> None:
+        """An unsent frame has no sequence number: the board has refused any earlier copy of it."""
+        kind, stream, payload = self._unsent[0]
+        if kind == TYPE.data and len(payload) > self.payload_bytes:
+            self._unsent[0] = kind, stream, payload[self.payload_bytes :]
+            self._unsent.appendleft((kind, stream, payload[: self.payload_bytes]))
 
     def send_signals(self, now: float) -> None:
         """Reports a gap, polls or acknowledges, if one of them is due."""

@@ -22,6 +22,7 @@ _CREDIT_STEP = LINK_LIMITS.computer_credit_bytes // 4
 _CONNECT_S = 10
 _RELISTEN_S = 2
 _STREAM_NUMBERS = 1 << 16
+_MOST_SILENT = 64  # connections that have no stream yet; macOS allows a process 256 descriptors
 
 log = logging.getLogger(__name__)
 
@@ -33,6 +34,10 @@ class _Stream(asyncio.Protocol):
         self.number = 0
         self.credit = 0
         self.is_open = False
+        self.port = 0
+        """At which a client on this computer has connected; 0 if the board has."""
+        self.is_used = False
+        """Whether either side has sent anything."""
         self.transport: asyncio.Transport
         self._owner = owner
         self._on_connected = on_connected
@@ -48,6 +53,7 @@ class _Stream(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         self._outbound += data
+        self._use()
         if len(self._outbound) >= _BUFFER_BYTES:
             self.transport.pause_reading()
         self._owner.wake()
@@ -55,7 +61,12 @@ class _Stream(asyncio.Protocol):
     def eof_received(self) -> bool:
         self._owes_end = True
         self._owner.wake()
-        return True
+        return self.number != 0 or self.is_used
+
+    def _use(self) -> None:
+        if not self.is_used:
+            self.is_used = True
+            self._owner.admit(self)
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._owner.lose(self)
@@ -69,6 +80,7 @@ class _Stream(asyncio.Protocol):
 
     def deliver(self, data: bytes) -> None:
         """Passes on the board's data. A board that exceeds its credit loses the stream."""
+        self._use()
         self._delivered += len(data)
         if self._delivered > LINK_LIMITS.computer_credit_bytes:
             self.reset()
@@ -103,17 +115,15 @@ class _Stream(asyncio.Protocol):
 class Streams:
     """`record` returns what the board may do at present. `wake` asks for a call of `send`."""
 
-    def __init__(
-        self, session: Session, payload_bytes: int, record: Callable[[], Record], wake: Callable[[], None]
-    ) -> None:
+    def __init__(self, session: Session, record: Callable[[], Record], wake: Callable[[], None]) -> None:
         self.wake = wake
         self.listeners: dict[int, asyncio.Server] = {}
         self.problem = ""
         """The last connection that was refused, or the last port that could not be opened."""
         self._session = session
-        self._payload_bytes = payload_bytes
         self._record = record
         self._streams: dict[int, _Stream] = {}  # the one that sent last is at the end
+        self._silent: list[_Stream] = []  # clients that have not sent their first byte, the oldest first
         self._connecting: dict[int, asyncio.Task[None]] = {}
         self._listening: asyncio.Task[None] | None = None
         self._last_number = -1
@@ -152,7 +162,9 @@ class Streams:
 
     def lose(self, stream: _Stream) -> None:
         """The TCP connection is gone."""
-        if self._streams.get(stream.number) is stream:
+        if stream in self._silent:
+            self._silent.remove(stream)
+        elif self._streams.get(stream.number) is stream:
             del self._streams[stream.number]
             self._session.push(TYPE.reset, stream.number)
             self.wake()
@@ -165,12 +177,14 @@ class Streams:
                 task.cancel()
         for listener in self.listeners.values():
             listener.close()
+        while self._silent:
+            self._silent.pop().reset()
         while self._streams:
             self._streams.popitem()[1].reset()
 
     def _push_one(self) -> bool:
         for number, stream in self._streams.items():
-            if frame := stream.next_frame(self._payload_bytes):
+            if frame := stream.next_frame(self._session.payload_bytes):
                 self._session.push(frame[0], number, frame[1])
                 self._streams[number] = self._streams.pop(number)
                 return True
@@ -180,7 +194,7 @@ class Streams:
         port, purpose = _OPEN.unpack_from(request.payload)
         host = request.payload[_OPEN.size :].decode("ascii", "replace")
         try:
-            if len(self) > LINK_LIMITS.streams:
+            if len(self) > LINK_LIMITS.streams and not self._evict(for_board=True):
                 raise OSError(f"the link already has {LINK_LIMITS.streams} streams")
             target = await destination(self._record(), host, port, purpose)
             if target is None:
@@ -207,14 +221,47 @@ class Streams:
         self.wake()
 
     def _call(self, port: int, stream: _Stream) -> None:
-        """A client on this computer has connected."""
-        if self._is_closed or len(self) >= LINK_LIMITS.streams:
+        """A client on this computer has connected. For TLS and HTTP, it gets a stream once it has sent something."""
+        stream.port = port
+        if self._is_closed:
+            stream.reset()
+        elif port in self._record().numbers:
+            self._silent.append(stream)
+            if len(self._silent) > _MOST_SILENT:
+                self._silent.pop(0).reset()
+        else:  # behind a NodePort, the pod may speak first
+            self._open(stream)
+
+    def admit(self, stream: _Stream) -> None:
+        """The connection has carried its first byte."""
+        if stream in self._silent:
+            self._silent.remove(stream)
+            self._open(stream)
+
+    def _evict(self, *, for_board: bool) -> bool:
+        """Ends the most idle connection of a local client. One that the board is serving yields only to the board."""
+        clients = [one for one in self._streams.values() if one.port]
+        ranked = [
+            *(one for one in clients if not one.is_used),
+            *(one for one in clients if not one.is_open),
+            *(clients if for_board else ()),
+        ]
+        if ranked:
+            self.lose(ranked[0])
+            ranked[0].reset()
+        return bool(ranked)
+
+    def _open(self, stream: _Stream) -> None:
+        if len(self) >= LINK_LIMITS.streams and not self._evict(for_board=False):
+            self._report(
+                f"a connection to port {stream.port} was refused: all {len(self)} streams are in use"
+            )
             stream.reset()
             return
         while not stream.number or stream.number in self._streams:
             stream.number = self._last_number = (self._last_number + 2) % _STREAM_NUMBERS
         self._streams[stream.number] = stream
-        self._session.push(TYPE.open, stream.number, _PORT.pack(port))
+        self._session.push(TYPE.open, stream.number, _PORT.pack(stream.port))
         self.wake()
 
     def _follow(self, ports: list[int]) -> None:

@@ -24,6 +24,7 @@ _CRC = struct.Struct("<I")
 _TO_ESCAPE = re.compile(b"[" + re.escape(bytes(_CONTRACT["escaped"])) + b"]")
 _ESCAPED = re.compile(_ESCAPE + b"(.)", re.DOTALL)
 _SEPARATOR = re.compile(b"([" + _START + _END + b"\r\n])")
+WHOLE_FRAME = re.compile(_START + b"[^" + _START + _END + b"]*" + _END)
 _LARGEST_BODY = _HEADER.size + LINK_LIMITS.payload_bytes + _CRC.size
 _LONGEST_LINE = 4096
 
@@ -59,6 +60,10 @@ class Decoder:
     def __init__(self) -> None:
         self._line = b""
         self._frame: bytes | None = None
+
+    def drop_text(self) -> None:
+        """Forgets an unfinished line. Bytes that were read at a wrong baud rate must not spoil the next one."""
+        self._line = b""
 
     def feed(self, data: bytes) -> Iterator[Frame | bytes]:
         """Yields the frames and the lines that end in `data`. Lines have no line end, and are not empty."""
