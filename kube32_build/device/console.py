@@ -11,15 +11,24 @@ from dataclasses import dataclass, field
 
 import serial
 
-from kube32.formats._link_frames import NAMES
+from kube32.contract import limits_for
+from kube32.formats._link_frames import NAMES, WHOLE_FRAME
+from kube32_build.device import _status
 from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device._ports import PortGone
+from kube32_build.device.errors import DeviceError
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import _control
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
-_COMMAND_LIST = 'K32_ERR:unknown command "?"'
+# Refusals that do not name the command. Released firmware has only their text.
+_UNKNOWN = re.compile(r'K32_ERR:unknown command "(.*?)"(?:;|$)')
+_NO_COMMAND, _TOO_LONG = "K32_ERR:commands begin with", "K32_ERR:a line may have at most"
+# Not K32_CMD, which other firmware may echo.
+_KUBE32 = re.compile(r"32_(?:STATUS|NET|OK|ERR|BOOT|WAITING)")
+_UNREADABLE = re.compile(rb"[^\t\r\n\x1b -~]")
+_STATUS_ROUNDS = 6
 _PAIR = re.compile(r'(\w+)=("[^"]*"|\S*)')
 _LONGEST = 4096
 _DRAIN_S = 0.5
@@ -34,6 +43,8 @@ class Answer:
     facts: dict[str, str] = field(default_factory=dict)
     text: str = ""
     refused: bool = False
+    is_upstream: bool = False
+    """It was one line, as the public Kube32 sends it."""
 
     @property
     def restarts(self) -> bool:
@@ -49,9 +60,20 @@ class Console:
         self._port = port
         self._device = device
         self._pending = b""
+        self.shows_kube32 = False
+        """Whether any line has come from Kube32, even a damaged one."""
+        self.unreadable = 0
+        """The number of bytes that were not text, as at a wrong baud rate."""
+        self.refusal = ""
+        """With which the board has last refused STATUS."""
         self._has_beacon = False
+        self._last_status: _status.Summary | None = None
         # By verb. An answer can begin during one `ask` and end during the next.
         self._partial: dict[str, dict[str, str]] = {}
+
+    def _resume(self, device: serial.Serial) -> None:
+        """Continues on a port that was opened anew."""
+        self._device, self._pending, self._partial, self._last_status = device, b"", {}, None
 
     def send(self, line: str) -> None:
         """Sends one line. It is dropped if the board accepts no data, so that the board counts as silent."""
@@ -68,10 +90,13 @@ class Console:
             data = self._device.read(max(1, self._device.in_waiting))
         except (serial.SerialException, OSError):
             raise self._gone() from None
+        self.unreadable += len(_UNREADABLE.findall(data))
         *lines, self._pending = (self._pending + data).replace(b"\r", b"\n").split(b"\n")
         if len(self._pending) > _LONGEST:
             lines, self._pending = [*lines, self._pending], b""
-        texts = [shown(line) for line in lines if line]
+        # A board sends frames until it notices that its link has gone.
+        texts = [shown(rest) for line in lines if (rest := WHOLE_FRAME.sub(b"", line))]
+        self.shows_kube32 = self.shows_kube32 or any(map(_KUBE32.search, texts))
         if NAMES.beacon in texts:  # a board without its link repeats this every second
             texts = [text for text in texts if text != NAMES.beacon] + [NAMES.beacon] * (not self._has_beacon)
             self._has_beacon = True
@@ -81,18 +106,33 @@ class Console:
 
     def ask(self, command: str, patience_s: float, others: list[str] | None = None) -> Answer | None:
         """Returns the response, or None after a timeout or in a boot loop. `others` gets all other lines."""
-        verb = command.partition(":")[0]
         self.send(f"\nK32_CMD:{command}")
         ends = time.monotonic() + patience_s
         while time.monotonic() < ends:
-            if answers := [answer for line in self.read() if (answer := self._parse(line, verb, others))]:
+            if answers := [answer for line in self.read() if (answer := self._parse(line, command, others))]:
                 return answers[0]
             if self.diagnosis.is_looping:
                 break
         return None
 
-    def _parse(self, line: str, verb: str, others: list[str] | None) -> Answer | None:
+    def status(self, patience_s: float, others: list[str] | None = None) -> dict[str, str] | None:
+        """A STATUS that is complete, and agrees with the one before. None if the board stops responding, or gives none.
+
+        `patience_s` applies to each request.
+        """
+        for _ in range(_STATUS_ROUNDS):
+            if (answer := self.ask("STATUS", patience_s, others)) is None:
+                break
+            self.refusal = answer.text if answer.refused else ""
+            if not answer.refused and (answer.is_upstream or _status.is_complete(answer.facts)):
+                previous, self._last_status = self._last_status, _status.summary(answer.facts)
+                if previous == self._last_status:
+                    return answer.facts
+        return None
+
+    def _parse(self, line: str, command: str, others: list[str] | None) -> Answer | None:
         """Returns the answer that this line completes, if any."""
+        verb = command.partition(":")[0]
         if line.startswith(f"K32_{verb}:"):
             name, _, value = line.removeprefix(f"K32_{verb}:").partition("=")
             facts = self._partial.setdefault(verb, {})
@@ -100,11 +140,11 @@ class Console:
                 facts.clear()
             facts[name] = value
         elif line.startswith(f"K32_{verb} "):
-            return Answer({name: value.strip('"') for name, value in _PAIR.findall(line)})
+            return Answer({name: value.strip('"') for name, value in _PAIR.findall(line)}, is_upstream=True)
         elif (late := _END_OF.match(line)) and late[1] != verb:
             self._partial.pop(late[1], None)  # the answer to an earlier command that timed out
-        elif line.startswith(_COMMAND_LIST) and verb != "?":
-            pass  # also a late answer: a busy board gets "?" more than once
+        elif _refuses_another_line(line, command):
+            pass
         elif match := _END.match(line):
             return Answer(self._partial.pop(verb, {}), match[2], refused=match[1] == "ERR")
         elif others is not None:
@@ -112,7 +152,17 @@ class Console:
         return None
 
     def _gone(self) -> DeviceError:
-        return DeviceError(f"the board at {self._port.path} was disconnected", Exit.PORT)
+        return PortGone(f"the board at {self._port.path} was disconnected")
+
+
+def _refuses_another_line(line: str, command: str) -> bool:
+    """A board also refuses its own output, which a new tty echoes, and a command that arrives damaged."""
+    if unknown := _UNKNOWN.match(line):
+        verb = command.partition(":")[0].strip()
+        return unknown[1] != verb and verb.isascii() and verb.isprintable()
+    if line.startswith(_TOO_LONG):
+        return len(f"K32_CMD:{command}".encode()) <= limits_for("board").console_line_bytes
+    return line.startswith(_NO_COMMAND)
 
 
 def shown(raw: bytes) -> str:
@@ -151,8 +201,6 @@ def _discard_output(device: serial.Serial) -> None:
 def describe(port: Port, patience_s: float = 1) -> str:
     """What runs at a port, for a list of ports: a node's name, or "". Never raises."""
     with suppress(DeviceError), opened(port, Diagnosis(lambda _: None)) as console:
-        if answer := console.ask("STATUS", patience_s):
-            return " ".join(
-                f"{name} {answer.facts[name]}" for name in ("node", "version", "mac") if name in answer.facts
-            )
+        if facts := console.status(patience_s / 2) or console.status(patience_s / 2):
+            return " ".join(f"{name} {facts[name]}" for name in ("node", "version", "mac") if name in facts)
     return ""

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from kube32_build.boards import Board
-from kube32_build.device import journals, matching
+from kube32_build.device import _identity, journals, matching
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
@@ -72,7 +72,7 @@ def flash(
         screen.say(f"{port.path}: {matching.describe(loader.facts)}")
         result = install(loader, firmware, port, wishes, screen)
     if not wishes.dry_run:
-        result.node = await_firmware(port, wishes)
+        result.node = await_firmware(loader.port, wishes)
     return result
 
 
@@ -127,6 +127,7 @@ def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
         problem = f"the firmware is written and verified, but the board did not respond: {start.why_not}"
         if not start.has_remedy:
             problem += ". Unplug it, plug it in again, and check its output with kube32-build monitor"
+            problem += _identity.wsl_advice()
         raise DeviceError(problem, Exit.NOT_SEEN)
     return start.facts
 

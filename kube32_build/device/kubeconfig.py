@@ -16,12 +16,13 @@ from kube32.client.kubeconfig_file import check_change, file_to_change, put_cont
 from kube32.contract import NAMES
 from kube32.system import shell
 from kube32_build.device import provisioning
-from kube32_build.device.console import Console, opened
+from kube32_build.device._identity import Connection
+from kube32_build.device.console import Console
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, whereabouts
-from kube32_build.link._provisioning import known
+from kube32_build.device.ports import Port
+from kube32_build.link._lookup import known
 
-_ATTEMPTS = 3
+_ATTEMPTS = 6
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +63,7 @@ def target_file(given: Path | None) -> Path:
 
 def install(port: Port, target: Path) -> Access:
     """Sets the board's clock, adds its context to `target` and tries that. Raises DeviceError."""
-    with opened(whereabouts(port)) as console:
+    with Connection(port) as console:
         access = read(console)
         console.ask(f"TIME:{int(time.time())}", provisioning.ANSWER_S)
     try:
@@ -74,7 +75,7 @@ def install(port: Port, target: Path) -> Access:
         raise DeviceError(str(error), Exit.INPUT) from None
     except (CliError, ApiError) as error:
         remedy = "Check that this computer is on the board's network"
-        if known(port):
+        if known(console.port):
             remedy = "Run kube32-build link start"
         raise DeviceError(
             f"context {access.context} was saved in {target}, but a test request failed: {error}. {remedy}",

@@ -14,14 +14,15 @@ from hashlib import md5
 from typing import Any, TypeVar
 
 import esptool.loader
-import serial
 from esp_pylib.errors import FatalError
 from esp_pylib.logger import EspLog, EspLogBase
 from esptool import cmds, reset
 from esptool.util import flash_size_bytes, strip_chip_name
 
+from kube32_build.device import _identity, _ports
+from kube32_build.device._ports import PortGone
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import ESPRESSIF, Port, open_port, whereabouts
+from kube32_build.device.ports import _FAILURES, ESPRESSIF, Port, open_port
 from kube32_build.link._control import borrowed
 
 SECTOR = 0x1000
@@ -35,7 +36,10 @@ _SMALL_BLOCK, _TINY_BLOCK, _PAUSE_S = 256, 120, 0.0015
 _PSRAM_BYTES = {0: 0, 1: 8 << 20, 2: 2 << 20, 3: 16 << 20, 4: 4 << 20}
 _TRIES = 3
 _CONNECT_ATTEMPTS = 4
-_LOST = (FatalError, serial.SerialException, OSError, StopIteration)
+_LOST: tuple[type[Exception], ...] = (FatalError, StopIteration, PortGone, *_FAILURES)
+# A blank chip on its own USB port is reset by its watchdog every few seconds, and its port vanishes each time.
+_VANISHING_S = 20
+_CHECK_S = 5
 Progress = Callable[[int], None]
 Result = TypeVar("Result")
 # esptool writes each packet in hexadecimal for a trace that nobody reads, which takes longer than sending it.
@@ -57,6 +61,10 @@ class _Quiet(EspLogBase):
 
     def die(self, *args: Any, exit_code: int = 1, suggestion: str | None = None) -> Any:
         raise FatalError(" ".join(map(str, args)))
+
+
+class _NotEntered(Exception):
+    """The port works, but the chip's loader does not respond."""
 
 
 class _Corrupted(Exception):
@@ -96,15 +104,29 @@ class Loader:
         try:
             self.facts = self._connect()
         except _LOST:
-            if self._esp is None or self._is_careful:
+            if self._esp is None or self._is_careful or _has_vanished(port):
                 raise
             self._is_careful = True
-            self.close()
             self.facts = self._connect()
 
+    @property
+    def port(self) -> Port:
+        """Where the chip is now, with its MAC address."""
+        return replace(self._port, mac=_ports.mac_of({"mac": self.facts.mac}))
+
     def _connect(self) -> Facts:
+        device = open_port(self._port)
+        vars(device)["open"] = _refuse_reopening
+        try:
+            return self._enter(device)
+        except BaseException:
+            with suppress(*_LOST):
+                device.close()
+            raise
+
+    def _enter(self, device: Any) -> Facts:
         """Puts the chip into its loader and looks at it. Where Kube32 can run, esptool's quick stub follows."""
-        self._esp = cmds.detect_chip(open_port(self._port), connect_attempts=_CONNECT_ATTEMPTS)
+        self._esp = cmds.detect_chip(device, connect_attempts=_CONNECT_ATTEMPTS)
         if self._is_careful:
             _pace(self._esp, self._block)
         facts = self._look()
@@ -233,21 +255,34 @@ class Loader:
     def _return(self) -> None:
         """Connects again, also where the port has come back under another path."""
         self.close()
-        ends = time.monotonic() + self._patience_s
-        while True:
+        meant = self.port
+
+        def reconnect(found: Port) -> Facts:
             try:
-                self._port = whereabouts(self._port)
-                found = self._connect()
-                break
-            except (DeviceError, *_LOST) as error:
-                if time.monotonic() > ends:
-                    text = f"the board at {self._port.path} disconnected and did not reconnect"
-                    raise DeviceError(text, Exit.BROKEN_OFF) from error
-                time.sleep(0.1)
-        if found.mac != self.facts.mac:
+                _identity.check_before_reset(meant, found, _CHECK_S / 5)
+                self._port = found
+                return self._connect()
+            except _LOST as error:
+                raise PortGone("it did not enter download mode") from error
+
+        try:
+            facts = _identity.with_port(meant, reconnect, self._patience_s)
+        except DeviceError as error:
+            text = f"the board at {meant.path} disconnected and did not reconnect{_identity.wsl_advice()}"
+            raise DeviceError(text if error.code == Exit.PORT else str(error), Exit.BROKEN_OFF) from error
+        if facts.mac != self.facts.mac:
             self.start()
-            text = f"the board {self.facts.mac} disconnected, and another board ({found.mac}) is at {self._port.path}"
+            text = f"the board {self.facts.mac} disconnected, and another board ({facts.mac}) is at {self._port.path}"
             raise DeviceError(text, Exit.BROKEN_OFF)
+
+
+def _refuse_reopening() -> None:
+    """esptool would open the path of a port that has vanished, and reset whichever board has taken it."""
+    raise PortGone("the port has vanished")
+
+
+def _has_vanished(port: Port) -> bool:
+    return _ports.appearance(port.device or port.path) != port.appearance
 
 
 def _digest(data: bytes) -> str:
@@ -298,14 +333,36 @@ def connected(port: Port, recipe: str = "", patience_s: float = 10) -> Iterator[
     _hush()
     with borrowed(port):
         try:
-            loader = Loader(port, patience_s)
-        except _LOST as error:
-            how = (
-                f": {recipe}, then run this again"
-                if recipe
-                else "; enter it manually (see the board's manual)"
-            )
-            text = f"the board at {port.path} did not enter download mode{how}. Nothing was written"
-            raise DeviceError(text, Exit.BOARD) from error
+            loader = _entered(port, patience_s)
+        except _NotEntered as error:
+            how = recipe or "unplug it, hold BOOT, plug it in, release the button"
+            text = f"the board at {port.path} did not enter download mode: {how}, then run this again"
+            raise DeviceError(f"{text}. Nothing was written", Exit.BOARD) from error
         with closing(loader):
+            try:
+                _identity.check_mac(replace(loader.port, mac=port.mac), loader.port.mac)
+            except DeviceError:
+                loader.start()
+                raise
             yield loader
+
+
+def _entered(port: Port, patience_s: float) -> Loader:
+    """Tries again if the port vanishes before the chip is in its loader. Raises DeviceError or _NotEntered."""
+    deadline = time.monotonic() + _VANISHING_S
+
+    def attempt(found: Port) -> Loader | None:
+        _identity.check_before_reset(port, found, _CHECK_S)
+        try:
+            return Loader(found, patience_s)
+        except _LOST as error:
+            is_port_failure = isinstance(error, (PortGone, *_FAILURES)) and found.vendor is not None
+            if time.monotonic() < deadline and (is_port_failure or _has_vanished(found)):
+                return None
+            if isinstance(error, PortGone):
+                raise
+            raise _NotEntered from error
+
+    while (loader := _identity.with_port(port, attempt)) is None:
+        time.sleep(0.1)
+    return loader

@@ -5,14 +5,17 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
+from kube32_build.device import _identity, _ports
 from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device.console import Console, opened
+from kube32_build.device.console import Answer, Console, opened
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, whereabouts
+from kube32_build.device.ports import Port
 
 PREFIX = "K32_CMD:"
 ANSWER_S = 5
 _LOOK_S = 0.3
+_ATTEMPTS = 4
+_QUERIES = ("STATUS", "STORE", "HEAP", "POOL", "TASKS", "NET")
 Show = Callable[[str], None]
 
 
@@ -20,18 +23,42 @@ def ask(
     port: Port, commands: list[str], diagnosis: Diagnosis | None = None
 ) -> Iterator[tuple[str, dict[str, str]]]:
     """Yields each command's verb and the facts that the board answers. Raises DeviceError."""
-    with opened(port, diagnosis) as console:
+    with _identity.Connection(port, diagnosis) as console:
         for command in commands:
             name = command.removeprefix(PREFIX)
-            answer = console.ask(name, ANSWER_S)
+            answer = _response(console, name)
             if answer is None:
-                problem = f"the board did not respond to {name.partition(':')[0]}"
-                if not console.diagnosis.is_looping:
-                    problem += f" within {ANSWER_S} s"
-                raise DeviceError(console.diagnosis.explained(problem), Exit.BOARD)
+                raise DeviceError(console.diagnosis.explained(_silence(console, name)), Exit.BOARD)
             if answer.refused:
                 raise DeviceError(f"the board reports: {answer.text}", Exit.BOARD)
             yield name.partition(":")[0], answer.facts
+
+
+def _response(console: _identity.Connection, command: str) -> Answer | None:
+    """A query is repeated if its response is lost. Any other command may have taken effect, and is sent once."""
+    if command not in _QUERIES:
+        return console.ask(command, ANSWER_S)
+    for _ in range(_ATTEMPTS):
+        if command != "STATUS":
+            answer = console.ask(command, ANSWER_S / _ATTEMPTS)
+        elif facts := console.status(ANSWER_S / _ATTEMPTS):
+            answer = Answer(facts)
+        else:
+            answer = Answer(text=console.refusal, refused=True) if console.refusal else None
+        if answer is not None or console.diagnosis.is_looping:
+            break
+    return answer
+
+
+def _silence(console: _identity.Connection, command: str) -> str:
+    verb = command.partition(":")[0]
+    if console.diagnosis.cause:
+        return f"the board did not respond to {verb}"
+    if console.losses:
+        return f"the board was disconnected before it responded to {verb}; check its USB cable"
+    if console.shows_kube32 or console.unreadable:
+        return f"the board gave no intact response to {verb}; check its USB cable, and run this again"
+    return f"the board did not respond to {verb} within {ANSWER_S} s"
 
 
 class Follower:
@@ -47,18 +74,20 @@ class Follower:
 
     def run(self) -> None:
         """Shows lines until `stop`. Raises DeviceError if the port could not be opened even once."""
-        was_open = False
+        was_open, lost_at = False, time.monotonic()
         while not self._ends.is_set():
+            is_overdue = time.monotonic() - lost_at >= _identity.RETURN_S
             try:
-                with opened(whereabouts(self._port), self._diagnosis) as self._console:
+                with opened(_ports.locate(self._port, by_name=is_overdue), self._diagnosis) as self._console:
                     if was_open:
                         self._show("-- reconnected")
                     was_open = True
                     self._follow(self._console)
             except DeviceError as error:
-                if not was_open:
+                if not was_open and (is_overdue or not isinstance(error, _ports.PortGone)):
                     raise
                 if self._console is not None:
+                    lost_at = time.monotonic()
                     self._show(f"-- {error}; waiting for it to reconnect")
                 self._console = None
                 self._ends.wait(_LOOK_S)
@@ -85,7 +114,7 @@ class Follower:
 
 def known_commands(port: Port) -> list[str]:
     """The commands that this board has: it lists them when it is asked for one that there is not."""
-    with opened(port) as console:
+    with _identity.Connection(port) as console:
         answer = console.ask("?", 1)
     listed = answer.text.partition(" are ")[2] if answer is not None else ""
     return [command.removeprefix(PREFIX) for command in listed.split(", ") if command.startswith(PREFIX)]

@@ -4,8 +4,8 @@ import errno
 import os
 import stat
 import sys
-from collections.abc import Callable
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import cast
 
@@ -13,16 +13,29 @@ import serial
 from serial.tools import list_ports
 from serial.urlhandler import protocol_socket
 
+from kube32.system._unix_paths import short_path
 from kube32.system.sockets import unix_socket
+from kube32_build.device import _ports
+from kube32_build.device._ports import PortGone
 from kube32_build.device.errors import DeviceError, Exit
 
 ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
 # The chip's own USB, and the bridges that boards with an ESP32 have. Other bridges belong to other things as well.
 _BRIDGES = {ESPRESSIF: "USB Serial/JTAG", WCH: "a CH340 bridge", SILICON_LABS: "a CP210x bridge"}
-# WCH's newer bridges, by product ID. They keep up at full speed.
+# WCH's newer bridges, by product ID. They keep up at full speed, except with Apple's driver.
 _NEWER_WCH = {0x55D2: "CH342", 0x55D3: "CH343", 0x55D4: "CH9102"}
 CONSOLE_BAUD = 115200
 _WRITE_TIMEOUT_S = 1.0
+_DRIVER = "install the driver of the board's USB bridge (WCH or Silicon Labs), "
+_BUSY = "another program is using it"
+_VANISHED = (errno.ENOENT, errno.ENODEV, errno.ENXIO, errno.EIO)
+_FAILURES: tuple[type[Exception], ...] = (serial.SerialException, OSError)
+"""What an operation on an unplugged port raises."""
+if sys.platform != "win32":
+    import termios
+
+    _FAILURES += (termios.error,)
+_REFUSALS: tuple[type[Exception], ...] = (*_FAILURES, ValueError)
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,6 +49,14 @@ class Port:
     product: int | None = None
     shares_serial: bool = False
     """Another port has the same serial number, as CP2102 bridges do from the factory."""
+    location: str = ""
+    """Its USB socket, such as 1-1.4:1.0, which stays the same when the path changes."""
+    mac: str = ""
+    """The digits of the MAC address of the board that is meant; empty while that is unknown."""
+    device: str = field(default="", compare=False)
+    """The name under which the system lists it. `path` may be another, such as a symbolic link."""
+    appearance: tuple[int, int] | None = field(default=None, compare=False)
+    """Differs after the port has vanished and returned."""
 
     @property
     def drops_bytes(self) -> bool:
@@ -62,6 +83,8 @@ def all_ports() -> list[Port]:
             one.product or one.description or "",
             one.pid,
             serials.count(one.serial_number or "") > 1,
+            one.location or "",
+            appearance=_ports.appearance(one.device),
         )
         for one in listed
     ]
@@ -78,26 +101,17 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
     """
     listed = all_ports()
     if path:
-        return next((port for port in listed if port.path == path), Port(path))
+        return _ports.listed_as(path, listed) or Port(path, appearance=_ports.appearance(path))
     found = [port for port in listed if port.vendor in _BRIDGES]
     if mac:
-        wanted = _digits(mac)
-        matching = [port for port in found if wanted == _digits(port.serial)] or [
-            port for port in found if wanted == _digits(describe(port).rpartition("mac ")[2])
-        ]
-        if not wanted or len(matching) != 1:
-            raise DeviceError(
-                f"no board with the MAC address {mac} is connected{_list(found, describe)}", Exit.PORT
-            )
-        return matching[0]
+        return _with_mac(mac, found, describe)
     if not found:
         others = (
             f" (other serial ports, for --port: {', '.join(port.path for port in listed)})" if listed else ""
         )
-        raise DeviceError(
-            "no board is connected: check that the USB cable carries data, not only power, and run kube32-build doctor"
-            + others,
-            Exit.PORT,
+        raise PortGone(
+            "no board is connected: check that the USB cable carries data, not only power, "
+            f"{_DRIVER if sys.platform != 'linux' else ''}and run kube32-build doctor{others}"
         )
     if len(found) > 1:
         raise DeviceError(
@@ -107,26 +121,39 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
     return found[0]
 
 
+def _with_mac(mac: str, found: list[Port], describe: Callable[[Port], str]) -> Port:
+    """A board behind a bridge has to be asked, so no port is opened once the board has been found."""
+    wanted = _ports.digits(mac)
+    by_serial = [port for port in found if wanted and wanted == _ports.digits(port.serial)]
+    if len(by_serial) == 1:
+        return by_serial[0]
+    described = {}
+    for port in found:
+        described[port.path] = "" if _ports.usb_mac(port) else describe(port)
+        if wanted and wanted == _ports.digits(described[port.path].rpartition("mac ")[2]):
+            return port
+    problem = f"no board with the MAC address {mac} is connected"
+    if any(
+        not text and not _ports.usb_mac(port) for port, text in zip(found, described.values(), strict=True)
+    ):
+        problem += ". Behind a bridge, only a board that responds as Kube32 is found: try again with --port"
+    raise PortGone(problem + _list(found, lambda port: described[port.path]))
+
+
 def whereabouts(port: Port) -> Port:
-    """The port of the same USB device, which may have another path by now."""
-    if not port.serial or port.shares_serial:
+    """The port of the same USB device, which may have another path by now. `port` itself if it is not connected."""
+    try:
+        return _ports.locate(port, by_name=True)
+    except PortGone:
         return port
-    same = [one for one in all_ports() if (one.vendor, one.serial) == (port.vendor, port.serial)]
-    return same[0] if len(same) == 1 else port
 
 
 def canonical(port: Port) -> Port:
     """The port under a name that is the same for every command, even if it was given as /dev/serial/by-id/NAME."""
     if sys.platform == "win32" or "://" in port.path:
         return port
-    path = Path(port.path).absolute()
-    real = (one for one in all_ports() if one.path == str(path.resolve())) if path.is_symlink() else iter(())
-    return next(real, replace(port, path=str(path)))
-
-
-def _digits(text: str) -> str:
-    """A MAC address without what people put between its digits."""
-    return "".join(c for c in text.lower() if c in "0123456789abcdef")
+    listed = _ports.listed_as(port.path, all_ports()) if Path(port.path).is_symlink() else None
+    return replace(listed, path=listed.device) if listed else _ports.absolute(port)
 
 
 def _list(ports: list[Port], describe: Callable[[Port], str]) -> str:
@@ -143,7 +170,8 @@ class _UnixSocket(protocol_socket.Serial):
         """Connects. Raises OSError."""
         made = unix_socket()
         try:
-            made.connect(str(self.portstr))
+            with short_path(Path(str(self.portstr))) as path:
+                made.connect(path)
         except OSError:
             made.close()
             raise
@@ -158,7 +186,7 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
         made = cast(serial.Serial, _UnixSocket())
         made.port = port.path
     else:
-        made = serial.serial_for_url(port.path, baud, exclusive=True, do_not_open=True)
+        made = serial.serial_for_url(port.device or port.path, baud, exclusive=True, do_not_open=True)
     # RTS without DTR would hold the chip in reset: so RTS goes first, and DTR when the port is open.
     made.rts = False
     if sys.platform == "win32":  # sets both lines at once, and would raise DTR for the handshake
@@ -171,8 +199,9 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
         made.write_timeout = _WRITE_TIMEOUT_S
     try:
         made.open()
-    except (serial.SerialException, OSError, ValueError) as error:
-        raise DeviceError(f"{port.path} cannot be opened: {_cause(error)}", Exit.PORT) from None
+    except _REFUSALS as error:
+        problem = f"{port.path} cannot be opened: {_cause(error)}"
+        raise (PortGone(problem) if _may_pass(port, error) else DeviceError(problem, Exit.PORT)) from None
     try:
         made.dsrdtr = False
         made.dtr = False
@@ -181,33 +210,42 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
     return made
 
 
+def _may_pass(port: Port, error: Exception) -> bool:
+    """Whether the port is vanishing, or is held by a link that is looking for its board."""
+    if _cause(error) == _BUSY or "FileNotFoundError" in str(error):
+        return True
+    has_vanished = _ports.is_absent(port.path) or _ports.appearance(port.path) != port.appearance
+    is_usb = port.vendor is not None and not _ports.is_url(port.path)
+    return (is_usb and has_vanished) or getattr(error, "errno", None) in _VANISHED
+
+
 def _cause(error: Exception) -> str:
     number = getattr(error, "errno", None)
     # On Windows a busy port is "access denied", which pyserial passes on as text only.
     if number in (errno.EAGAIN, errno.EBUSY) or (sys.platform == "win32" and "PermissionError" in str(error)):
-        return "another program is using it"
+        return _BUSY
     return os.strerror(number) if number else str(error)
 
 
 def look(port: Port) -> None:
     """Raises DeviceError if somebody uses the port, or it may not be used, with words that tell what to do.
 
-    The process of the board's USB link shares the port, and so does not count.
+    The process of a USB link shares the port, and so does not count.
     """
-    from kube32_build.link._control import process_id  # it imports this module
+    from kube32_build.link._control import process_ids  # it imports this module
 
     path = Path(port.path)
     if "://" in port.path or sys.platform == "win32":
         return
     if not path.exists():
-        raise DeviceError(f"{path} does not exist; is the board still connected?", Exit.PORT)
+        raise PortGone(f"{path} does not exist; is the board still connected?")
     if not _is_serial(path):
         raise DeviceError(
             f"{path} is not a serial port; list the connected boards with kube32-build doctor", Exit.PORT
         )
     if not os.access(path, os.R_OK | os.W_OK, effective_ids=os.access in os.supports_effective_ids):
         raise DeviceError(f"permission denied for {path}: {_remedy(path)}", Exit.PORT)
-    if users := _users(path, process_id(port)):
+    if users := _users(path, process_ids()):
         raise DeviceError(f"{path} is in use by {' and '.join(users)}; close it first", Exit.PORT)
 
 
@@ -236,12 +274,12 @@ def _remedy(path: Path) -> str:
     return f"it belongs to the group {group}. Run sudo usermod -aG {group} {user}, then log in again"
 
 
-def _users(path: Path, ignored: int = 0) -> list[str]:
+def _users(path: Path, ignored: Collection[int] = ()) -> list[str]:
     """Which other programs have a device open, where the system tells it."""
     device = path.resolve()
     found = []
     for process in Path("/proc").glob("[0-9]*"):
-        if process.name in (str(os.getpid()), str(ignored)):
+        if int(process.name) in (os.getpid(), *ignored):
             continue
         try:
             if any(file.readlink() == device for file in (process / "fd").iterdir()):

@@ -1,18 +1,20 @@
 """Tells a board its network and its cluster over its console. What is secret goes there and nowhere else."""
 
 import re
+import sys
 import time
 from collections.abc import Sequence
-from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from kube32.contract import NAMES, limits_for
 from kube32.formats.components import CONTROL_PLANE
+from kube32.system import shell
 from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
-from kube32_build.device.console import Answer, Console, opened, shown
+from kube32_build.device._identity import Connection, wsl_advice
+from kube32_build.device.console import Answer, Console, shown
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, whereabouts
-from kube32_build.link import _control, _provisioning
+from kube32_build.device.ports import Port
+from kube32_build.link import _control, _lookup, _provisioning
 from kube32_build.link._records import Record
 
 ANSWER_S = 5
@@ -171,22 +173,46 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
     Returns as soon as the board has succeeded or cannot succeed, and after `patience_s` at the latest.
     """
     check(settings)
-    with opened(port) as console:
-        link = _store_with_link(console, port, settings)
+    with Connection(port) as console:
+        link = _store_with_link(console, settings)
         began = time.monotonic()
-        answer = None
-        with suppress(DeviceError):  # the chip's own USB is gone before it answers
-            answer = console.ask("REBOOT", ANSWER_S)
-        if answer is not None and answer.refused:
-            raise DeviceError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
+        _reboot(console)
+    port = console.port
     if link is not None:
         _control.start(link)
     facts = await_result(port, began, patience_s, settings)
     if link is not None and _reason(facts) == NAMES.console_ready:
         _await_link(link, max(began + patience_s - time.monotonic(), ANSWER_S))
-    if settings.network and (former := _provisioning.known(port)):
+    if settings.network and (former := _lookup.known(port)):
+        _warn_of_workers(former, settings.network)
         _control.forget(former)
     return facts
+
+
+def _reboot(console: Connection) -> None:
+    """A board that saves its pods is silent too, so the command is repeated only if the board has not restarted."""
+    began, losses = time.monotonic(), console.losses
+    for _ in range(_ATTEMPTS):
+        answer = console.ask("REBOOT", ANSWER_S)
+        if answer is not None and answer.refused:
+            raise DeviceError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
+        if answer is not None or console.losses > losses:  # the chip's own USB is gone before it answers
+            return
+        status = console.status(1)
+        if status is None or _reason(status) == NAMES.console_restarting:
+            return
+        if "uptimeMs" in status and _lives_since(began, status):
+            return
+
+
+def _warn_of_workers(plane: Record, network: str) -> None:
+    for worker in _provisioning.workers_of(plane):
+        print(
+            f"warning: the worker at {worker.port.path} reached this control plane through its USB link, which it "
+            f"has left. To keep that worker in the cluster, run kube32-build setup --wifi {shell.quote(network)} "
+            f"--port {shell.quote(worker.port.path)}",
+            file=sys.stderr,
+        )
 
 
 def _await_link(link: Record, timeout_s: float) -> None:
@@ -197,7 +223,7 @@ def _await_link(link: Record, timeout_s: float) -> None:
         raise DeviceError(f"the board is ready, but its USB link is not: {problem}", Exit.NOT_SEEN)
 
 
-def _store_with_link(console: Console, port: Port, settings: Settings) -> Record | None:
+def _store_with_link(console: Connection, settings: Settings) -> Record | None:
     """Returns the saved record of the board's USB link, if it will use one."""
     status = _await(console, ANSWER_S)
     is_linked = _provisioning.is_linked(status)
@@ -207,23 +233,33 @@ def _store_with_link(console: Console, port: Port, settings: Settings) -> Record
         raise _wrong(
             "on Wi-Fi, this worker needs another address of its control plane: run kube32-build setup --wifi NETWORK"
         )
-    stays_linked = is_linked and not settings.network and (names_role or _provisioning.known(port))
+    stays_linked = is_linked and not settings.network and (names_role or _lookup.known(console.port))
     if not (settings.usb or stays_linked):
         _store_checked(console, settings, status)
         return None
     _check_link(settings)
     if not is_linked and not _knows(console, "LINK"):
         raise DeviceError(_NO_LINK, Exit.BOARD)
-    network = _ask(console, "NET", ANSWER_S)
+    facts = _network(console) | status
     control_plane = settings.control_plane or not is_worker
-    link = _provisioning.planned(
-        port, network.facts if network else {}, settings.url, control_plane=control_plane
-    )
+    link = _provisioning.planned(console.port, facts, settings.url, control_plane=control_plane)
+    link = replace(link, node=settings.name or link.node)
     if not control_plane and not link.server:
         raise _wrong("--usb needs --control-plane, or the URL and token of a cluster on this computer")
     _store_checked(console, settings, status, [f"LINK:{link.setting}"])
     link.save()
     return link
+
+
+def _network(console: Console) -> dict[str, str]:
+    """The board's NET, once it has reported the same link ports twice."""
+    facts: dict[str, str] = {}
+    for attempt in range(2 * _ATTEMPTS):
+        previous, answer = facts, _ask(console, "NET", ANSWER_S)
+        facts = answer.facts if answer else {}
+        if attempt and facts.get("linkPorts") == previous.get("linkPorts"):
+            break
+    return facts
 
 
 def store(console: Console, settings: Settings) -> None:
@@ -276,14 +312,21 @@ def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
 
 
 def _await(console: Console, patience_s: float) -> dict[str, str]:
-    if (status := _ask(console, "STATUS", patience_s)) is None:
-        if console.diagnosis.cause:
-            raise DeviceError(console.diagnosis.explained("the board is not responding"), Exit.BOARD)
+    for _ in range(2 * _ATTEMPTS):
+        if (status := console.status(patience_s / 2)) is not None:
+            return status
+    if console.diagnosis.cause:
+        raise DeviceError(console.diagnosis.explained("the board is not responding"), Exit.BOARD)
+    if console.shows_kube32 or console.unreadable:
         raise DeviceError(
-            "the board is not responding on its console. If it does not run Kube32 yet, run kube32-build flash BOARD",
+            "the board gave no complete STATUS. Check the cable and run this again, "
+            "or replace its firmware with kube32-build flash BOARD",
             Exit.BOARD,
         )
-    return status.facts
+    raise DeviceError(
+        "the board is not responding on its console. If it does not run Kube32 yet, run kube32-build flash BOARD",
+        Exit.BOARD,
+    )
 
 
 def _check_firmware(console: Console, settings: Settings) -> None:
@@ -300,8 +343,17 @@ def _check_firmware(console: Console, settings: Settings) -> None:
 
 
 def _knows(console: Console, command: str) -> bool:
-    known = _ask(console, "?", ANSWER_S)  # the refusal lists all commands
-    return known is not None and f"K32_CMD:{command}" in known.text
+    """The refusal of "?" lists all commands. It is long and can be damaged, so only a repeated list proves a lack."""
+    lists = set()
+    for _ in range(2 * _ATTEMPTS):
+        if (known := console.ask("?", ANSWER_S / 2)) is None:
+            continue
+        if f"K32_CMD:{command}" in known.text or known.text in lists:
+            return f"K32_CMD:{command}" in known.text
+        lists.add(known.text)
+    raise DeviceError(
+        "the board gave no intact list of its commands; check the cable, and run this again", Exit.BOARD
+    )
 
 
 def _store(console: Console, commands: list[str]) -> None:
@@ -349,16 +401,20 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
     final_since: float | None = None
     diagnosis = Diagnosis()
     while time.monotonic() < began + patience_s and not diagnosis.is_looping:
-        with suppress(DeviceError), opened(whereabouts(port), diagnosis) as console:
-            while time.monotonic() < began + patience_s and not diagnosis.is_looping:
-                answer = console.ask("STATUS", 1)
-                if answer is not None and answer.facts and _lives_since(began, answer.facts):
-                    facts, now = answer.facts, time.monotonic()
-                    diagnosis.read_status(facts)
-                    final_since = (final_since or now) if _is_final(settings, facts) else None
-                    if succeeded(settings, facts) or (final_since and now - final_since >= CONFIRM_S):
-                        return facts
-                time.sleep(0.2)
+        try:
+            with Connection(port, diagnosis) as console:
+                while time.monotonic() < began + patience_s and not diagnosis.is_looping:
+                    status = console.status(1)
+                    if status and _lives_since(began, status):
+                        facts, now = status, time.monotonic()
+                        diagnosis.read_status(facts)
+                        final_since = (final_since or now) if _is_final(settings, facts) else None
+                        if succeeded(settings, facts) or (final_since and now - final_since >= CONFIRM_S):
+                            return facts
+                    time.sleep(0.2)
+        except DeviceError as error:
+            if error.code != Exit.PORT:
+                raise DeviceError(f"the settings are stored, but {error}", Exit.NOT_SEEN) from None
         time.sleep(0.2)
     if diagnosis.is_looping or (diagnosis.cause and not facts):
         raise DeviceError(
@@ -367,7 +423,7 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
     if not facts:
         raise DeviceError(
             "the settings are stored, but the board did not respond after rebooting; check its output with "
-            "kube32-build monitor",
+            f"kube32-build monitor{wsl_advice()}",
             Exit.NOT_SEEN,
         )
     return facts

@@ -8,8 +8,7 @@ from kube32.backup.model import Backup
 from kube32.backup.options import Choices
 from kube32.client.mdns import host_of
 from kube32.formats.components import CONTROL_PLANE
-from kube32_build.device import journals, provisioning
-from kube32_build.device.console import opened
+from kube32_build.device import _identity, journals, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.flashing import check_unlocked
 from kube32_build.device.loader import SECTOR, Loader, connected
@@ -36,19 +35,16 @@ class Prepared:
 
 def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
     """Raises DeviceError for what the console already tells, because a reset into the loader ends the board's pods."""
-    with opened(port) as console:
-        answer = console.ask("STATUS", provisioning.ANSWER_S)
-    if answer is None:  # an interrupted restore may have left it in its loader
-        return
-    if not wanted.change_role:
-        if answer.facts.get("role") == CONTROL_PLANE and answer.facts.get("state") == "ready":
+    _, status = _identity.inspect(port, provisioning.ANSWER_S)
+    if not wanted.change_role:  # an interrupted restore may have left it in its loader, with no status
+        if status.get("role") == CONTROL_PLANE and status.get("state") == "ready":
             raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
-        if answer.facts.get("pods", "0") != "0":
+        if status.get("pods", "0") != "0":
             raise DeviceError(
                 "the board is running pods. Nothing was written; add --replace to discard the pods",
                 Exit.BOARD,
             )
-    if answer.facts.get("networkState") == "unconfigured" and not wanted.network:
+    if status.get("networkState") == "unconfigured" and not wanted.network:
         raise DeviceError("the board has no Wi-Fi settings: add --wifi NETWORK", Exit.INPUT)
 
 
@@ -57,7 +53,7 @@ def store_settings(port: Port, wanted: provisioning.Settings) -> None:
     deadline = time.monotonic() + _PORT_RETURNS_S
     while True:
         try:
-            with opened(whereabouts(port)) as console:
+            with _identity.Connection(port) as console:
                 return provisioning.store(console, wanted)
         except DeviceError as error:
             if error.code != Exit.PORT or time.monotonic() > deadline:

@@ -22,7 +22,7 @@ from kube32.system import shell
 from kube32_build import chosen, images, project, signing_commands
 from kube32_build.boards import Board
 from kube32_build.build import BuildError
-from kube32_build.device import _decoding, firmware
+from kube32_build.device import _decoding, _ports, firmware
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.parts import FLASH_JSON
@@ -31,6 +31,7 @@ from kube32_build.signing import SigningKey
 _PATH = click.Path(path_type=Path)
 _NEEDED = shell.pip_install("kube32[boards]")
 _INVITATION_CHARS = 1 << 16
+_UNPROVISIONED = ("no control plane is set", "Wi-Fi is not configured")
 psram_option = click.option(
     "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
 )
@@ -92,13 +93,10 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
     @wraps(verb)
     def chooses(path: str, mac: str, **options: Any) -> None:
         with told():
-            from kube32_build.device.console import describe
-            from kube32_build.device.ports import choose, look
+            from kube32_build.device._identity import select
 
             _has_flash(options.get("board"))
-            port = choose(path, mac, describe)
-            look(port)
-            verb(port=port, **options)
+            verb(port=select(path, mac), **options)
 
     return chooses
 
@@ -186,8 +184,14 @@ def flash(
         screen.say(
             f"{result.node.get('node', 'the board')} runs version {result.node.get('version', 'unknown')}"
         )
-        if not result.node.get("state", "").startswith("ready"):
+        if _lacks_cluster(result.node):
             screen.say("To join it to a cluster: kube32-build provision URL --token TOKEN --wifi NETWORK")
+
+
+def _lacks_cluster(status: dict[str, str]) -> bool:
+    """A provisioned board is not ready either just after its boot. Released firmware tells them apart only by text."""
+    has_no_network = status.get("networkState") == "unconfigured"
+    return has_no_network or status.get("state", "").startswith(_UNPROVISIONED)
 
 
 @click.command()
@@ -385,6 +389,7 @@ def provision(
     if not wanted.commands() and not usb:
         raise DeviceError("no settings were given; give a URL, --wifi or --name", Exit.INPUT)
     facts = provisioning.provision(port, wanted, wait)
+    port = replace(port, mac=port.mac or _ports.mac_of(facts))
     if as_json:
         print(json.dumps(facts))
     else:

@@ -1,12 +1,13 @@
 """Sees a board start after it was written: nothing else shows that a reset has worked."""
 
 import time
-from contextlib import suppress
 from dataclasses import dataclass
 
 from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device.console import Console, opened
-from kube32_build.device.errors import DeviceError
+from kube32_build.device._identity import Connection
+from kube32_build.device._ports import PortGone
+from kube32_build.device.console import Console
+from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import waits
 from kube32_build.device.ports import Port, whereabouts
 
@@ -27,14 +28,20 @@ def await_start(port: Port, patience_s: float) -> Start:
     ends, why_not = time.monotonic() + patience_s, "it printed nothing"
     diagnosis = Diagnosis()
     while time.monotonic() < ends and not diagnosis.is_looping:
-        with suppress(DeviceError), opened(whereabouts(port), diagnosis) as console:
-            while time.monotonic() < ends and not diagnosis.is_looping:
-                found = _look(console)
-                if found.facts:
-                    diagnosis.read_status(found.facts)
-                    return found
-                why_not = found.why_not or why_not
-        time.sleep(0.1)
+        try:
+            with Connection(port, diagnosis) as console:
+                while time.monotonic() < ends and not diagnosis.is_looping:
+                    found = _look(console)
+                    if found.facts:
+                        diagnosis.read_status(found.facts)
+                        return found
+                    why_not = found.why_not or why_not
+                    time.sleep(0.1)
+        except DeviceError as error:
+            if error.code != Exit.PORT:
+                return Start({}, str(error), has_remedy=True)
+            why_not = "its port did not return" if isinstance(error, PortGone) else str(error)
+            time.sleep(0.1)
     if diagnosis.cause:
         return Start({}, diagnosis.explained("it does not start"), has_remedy=True)
     if waits(whereabouts(port)):
@@ -44,7 +51,6 @@ def await_start(port: Port, patience_s: float) -> Start:
 
 def _look(console: Console) -> Start:
     seen: list[str] = []
-    answer = console.ask("STATUS", _ASK_S, seen)
-    if answer is not None and answer.facts:
-        return Start(answer.facts)
+    if facts := console.status(_ASK_S, seen):
+        return Start(facts)
     return Start({}, "it boots, but its console is not responding" if seen else "")

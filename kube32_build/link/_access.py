@@ -37,6 +37,6 @@ def _is_of_linked_board(api_port: int, port: int) -> bool:
             if worker is None or not worker.server:
                 continue
             has_ports = (address(worker.server)[1], worker.main_port) == (api_port, port)
-            if has_ports and port in _control.status(worker.port).get("listening", ()):
+            if has_ports and port in _control.status(worker).get("listening", ()):
                 return True
     return False

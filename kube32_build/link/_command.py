@@ -13,30 +13,24 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import json_option, told
 
 if TYPE_CHECKING:
-    from kube32_build.device.ports import Port
     from kube32_build.link._records import Record
 
 _UP_S = 10
 
 
-def _with_ports(verb: Callable[..., None]) -> Callable[..., None]:
-    """Adds --port and --mac; the verb gets the ports that they mean."""
+def _with_selection(verb: Callable[..., None]) -> Callable[..., None]:
+    """Adds --port and --mac."""
 
     @click.option(
         "--port", "path", default="", metavar="PORT", help="Serial port (default: every linked board)."
     )
     @click.option("--mac", default="", metavar="MAC", help="Select the board by MAC address.")
     @wraps(verb)
-    def chooses(path: str, mac: str, **options: Any) -> None:
+    def selects(**options: Any) -> None:
         with told():
-            from kube32_build.device.console import describe
-            from kube32_build.device.ports import choose
-            from kube32_build.link._records import all_records
+            verb(**options)
 
-            ports = [choose(path, mac, describe)] if path or mac else [one.port for one in all_records()]
-            verb(ports=ports, **options)
-
-    return chooses
+    return selects
 
 
 @click.group()
@@ -64,16 +58,18 @@ def link() -> None:
 @click.option(
     "--foreground", is_flag=True, help="Run until Ctrl-C and print the log, as for a service manager."
 )
-@_with_ports
-def start(ports: list["Port"], allow: Sequence[str], server: str, foreground: bool) -> None:
+@_with_selection
+def start(path: str, mac: str, allow: Sequence[str], server: str, foreground: bool) -> None:
     """Start the links, such as after a restart of this computer."""
-    from kube32_build.device.ports import choose
-    from kube32_build.link import _control, _process
+    from kube32_build.link import _control, _process, _records
 
-    ports = ports or [choose()]
-    if len(ports) > 1 and (allow or server or foreground):
+    allowed = tuple(one for one in allow if one != "none")
+    for one in allowed:
+        _records.address(one)
+    records = ([] if path or mac else list(_records.all_records())) or [_record_to_start(path, mac, server)]
+    if len(records) > 1 and (allow or server or foreground):
         raise DeviceError("several boards are linked; choose one with --port or --mac", Exit.PORT)
-    records = [_changed(port, allow, server) for port in ports]
+    records = [_changed(record, allowed if allow else None, server) for record in records]
     for record in records:
         record.save()
         if foreground:
@@ -81,17 +77,18 @@ def start(ports: list["Port"], allow: Sequence[str], server: str, foreground: bo
             return
         _control.start(record)
     for record in records:
-        print(_describe(record, _control.await_up(record, _UP_S)))
+        facts = _control.await_up(record, _UP_S)
+        print(_describe(_records.read(record.folder) or record, facts))
 
 
 @link.command()
 @json_option
-@_with_ports
-def status(ports: list["Port"], as_json: bool) -> None:
+@_with_selection
+def status(path: str, mac: str, as_json: bool) -> None:
     """Show each link's state, ports and last problem."""
     from kube32_build.link import _control
 
-    found = [(record, _control.status(record.port)) for record in _records_of(ports)]
+    found = [(record, _control.status(record)) for record in _records_of(path, mac)]
     if as_json:
         print(json.dumps([_facts(record) | facts for record, facts in found]))
     else:
@@ -102,62 +99,91 @@ def status(ports: list["Port"], as_json: bool) -> None:
 
 @link.command()
 @click.option("--forget", is_flag=True, help="Also delete this computer's record and log of the link.")
-@_with_ports
-def stop(ports: list["Port"], forget: bool) -> None:
+@_with_selection
+def stop(path: str, mac: str, forget: bool) -> None:
     """Stop the links and release the ports. The boards keep running."""
     from kube32_build.link import _control
 
-    for record in _records_of(ports):
+    for record in _records_of(path, mac):
         (_control.forget if forget else _control.stop)(record)
         print(f"{record.port.path}: {'forgotten' if forget else 'stopped'}")
 
 
-def _records_of(ports: list["Port"]) -> list["Record"]:
-    from kube32_build.link._provisioning import known
+def _with_mac(mac: str) -> "Record | None":
+    from kube32_build.device._ports import digits
+    from kube32_build.link._records import readable
 
-    found = []
-    for port in ports:
-        if (record := known(port)) is None:
-            raise DeviceError(f"{port.path} has no link; kube32-build link status lists them", Exit.PORT)
-        found.append(record)
-    return found
+    return next((one for one in readable() if digits(mac) and one.port.mac == digits(mac)), None)
 
 
-def _changed(port: "Port", allow: Sequence[str], server: str) -> "Record":
-    """The board's record with these options. A board that was set up on another computer is asked."""
-    from kube32_build.device.monitor import ask
-    from kube32_build.link import _provisioning, _records
+def _records_of(path: str, mac: str) -> list["Record"]:
+    """The board need not be connected."""
+    from kube32_build.device._ports import digits
+    from kube32_build.device.console import describe
+    from kube32_build.device.ports import choose
+    from kube32_build.link._lookup import known
+    from kube32_build.link._records import all_records
 
-    allowed = tuple(one for one in allow if one != "none")
-    for one in allowed:
-        _records.address(one)
-    network: dict[str, str] = {}
-    if (record := _provisioning.known(port)) is not None:
-        is_worker = bool(record.server)
-    else:
-        answers = dict(ask(port, ["STATUS", "NET"]))
-        if not _provisioning.is_linked(answers["STATUS"]):
-            raise DeviceError(
-                "this board does not use the USB link; run kube32-build setup --usb", Exit.BOARD
-            )
-        network, is_worker = answers["NET"], answers["STATUS"].get("role") != CONTROL_PLANE
-        if is_worker and not server:
-            raise DeviceError("this board is a worker: name its control plane with --server URL", Exit.INPUT)
-    if is_worker and allow:
+    if not path and not mac:
+        return list(all_records())
+    if record := _with_mac(mac):
+        return [record]
+    port = choose(path, mac, describe)
+    if (record := known(replace(port, mac=digits(mac)))) is None:
+        raise DeviceError(f"{port.path} has no link; kube32-build link status lists them", Exit.PORT)
+    return [record]
+
+
+def _record_to_start(path: str, mac: str, server: str) -> "Record":
+    """Asks the board, which may have moved to this port, or have been set up on another computer."""
+    from kube32_build.device import _identity, _ports, monitor, ports
+    from kube32_build.link import _lookup, _provisioning
+
+    try:
+        port = _identity.select(path, mac)
+        answers = dict(monitor.ask(port, ["STATUS", "NET"]))
+    except DeviceError:  # the link will wait for its board
+        if record := _with_mac(mac) or (_lookup.known(ports.choose(path)) if path and not mac else None):
+            return record
+        raise
+    facts = answers["NET"] | answers["STATUS"]
+    port = replace(port, mac=_ports.mac_of(facts))
+    if record := _lookup.own(port, facts):
+        return _provisioning.for_board(record, port, facts)
+    if not _provisioning.is_linked(facts):
+        if record := _lookup.known(port):
+            return record
+        raise DeviceError("this board does not use the USB link; run kube32-build setup --usb", Exit.BOARD)
+    is_worker = facts.get("role") != CONTROL_PLANE
+    if is_worker and not server:
+        raise DeviceError("this board is a worker: name its control plane with --server URL", Exit.INPUT)
+    record = _provisioning.for_board(None, port, facts)
+    return _provisioning.with_role(record, server if is_worker else "", control_plane=not is_worker)
+
+
+def _changed(record: "Record", allow: tuple[str, ...] | None, server: str) -> "Record":
+    """The record with these options."""
+    from kube32_build.link._provisioning import with_role
+
+    is_worker = bool(record.server)
+    if is_worker and allow is not None:
         raise DeviceError(
             "--allow is for a control plane; a worker reaches only its control plane", Exit.INPUT
         )
     if server and not is_worker:
         raise DeviceError("--server is for a worker, and this board is a control plane", Exit.INPUT)
-    record = _provisioning.planned(port, network, server, control_plane=not is_worker)
-    return replace(record, allow=allowed) if allow else record
+    record = with_role(record, server, control_plane=not is_worker)
+    return record if allow is None else replace(record, allow=allow)
 
 
 def _facts(record: "Record") -> dict[str, Any]:
+    from kube32_build.device._ports import shown_mac
     from kube32_build.link._control import LOG
 
     return {
         "port": record.port.path,
+        "mac": shown_mac(record.port.mac),
+        "node": record.node,
         "role": "worker" if record.server else CONTROL_PLANE,
         "server": record.server,
         "allow": list(record.allow),
@@ -172,6 +198,8 @@ def _describe(record: "Record", facts: dict[str, Any]) -> str:
     )
     speed = f" at {facts['baud']} baud" if facts.get("baud") else ""
     details = {
+        "board": ", ".join(filter(None, (record.node, _facts(record)["mac"]))),
+        "now at": facts.get("device") if facts.get("device") != record.port.path else "",
         "listens on": ", ".join(f"127.0.0.1:{port}" for port in facts.get("listening", ())),
         "may reach": ", ".join(record.allow),
         "last problem": facts.get("problem"),

@@ -7,7 +7,8 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import asdict
 from pathlib import Path
 from typing import Any, cast
 
@@ -17,14 +18,17 @@ from serial.urlhandler import protocol_socket
 from kube32.formats import _local_kubelets
 from kube32.formats._link_frames import NAMES
 from kube32.system import files, processes
+from kube32_build.device import _ports
+from kube32_build.device._ports import PortGone
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, canonical
-from kube32_build.link._records import Record, folder_of, folders
+from kube32_build.link._records import Record, folder_of, folders, readable
 
 LOCK, RUNNING, LOG = "lock", "running.json", "log.txt"
 _ERRORS = "errors.txt"
 _TIMEOUT_S = 60
 _POLL_S = 0.05
+_READ_BYTES = 4096
 
 
 class _SharedConsole(protocol_socket.Serial):
@@ -34,6 +38,14 @@ class _SharedConsole(protocol_socket.Serial):
         super().__init__(timeout=0.1, write_timeout=1)
         connection.setblocking(False)
         self.logger, self._socket, self.is_open = None, connection, True
+
+    @property
+    def in_waiting(self) -> int:
+        """pyserial's is at most 1."""
+        try:
+            return len(self._socket.recv(_READ_BYTES, socket.MSG_PEEK))
+        except BlockingIOError:
+            return 0
 
     def close(self) -> None:
         """pyserial's would sleep."""
@@ -55,24 +67,39 @@ def _is_locked(folder: Path) -> bool:
     return False
 
 
-def _running(port: Port) -> dict[str, Any] | None:
-    """While the lock is held, the file names a port of our own process."""
-    folder = folder_of(canonical(port))
+def _running(folder: Path) -> dict[str, Any] | None:
+    """While the lock is held, the file names a port of our own process, and the serial port that it holds."""
     if _is_locked(folder):
         with suppress(OSError, ValueError):
             return cast(dict[str, Any], json.loads(files.read_shared(folder / RUNNING)))
     return None
 
 
-def process_id(port: Port) -> int:
-    """Of the process that owns the port; 0 if there is none."""
-    return int((_running(port) or {}).get("pid", 0))
+def process_ids() -> set[int]:
+    """Of all running links."""
+    return {running["pid"] for running in map(_running, folders()) if running}
 
 
-def _request(port: Port, verb: str) -> tuple[socket.socket, dict[str, Any]] | None:
-    """The connection and the link's status; None if no process owns the port. Raises DeviceError."""
-    if (running := _running(port)) is None:
+def served_path(record: Record) -> str:
+    """The real path of the port at which the link has recognized its board, or ""."""
+    running = _running(record.folder) or {}
+    return str(running["holds"]) if running.get("serves") else ""
+
+
+def held_paths(besides: Record) -> set[str]:
+    """The real paths of the ports that other links have open."""
+    others = (_running(folder) for folder in folders() if folder != besides.folder)
+    return {running.get("holds", "") for running in others if running}
+
+
+def _request(
+    record: Record, verb: str, port: Port | None = None
+) -> tuple[socket.socket, dict[str, Any]] | None:
+    """The connection and the link's status; None if it is not running. Raises DeviceError."""
+    if (running := _running(record.folder)) is None:
         return None
+    if port is not None and not _is_of_070(running):
+        verb += " " + json.dumps(asdict(_ports.absolute(port)))
     connection = socket.socket()
     try:
         connection.settimeout(_TIMEOUT_S)
@@ -83,43 +110,72 @@ def _request(port: Port, verb: str) -> tuple[socket.socket, dict[str, Any]] | No
     except (OSError, ValueError):
         connection.close()
         raise DeviceError(
-            f"the link of {port.path} is not responding; end its process {running['pid']}", Exit.PORT
+            f"the link of {record.port.path} is not responding; end its process {running['pid']}", Exit.PORT
         ) from None
 
 
-def status(port: Port, verb: str = "status") -> dict[str, Any]:
+def _is_of_070(running: dict[str, Any]) -> bool:
+    """Such a process keeps running through an upgrade. It owns the port that its folder is named after."""
+    return "holds" not in running
+
+
+def _interested(port: Port) -> list[Record]:
+    """The running links that hold this port, and then those that might open it."""
+    real = _ports.real_path(port.path)
+    holders: list[Record] = []
+    others: list[Record] = []
+    for record in readable():
+        if (running := _running(record.folder)) is None:
+            continue
+        if _is_of_070(running):
+            holders += [record] * (record.folder == folder_of(canonical(port)))
+        elif running["holds"] == real:
+            holders.append(record)
+        elif _ports.real_path(record.port.path) == real:
+            others.insert(0, record)
+        elif port.vendor is not None and port.vendor == record.port.vendor:
+            others.append(record)
+    return holders + others
+
+
+def status(record: Record, verb: str = "status") -> dict[str, Any]:
     """Its "state" is stopped, unplugged, lent, waiting or up. Raises DeviceError."""
-    if (answered := _request(port, verb)) is None:
+    if (answered := _request(record, verb)) is None:
         return {"state": "stopped"}
     answered[0].close()
     return answered[1]
 
 
 def console(port: Port) -> serial.Serial | None:
-    """The board's console, if a link owns its port. Raises DeviceError."""
-    if (answered := _request(port, "console")) is None:
-        return None
-    connection, facts = answered
-    if facts["state"] in ("unplugged", "lent"):
+    """The console at this port, if a link holds the port or is about to. Raises DeviceError."""
+    for record in _interested(port):
+        if (answered := _request(record, "console", port)) is None:
+            continue
+        connection, facts = answered
+        if facts["state"] in ("waiting", "up"):
+            return cast(serial.Serial, _SharedConsole(connection))
         connection.close()
-        raise DeviceError(facts["problem"] or f"{port.path} is in use by another kube32-build", Exit.PORT)
-    return cast(serial.Serial, _SharedConsole(connection))
+        if facts["state"] == "lent":
+            raise DeviceError(f"{port.path} is in use by another kube32-build", Exit.PORT)
+        if facts["state"] == "unplugged":
+            raise PortGone(facts["problem"] or f"the board at {port.path} is not connected")
+    return None
 
 
 @contextmanager
 def borrowed(port: Port) -> Iterator[None]:
-    """If a link owns the port, it closes it for this time. Raises DeviceError."""
-    answered = _request(port, "borrow")
-    try:
+    """No link has the port open for this time. Raises DeviceError."""
+    with ExitStack() as stack:
+        for record in _interested(port):
+            if (answered := _request(record, "borrow", port)) is not None:
+                stack.enter_context(answered[0])
         yield
-    finally:
-        if answered is not None:
-            answered[0].close()
 
 
 def start(record: Record) -> None:
-    """Starts the process of a saved record, unless it runs. Raises DeviceError."""
-    if _running(record.port):
+    """Starts the process of a saved record. One that runs tries its released ports again. Raises DeviceError."""
+    if _running(record.folder):
+        status(record, "search")
         return
     command, environment = processes.without_launcher(
         [sys.executable, "-P", "-m", "kube32_build.link", str(record.folder)],
@@ -136,7 +192,7 @@ def start(record: Record) -> None:
             **processes.DETACHED,
         )
     deadline = time.monotonic() + _TIMEOUT_S
-    while not _running(record.port):
+    while not _running(record.folder):
         if process.poll() is not None or time.monotonic() > deadline:
             process.kill()
             process.wait()
@@ -150,7 +206,7 @@ def start(record: Record) -> None:
 def await_up(record: Record, timeout_s: float) -> dict[str, Any]:
     """The status once the board's main port is open on this computer, or after the timeout. Raises DeviceError."""
     deadline = time.monotonic() + timeout_s
-    while record.main_port not in (facts := status(record.port)).get("listening", ()):
+    while record.main_port not in (facts := status(record)).get("listening", ()):
         if time.monotonic() > deadline:
             break
         time.sleep(2 * _POLL_S)
@@ -159,8 +215,8 @@ def await_up(record: Record, timeout_s: float) -> dict[str, Any]:
 
 def stop(record: Record) -> None:
     """Returns once the port and the link's files are free. Raises DeviceError."""
-    pid = process_id(record.port)
-    status(record.port, "stop")
+    pid = (_running(record.folder) or {}).get("pid", 0)
+    status(record, "stop")
     deadline = time.monotonic() + _TIMEOUT_S
     while _is_locked(record.folder) or (pid and processes.blocks_its_files(pid)):
         if time.monotonic() > deadline:

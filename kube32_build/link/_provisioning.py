@@ -5,9 +5,10 @@ from urllib.parse import urlsplit
 
 from kube32.formats._link_frames import NAMES
 from kube32.formats.hosts import is_loopback
+from kube32_build.device._ports import mac_of
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, canonical
-from kube32_build.link import _records
+from kube32_build.device.ports import Port
+from kube32_build.link import _lookup, _records
 from kube32_build.link._records import Record
 
 _API_PORT = 6443  # of a URL without one, as a board reads it
@@ -16,11 +17,6 @@ _API_PORT = 6443  # of a URL without one, as a board reads it
 def is_linked(status: dict[str, str]) -> bool:
     """Whether the board that reported this STATUS uses the link."""
     return bool(status.get("link") == NAMES.kind)
-
-
-def known(port: Port) -> Record | None:
-    """The record of the board at this port. Raises DeviceError."""
-    return _records.read(_records.folder_of(canonical(port)))
 
 
 def server_of(url: str) -> str:
@@ -37,13 +33,30 @@ def server_of(url: str) -> str:
     return f"{f'[{host}]' if ':' in host else host}:{parts.port or _API_PORT}"
 
 
-def planned(port: Port, network: dict[str, str], url: str, *, control_plane: bool) -> Record:
-    """The record for a board whose NET is `network`. Its ports stay, so kubeconfigs do. Raises DeviceError."""
-    record = known(port)
+def planned(port: Port, facts: dict[str, str], url: str, *, control_plane: bool) -> Record:
+    """The record for a board with this STATUS and NET. Its ports stay, so kubeconfigs do. Raises DeviceError."""
+    record = _lookup.own(port, facts) or _lookup.replaced(port)
+    return with_role(for_board(record, port, facts), url, control_plane=control_plane)
+
+
+def for_board(record: Record | None, port: Port, facts: dict[str, str]) -> Record:
+    """This record, or a new one, with the board's port and identity. Raises DeviceError."""
+    port = replace(port, mac=mac_of(facts))
     if record is None:
-        numbers = network.get("linkPorts", "").split(":")
+        numbers = facts.get("linkPorts", "").split(":")
         has_own = len(numbers) == 3 and all(number.isdecimal() for number in numbers)
-        record = Record(canonical(port), tuple(map(int, numbers)) if has_own else _records.free_numbers())
+        record = _records.new(port, tuple(map(int, numbers)) if has_own else _records.free_numbers())
+    return replace(_lookup.moved(record, port), node=facts.get("node", ""))
+
+
+def with_role(record: Record, url: str, *, control_plane: bool) -> Record:
+    """The record of a worker of `url`, or of a control plane. With neither, it is unchanged. Raises DeviceError."""
     if url:
         return replace(record, server=server_of(url), allow=())
     return replace(record, server="") if control_plane else record
+
+
+def workers_of(plane: Record) -> list[Record]:
+    """The linked boards that reach this control plane through its link."""
+    workers = [] if plane.server else [one for one in _records.readable() if one.server]
+    return [one for one in workers if _records.address(one.server)[1] == plane.main_port]

@@ -3,19 +3,22 @@
 import hashlib
 import json
 import os
+import secrets
 import socket
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from kube32.contract import CONSTANTS
 from kube32.formats import _local_kubelets
 from kube32.formats._link_frames import DEFAULT_PORTS, NAMES
+from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.sim.options import StartError, default_data_dir, parse_listen
 from kube32.system import files, sockets
+from kube32_build.device import _ports
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
 
@@ -23,7 +26,8 @@ _FILE = "link.json"
 _MOST_BYTES = 1 << 16
 _PORTS_TRIED = 400
 _NODE_PORTS = range(CONSTANTS.node_port_min, CONSTANTS.node_port_max + 1)
-_FACTORY_SERIAL = "0001"  # of every CP2102, so a second board may yet share it
+# A running link of 0.7.0 accepts no other fields in "port".
+_PORT_FIELDS = ("path", "vendor", "serial", "description", "product", "shares_serial")
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,12 +35,27 @@ class Record:
     """One linked board."""
 
     port: Port
+    """As the user named it, with the board's MAC address once that is known."""
     numbers: tuple[int, ...]
     """The ports of its kubelet, API server and Ingress."""
     server: str = ""
     """HOST:PORT of a worker's control plane. Empty for a control plane."""
     allow: tuple[str, ...] = ()
     """Each HOST:PORT that a control plane may reach besides its kubelets."""
+    node: str = ""
+    """The board's name, which identifies it if it reports no MAC address."""
+    key: str = field(default="", compare=False)
+    """The name of its folder, if that does not follow from the port."""
+
+    def is_of(self, facts: Mapping[str, str]) -> bool:
+        """Whether the board that reported this STATUS and NET is the recorded one."""
+        if self.port.mac and (mac := _ports.mac_of(facts)):
+            return mac == self.port.mac
+        if self.node and facts.get("node") == self.node:
+            return True
+        # A record of 0.7.0 has neither address nor name, but the board was given its port numbers.
+        has_role = (facts.get("role") == CONTROL_PLANE) == (not self.server)
+        return has_role and f"{NAMES.kind}:{facts.get('linkPorts')}" == self.setting
 
     @property
     def setting(self) -> str:
@@ -51,7 +70,7 @@ class Record:
     @property
     def folder(self) -> Path:
         """Where its files are."""
-        return folder_of(self.port)
+        return default_data_dir(".links") / self.key if self.key else folder_of(self.port)
 
     def published(self, listening: Iterable[int]) -> set[int]:
         """Which of the board's ports this computer opens: of a worker only the kubelet's."""
@@ -61,11 +80,21 @@ class Record:
 
     def save(self) -> None:
         """A running link follows it from its next connection on. Raises DeviceError."""
+        stored = {
+            "port": {name: getattr(self.port, name) for name in _PORT_FIELDS},
+            "numbers": self.numbers,
+            "server": self.server,
+            "allow": self.allow,
+            "mac": self.port.mac,
+            "location": self.port.location,
+            "node": self.node,
+            "key": self.key,
+        }
         try:
             files.make_private_folder(self.folder)
             if not self.server:
                 files.make_private_folder(_local_kubelets.folder())
-            write_atomic(self.folder / _FILE, json.dumps(asdict(self)).encode())
+            write_atomic(self.folder / _FILE, json.dumps(stored).encode())
         except OSError as error:
             raise DeviceError(f"{self.folder}: cannot be written: {error.strerror}", Exit.INPUT) from None
 
@@ -81,14 +110,15 @@ def address(text: str, flag: str = "--allow") -> tuple[str, int]:
     return host.lower(), port
 
 
-def is_identifiable(port: Port) -> bool:
-    """Whether the board can be recognized under another path."""
-    return port.serial not in ("", _FACTORY_SERIAL) and not port.shares_serial
+def new(port: Port, numbers: tuple[int, ...]) -> Record:
+    """A record in a folder that no other has."""
+    record = Record(_ports.absolute(port), numbers)
+    return replace(record, key=secrets.token_hex(8)) if record.folder in folders() else record
 
 
 def folder_of(port: Port) -> Path:
-    """The folder of the board at this port, whether or not it exists."""
-    key = f"{port.vendor}:{port.serial}" if is_identifiable(port) else port.path
+    """The folder of the first board that is linked at this port, whether or not it exists."""
+    key = f"{port.vendor}:{port.serial}" if _ports.has_unique_serial(port) else port.path
     return default_data_dir(".links") / hashlib.sha256(os.fsencode(key)).hexdigest()[:16]
 
 
@@ -100,12 +130,15 @@ def read(folder: Path) -> Record | None:
     try:
         stored = json.loads(read_bounded(file, _MOST_BYTES))
         kubelet, api, ingress = map(int, stored["numbers"])
-        found = Record(
-            Port(**stored["port"]), (kubelet, api, ingress), stored["server"], tuple(stored["allow"])
-        )
+        mac, location, node, key = (stored.get(name, "") for name in ("mac", "location", "node", "key"))
+        port = Port(**stored["port"], location=location, mac=mac)
+        if not all(isinstance(text, str) for text in (port.path, port.serial, mac, location, node, key)):
+            raise TypeError
+        _ports.real_path(port.path)
+        found = Record(port, (kubelet, api, ingress), stored["server"], tuple(stored["allow"]), node, key)
         for text in (*found.allow, *[found.server] * (found.server != "")):
             address(text)
-        if found.folder.name != folder.name:
+        if found.folder.name != folder.name or key not in ("", folder.name):
             raise ValueError
     except (OSError, TextError, DeviceError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
         raise DeviceError(
@@ -124,6 +157,15 @@ def all_records() -> Iterator[Record]:
     for folder in folders():
         if found := read(folder):
             yield found
+
+
+def readable() -> list[Record]:
+    """All records but the damaged ones."""
+    found = []
+    for folder in folders():
+        with suppress(DeviceError):
+            found.append(read(folder))
+    return [record for record in found if record is not None]
 
 
 def free_numbers() -> tuple[int, ...]:

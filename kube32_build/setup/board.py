@@ -8,12 +8,10 @@ from pathlib import Path
 
 from kube32_build import esp
 from kube32_build.boards import Board
-from kube32_build.device import firmware, flashing, matching, provisioning
-from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device.console import opened
+from kube32_build.device import _identity, firmware, flashing, matching, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Facts, connected
-from kube32_build.device.ports import Port, whereabouts
+from kube32_build.device.ports import Port
 from kube32_build.device.verbs import given_image, wifi_password
 from kube32_build.setup import _source, questions
 from kube32_build.signing import SigningKey
@@ -107,16 +105,9 @@ class BoardSetup(ABC):
         return status
 
     def _status(self) -> dict[str, str]:
-        """What running firmware reports, without a reset; empty if nothing answers."""
-        # A blank chip fails to boot, which needs no warning before it is flashed.
-        with opened(whereabouts(self._port), Diagnosis(lambda _: None)) as console:
-            # Asked twice: a board that misses the command would be reset, with its pods.
-            timeout_s = provisioning.ANSWER_S / 2
-            status = console.ask("STATUS", timeout_s) or console.ask("STATUS", timeout_s)
-            if status is None:
-                return {}
-            network = console.ask("NET", provisioning.ANSWER_S)
-        return (network.facts if network else {}) | status.facts
+        """What running firmware reports, without a reset. Empty only if the board shows no sign of Kube32."""
+        self._port, status = _identity.inspect(self._port, provisioning.ANSWER_S)
+        return status
 
     def _flash(self, former_name: str) -> str:
         """Identifies, builds and flashes. Returns the node name that the board then has."""
@@ -143,11 +134,12 @@ class BoardSetup(ABC):
                 commit()
             self._screen.say("Flashing...")
             flashing.install(loader, image, port, wishes, self._screen)
+        self._port = loader.port
         with self._step("Waiting for the firmware to start"):
-            name = flashing.await_firmware(port, wishes).get("node", "")
+            name = flashing.await_firmware(self._port, wishes).get("node", "")
         if board.hardware:  # a board with older settings drives no pin until it knows its type
-            with opened(whereabouts(port)) as console:
-                console.ask(f"BOARD:{board.hardware[0].name}", provisioning.ANSWER_S)
+            with _identity.Connection(self._port) as console:
+                provisioning._ask(console, f"BOARD:{board.hardware[0].name}", provisioning.ANSWER_S)
         return name
 
     def _identify(self, facts: Facts, wishes: flashing.Wishes) -> Board:

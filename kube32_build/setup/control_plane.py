@@ -10,7 +10,6 @@ from kube32.formats.firmware_image import is_older
 from kube32_build.boards import Board
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import whereabouts
 from kube32_build.device.verbs import PLAIN_PORT
 from kube32_build.setup.board import BoardSetup, has_pods
 
@@ -43,7 +42,7 @@ class ControlPlaneSetup(BoardSetup):
         else:
             self._flash(status.get("node", ""))
         with self._step("Starting the control plane"):
-            status = provisioning.provision(whereabouts(self._port), self._settings, options.wait_s)
+            status = provisioning.provision(self._port, self._settings, options.wait_s)
         if not provisioning.succeeded(self._settings, status):
             raise DeviceError(
                 f"the control plane has not started. The board reports: {status['state']}", Exit.NOT_SEEN

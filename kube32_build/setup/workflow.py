@@ -10,7 +10,7 @@ from kube32.formats.names import is_dns_subdomain
 from kube32_build.boards import Board
 from kube32_build.device import flashing, provisioning
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, whereabouts
+from kube32_build.device.ports import Port
 from kube32_build.link._provisioning import is_linked
 from kube32_build.setup import questions
 from kube32_build.setup.board import BoardSetup, Options, has_joined, has_pods
@@ -138,7 +138,7 @@ class Setup(BoardSetup):
         url, token = self._cluster.credentials(name, plain=self._plain)
         settings = replace(self._settings, name=name, url=url, token=token)
         with self._step(f"Joining {url} as {name}"):
-            status = provisioning.provision(whereabouts(self._port), settings, self._options.wait_s)
+            status = provisioning.provision(self._port, settings, self._options.wait_s)
         if not provisioning.succeeded(settings, status):
             hint = ""
             if self._options.usb:

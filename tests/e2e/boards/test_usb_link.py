@@ -19,6 +19,7 @@ from tests.conftest import BIN, node_program, own_port
 from tests.e2e.support.linked_board import linked_board
 from tests.e2e.support.ota_images import NEXT, image
 from tests.patience import PATIENCE, PATIENCE_S
+from tests.support.releases import release
 from tests.unit.device import images
 
 FAULTY = 8_000  # bytes between faults
@@ -242,3 +243,22 @@ def test_a_control_plane_and_a_second_board_need_only_their_cables(desk, bystand
     cluster.until("it serves again", lambda: desk.ask(plane, "STATUS")["state"] == "ready")
     assert "link" not in desk.ask(plane, "STATUS")
     assert desk.ask(plane, "KUBECONFIG")["token"] == keys["token"]
+
+
+def test_a_link_of_070_keeps_working_before_and_after_its_process_restarts(desk):
+    cluster = desk.cluster
+    cluster.control_plane_name = "user"
+    board = desk.plug_in("tiny")
+    old = release("cd77f52a", with_firmware=False).tree / "bin" / "build"
+    options = ("--from", str(desk.image), "--name", "tiny", "--wait", str(PATIENCE_S), "--port", board.port)
+    cluster.run(str(old), "setup", "devkit", "--usb", "--control-plane", *options)
+    desk.deploy_counter("tiny")
+    assert (desk.link(board)["state"], desk.link(board)["node"]) == ("up", "")
+    assert "Keeping firmware" in desk.build(board, "setup", "--usb", "--control-plane")
+    assert "tiny runs version" in desk.build(board, "flash", "devkit", "--from", str(desk.image))
+    desk.count()
+
+    desk.build(board, "link", "stop")
+    cluster.run(str(BIN / "kube32-build"), "link", "start")
+    desk.count()
+    assert "device" in desk.link(board)

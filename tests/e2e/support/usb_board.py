@@ -4,6 +4,7 @@ import subprocess
 from contextlib import contextmanager
 from types import SimpleNamespace
 
+from kube32 import __version__
 from kube32.contract import text
 from tests.unit.device.chip import Chip, Mode
 from tests.unit.device.wires import PtyWire
@@ -54,7 +55,12 @@ class UsbBoard(Chip):
         ssid, password = self.settings / "wifi_ssid", self.settings / "wifi_pass"
         if b"K32_CMD:STATUS" in data and password.exists() and password.read_text() != PASSWORD:
             state = text.board.wifi_password(network=ssid.read_text())
-            facts = (f"node={self.name}", f"state={state}", "networkState=wrong-password")
+            facts = (
+                f"node={self.name}",
+                f"version={__version__}",
+                f"state={state}",
+                "networkState=wrong-password",
+            )
             self.send("".join([*(f"K32_STATUS:{fact}\r\n" for fact in facts), "K32_OK:STATUS\r\n"]).encode())
             return
         if b"K32_CMD:NET" in data and ssid.exists():

@@ -60,7 +60,13 @@ class Usb:
         """A device as pyserial lists it."""
         self.devices.append(
             SimpleNamespace(
-                device=path, vid=vendor, pid=product, serial_number=serial, product=None, description="n/a"
+                device=path,
+                vid=vendor,
+                pid=product,
+                serial_number=serial,
+                product=None,
+                description="n/a",
+                location=None,
             )
         )
 
@@ -78,6 +84,7 @@ class Usb:
 def usb(monkeypatch: pytest.MonkeyPatch) -> Iterator[Usb]:
     """The USB ports of this computer, without what really is there."""
     made = Usb()
+    monkeypatch.setattr("kube32_build.device._identity.RETURN_S", 0.2)
     monkeypatch.setattr("kube32_build.esp._unreachable", lambda address: None)  # for doctor and setup
     for place in ("serial.tools.list_ports.comports", "esp_pylib.serial_ports._comports"):
         monkeypatch.setattr(place, lambda: made.devices)

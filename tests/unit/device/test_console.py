@@ -42,6 +42,16 @@ def test_a_board_that_is_a_process_is_asked_and_told_at_its_unix_socket(run: Run
     assert (gone.code, gone.err) == (3, f"kube32-build: {wire.port} cannot be opened: Connection refused\n")
 
 
+def test_a_unix_socket_may_have_a_path_of_any_length(run: Run, tmp_path: Path, monkeypatch) -> None:
+    folder = tmp_path / ("deep" * 30)
+    folder.mkdir()
+    monkeypatch.chdir(folder)
+    wire = TcpWire(running(Board()), has_lines=False, at=Path("console"))
+    ended = run("monitor", "STATUS", "--port", folder / "console")
+    wire.cut()
+    assert "node=tiny" in ended.out, ended.err
+
+
 def test_a_board_gets_its_network_and_its_cluster(
     run: Run, usb: Usb, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -51,8 +51,8 @@ def test_the_report_of_a_boot_loop_has_the_evidence_and_nothing_private(run, loo
 
 def test_a_safe_boot_after_brownouts_is_named(run, usb, tmp_path, monkeypatch):
     monkeypatch.setattr(provisioning, "CONFIRM_S", 0)
-    public = {"reason": "waiting", "reset": "brownout", "networkState": "connecting"}
-    facts = public | {"state": text.board.safe(count=3), "mac": "240158123456"}
+    public = {"version": "0.7.0", "reason": "waiting", "reset": "brownout", "networkState": "connecting"}
+    facts = public | {"node": "tiny", "state": text.board.safe(count=3), "mac": "240158123456"}
     status = "".join(f"K32_STATUS:{name}={value}\n" for name, value in facts.items()) + "K32_OK:STATUS\n"
     usb.plug(running(lambda line: status if line == "K32_CMD:STATUS" else Board()(line)))
     ended = run(*PROVISION)

@@ -22,6 +22,8 @@ def quick(monkeypatch):
 
 
 def status(**facts):
+    kubelet = {"uptimeMs": 0, "tls": "on"} if "pods" in facts else {}
+    facts = {"node": "tiny", "version": "0.1.0"} | kubelet | facts
     return "".join(f"K32_STATUS:{name}={value}\r\n" for name, value in facts.items()) + "K32_OK:STATUS\r\n"
 
 
@@ -101,7 +103,7 @@ def test_the_reason_code_decides_and_not_the_text(run: Run, usb: Usb):
 
 
 def test_the_state_from_before_the_restart_is_no_result(run: Run, usb: Usb):
-    plug(usb, {"STATUS": [status(state=RELEASED_NO_TLS)] * 2})
+    plug(usb, {"STATUS": [status(state=RELEASED_NO_TLS)] * 4})
     assert run("provision", *CLUSTER).out == "tiny: ready\n"
 
 
@@ -118,7 +120,7 @@ def test_the_state_from_before_the_restart_is_no_result(run: Run, usb: Usb):
 )
 def test_a_refused_role_stores_nothing(run, usb, monkeypatch, tmp_path, words, facts, code, message):
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
-    board = plug(usb, {"STATUS": [status(**facts)] * 3, "?": ["K32_ERR:unknown command\r\n"]})
+    board = plug(usb, {"STATUS": [status(**facts)] * 3, "?": ["K32_ERR:unknown command\r\n"] * 2})
     ended = run("provision", *words, "--name", "b")
     assert (ended.code, board.settings) == (code, {}) and message in ended.err
 
@@ -135,7 +137,7 @@ def test_a_refused_role_stores_nothing(run, usb, monkeypatch, tmp_path, words, f
     ],
 )
 def test_only_an_intact_answer_becomes_a_kubeconfig(run, usb, tmp_path, reply, message):
-    plug(usb, {"KUBECONFIG": [reply] * 3})
+    plug(usb, {"KUBECONFIG": [reply] * 6})
     ended = run("kubeconfig", "--kubeconfig", str(tmp_path / "config"))
     assert ended.code == 4 and message in ended.err and not (tmp_path / "config").exists()
 
