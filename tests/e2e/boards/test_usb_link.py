@@ -254,8 +254,9 @@ def test_a_link_of_070_keeps_working_before_and_after_its_process_restarts(desk)
     cluster.run(str(old), "setup", "devkit", "--usb", "--control-plane", *options)
     desk.deploy_counter("tiny")
     assert (desk.link(board)["state"], desk.link(board)["node"]) == ("up", "")
-    assert "Keeping firmware" in desk.build(board, "setup", "--usb", "--control-plane")
-    assert "tiny runs version" in desk.build(board, "flash", "devkit", "--from", str(desk.image))
+    assert "Node tiny is Ready" in desk.build(board, "setup", "--usb", "--control-plane")
+    flashed = json.loads(desk.build(board, "flash", "devkit", "--from", str(desk.image), "--json"))
+    assert flashed["node"]["node"] == "tiny"
     desk.count()
 
     desk.build(board, "link", "stop")

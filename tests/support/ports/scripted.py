@@ -1,0 +1,178 @@
+"""Kube32 as its console and its USB link show it, for tests in virtual time, where k32node cannot run.
+
+Its one service responds to a line with the node's name. A worker is ready once its control plane accepts a connection.
+"""
+
+import hashlib
+import math
+import struct
+import time
+
+from kube32_build.link._session import Session
+
+from kube32 import __version__
+from kube32.contract import text
+from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+
+_SETTINGS = ("NAME", "API", "TOKEN", "ROLE", "LINK", "BOARD", "TIME", "WIFI")
+_KNOWN = ", ".join(f"K32_CMD:{verb}" for verb in ("STATUS", "NET", *_SETTINGS, "KUBECONFIG", "REBOOT"))
+_BOOT_S, _TICK_S = 0.7, 0.25
+_JOIN_STREAM = 2
+
+
+class ScriptedKube32:
+    """`mac` is what STATUS reports; k32node has none."""
+
+    def __init__(self, name, mac=""):
+        self.print = None
+        self.mac, self.pods = mac, 0
+        self.settings = {"NAME": name}
+        self.active = dict(self.settings)
+        """The settings of this boot."""
+        self.session, self.is_ready = None, False
+
+    @property
+    def name(self):
+        return self.active["NAME"]
+
+    @property
+    def is_control_plane(self):
+        return self.active.get("ROLE") == "control-plane"
+
+    @property
+    def ports(self):
+        return [int(number) for number in self.active.get("LINK", "").split(":")[1:]]
+
+    @property
+    def main_port(self):
+        return self.ports[self.is_control_plane]
+
+    def boot(self):
+        self.active = dict(self.settings)
+        self._started_at = self._due = time.monotonic() + _BOOT_S
+        self._decoder, self._is_up = Decoder(), False
+        self.session, self.is_ready = None, False
+
+    def halt(self):
+        self.session, self.is_ready = None, False
+
+    def descriptors(self):
+        return []
+
+    def poll(self, now):
+        if now < self._due:
+            return self._due
+        if not self._is_up:
+            self._is_up, self.is_ready = True, self.is_control_plane
+            self._say(f"K32_BOOT:node={self.name} version={__version__}")
+        if self.session is not None and (now - self._heard_at) * 1000 >= LINK_LIMITS.silence_ms:
+            self.session = None
+        if self.session is not None:
+            self._join()
+            self._flush(now)
+            self._due = now + _TICK_S
+        elif self.ports:
+            self._say(NAMES.beacon)
+            self._due = now + LINK_LIMITS.beacon_ms / 1000
+        else:
+            self._due = math.inf
+        return self._due
+
+    def receive(self, data):
+        for item in self._decoder.feed(data):
+            if self._is_up and not isinstance(item, Frame):
+                self._answer(item.decode(errors="replace"))
+            elif self._is_up and self.ports:
+                self._take(item)
+
+    def _say(self, *lines):
+        self.print("".join(f"{line}\r\n" for line in lines).encode())
+
+    def _answer(self, line):
+        verb, _, value = line.removeprefix("K32_CMD:").partition(":")
+        queries = {"STATUS": self._status, "NET": self._network, "KUBECONFIG": self._kubeconfig}
+        if not line.startswith("K32_CMD:"):
+            self._say(text.console.no_command(known=_KNOWN))
+        elif verb in queries:
+            self._say(
+                *(f"K32_{verb}:{name}={fact}" for name, fact in queries[verb]().items()), f"K32_OK:{verb}"
+            )
+        elif verb in _SETTINGS:
+            self.settings[verb] = value
+            if verb == "WIFI":
+                self.settings.pop("LINK", None)
+            self._say(f"K32_OK:{verb}")
+        elif verb == "REBOOT":
+            self._say("K32_OK:REBOOT")
+            if self.session is not None:
+                self.session.say_bye()
+            self.boot()
+        else:
+            self._say(text.console.unknown(command=verb, known=_KNOWN))
+
+    def _status(self):
+        role = "control-plane" if self.is_control_plane else "worker"
+        facts = {"node": self.name, "role": role, "version": __version__}
+        if self.is_ready or self.pods:
+            facts |= {
+                "uptimeMs": int((time.monotonic() - self._started_at) * 1000),
+                "pods": self.pods,
+                "tls": "on",
+            }
+        waiting = "joining" if "API" in self.active else text.board.no_server()
+        facts |= {
+            "state": "ready" if self.is_ready else waiting,
+            "reason": "ready" if self.is_ready else "waiting",
+        }
+        return facts | ({"link": "usb"} if self.ports else {}) | ({"mac": self.mac} if self.mac else {})
+
+    def _network(self):
+        return {"link": "usb", "linkPorts": ":".join(map(str, self.ports))} if self.ports else {}
+
+    def _kubeconfig(self):
+        port = self.main_port if self.ports else 6443
+        facts = {"server": f"https://127.0.0.1:{port}", "token": "admin", "ca0": "Q0E=", "node": self.name}
+        covered = "".join(f"{name}={value}\n" for name, value in facts.items())
+        return facts | {"sha256": hashlib.sha256(covered.encode()).hexdigest()}
+
+    def _take(self, frame):
+        now = time.monotonic()
+        if frame.type == TYPE.hello:
+            self._welcome(frame.session)
+        if self.session is None or frame.session != self.session.number:
+            return
+        self._heard_at, self._due = now, min(self._due, now + _TICK_S)
+        if frame.type == TYPE.bye:
+            self.session = None
+            return
+        if frame.type != TYPE.hello and self.session.receive(frame):
+            self._serve(frame)
+        self._flush(now)
+
+    def _welcome(self, number):
+        if self.session is None or self.session.number != number:
+            self.session = Session(number, self.print, LINK_LIMITS.window_bytes)
+            self.session.push(TYPE.ports, payload=struct.pack("<H", self.main_port))
+            self._is_joining = False
+        self.print(Frame(TYPE.welcome, number, payload=struct.pack("<BI", VERSION, 0)).encode())
+
+    def _join(self):
+        if "API" in self.active and not self.is_ready and not self._is_joining:
+            self._is_joining = True
+            self.session.push(TYPE.open, _JOIN_STREAM, struct.pack("<HB", 6443, 0) + b"127.0.0.1")
+
+    def _serve(self, frame):
+        if frame.stream == _JOIN_STREAM:
+            self._is_joining = False
+            if frame.type == TYPE.accept:
+                self.is_ready = True
+                self.session.push(TYPE.end, frame.stream)
+        elif frame.type == TYPE.open:
+            self.session.push(TYPE.accept, frame.stream)
+        elif frame.type == TYPE.data and frame.payload.endswith(b"\n"):
+            self.session.push(TYPE.data, frame.stream, self.name.encode())
+            self.session.push(TYPE.end, frame.stream)
+
+    def _flush(self, now):
+        self.session.send_queued(now)
+        self.session.send_signals(now)
