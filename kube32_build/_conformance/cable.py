@@ -1,76 +1,74 @@
 """What a run does through the board's serial port. Everything here blocks, and raises DeviceError."""
 
 import time
+from collections.abc import Callable
 from contextlib import closing, suppress
 
-import serial
-
 from kube32.formats.components import CONTROL_PLANE
-from kube32_build.device import provisioning
+from kube32_build.device import _identity, provisioning
 from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device.console import opened
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import _has_lines
-from kube32_build.device.ports import Port, open_port, whereabouts
-from kube32_build.link import _control
+from kube32_build.device.ports import Port, open_port
 
-_PULSE_S = 0.2
+_POLL_S = 0.2
 _RELEASE = ("ROLE:worker", "API:", "TOKEN:", "LINK:", "NAME:")
+Facts = dict[str, str]
 
 
-def ask(port: Port, *commands: str) -> dict[str, dict[str, str]]:
-    """The facts of each command, up to the first that the board does not answer."""
+def ask(port: Port, *commands: str) -> dict[str, Facts]:
+    """The facts of each command. Raises DeviceError if the board does not carry one out."""
     found = {}
-    with opened(whereabouts(port), Diagnosis(lambda _: None)) as console:
+    with _connection(port) as console:
         for command in commands:
-            answer = provisioning._ask(console, command, provisioning.ANSWER_S / 2)
+            answer = provisioning._ask(console, command, provisioning.ANSWER_S)
             if answer is None:
-                break
+                raise DeviceError(f"the board at {port.path} is not responding on its console", Exit.BOARD)
+            if answer.refused:
+                raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
             found[command] = answer.facts
     return found
 
 
 def has_reset_line(port: Port) -> bool:
-    with closing(open_port(whereabouts(port))) as device:
+    with closing(_identity.with_port(port, open_port)) as device:
         return _has_lines(device)
 
 
 def reset(port: Port, patience_s: float) -> bool:
-    """Pulses the chip's reset through RTS. Returns False if the board has run on, as one without that wiring does."""
+    """Returns False if the board has run on, as one does whose RTS line is not connected to its reset."""
     began = time.monotonic()
-    with _control.borrowed(port), closing(open_port(whereabouts(port))) as device:
-        _pulse(device)
-    while time.monotonic() < began + patience_s:
-        with suppress(DeviceError):
-            if status := ask(port, "STATUS").get("STATUS"):
-                return provisioning._lives_since(began, status)
-        time.sleep(_PULSE_S)
-    return True
-
-
-def _pulse(device: serial.Serial) -> None:
-    with suppress(serial.SerialException, OSError):  # the chip's own USB port disappears
-        device.dtr = False
-        device.rts = True
-        time.sleep(_PULSE_S)
-        device.rts = False
+    _identity.reset(port)
+    status = _await_status(port, patience_s, bool)
+    return status is None or provisioning._lives_since(began, status)
 
 
 def release(port: Port, patience_s: float) -> None:
     """Takes the board out of the run's cluster. A control plane deletes its objects when it boots as a worker."""
-    answered = ask(port, *_RELEASE)
-    if len(answered) < len(_RELEASE):
-        raise DeviceError(f"the board at {port.path} is not responding on its console", Exit.BOARD)
-    with suppress(DeviceError), opened(whereabouts(port)) as console:
+
+    def has_left(status: Facts) -> bool:
+        return status.get("role") != CONTROL_PLANE and "tls" not in status and "link" not in status
+
+    ask(port, *_RELEASE)
+    with _connection(port) as console:
         console.ask(
             "REBOOT:force", provisioning.ANSWER_S
         )  # the chip's own USB port is gone before it answers
+    if _await_status(port, patience_s, has_left) is None:
+        raise DeviceError(f"the board at {port.path} has not restarted without its settings", Exit.NOT_SEEN)
+
+
+def _await_status(port: Port, patience_s: float, holds: Callable[[Facts], bool]) -> Facts | None:
+    """The first STATUS of which `holds` is true; None after the timeout."""
     deadline = time.monotonic() + patience_s
     while time.monotonic() < deadline:
-        with suppress(DeviceError):
-            status = ask(port, "STATUS").get("STATUS", {})
-            has_left = status.get("role") != CONTROL_PLANE and "tls" not in status and "link" not in status
-            if status and has_left:
-                return
-        time.sleep(_PULSE_S)
-    raise DeviceError(f"the board at {port.path} has not restarted without its settings", Exit.NOT_SEEN)
+        with suppress(DeviceError), _connection(port) as console:
+            if (status := console.status(1)) is not None and holds(status):
+                return status
+        time.sleep(_POLL_S)
+    return None
+
+
+def _connection(port: Port) -> _identity.Connection:
+    """The console log of the run has whatever a diagnosis would print."""
+    return _identity.Connection(port, Diagnosis(lambda _: None))

@@ -19,7 +19,7 @@ from kube32_build._conformance.ownership import NODE_NAME
 from kube32_build.boards import Board
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.ports import Port, whereabouts
+from kube32_build.device.ports import Port
 from kube32_build.link import _control
 from kube32_build.setup.cluster import CurrentCluster
 
@@ -87,8 +87,8 @@ def _invitation(config: Path, name: str) -> tuple[str, str]:
 async def _provision(
     port: Port, settings: provisioning.Settings, wait_s: float, stack: AsyncExitStack
 ) -> None:
-    status = await blocking(provisioning.provision, whereabouts(port), settings, wait_s)
-    if link := _control.process_id(port):
+    status = await blocking(provisioning.provision, port, settings, wait_s)
+    for link in _control.process_ids():  # the run's own KUBE32_HOME has no other
         stack.callback(tether_to(link))
     if not provisioning.succeeded(settings, status):
         raise DeviceError(

@@ -2,20 +2,20 @@
 
 import hashlib
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32.system import files
 from kube32_build import esp
 from kube32_build._conformance import cable, ownership
 from kube32_build.boards import Board
-from kube32_build.device import firmware, flashing, matching
+from kube32_build.device import _identity, _ports, firmware, flashing, matching, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import connected
 from kube32_build.device.ports import Port
 from kube32_build.device.verbs import given_image
-from kube32_build.link import _control, _provisioning
+from kube32_build.link import _control, _lookup
 
 _APP = 0  # a partition's type
 
@@ -58,19 +58,22 @@ def digest_of(image: Firmware) -> str:
     raise DeviceError(f"{image.source} has no application image", Exit.INPUT)
 
 
-def check_owner(request: Request, port: Port) -> dict[str, str]:
-    """Returns the board's STATUS, which is empty if it is silent. Call it with the user's KUBE32_HOME."""
-    if _provisioning.known(port) is not None and not request.take:
-        raise ownership.refusal("belongs to a cluster through your USB link (see kube32-build link status)")
-    status = cable.ask(port, "STATUS").get("STATUS", {})
-    if not request.take and (cause := ownership.owner_of(status)):
+def check_owner(request: Request, port: Port) -> tuple[Port, dict[str, str]]:
+    """Returns the board's port, and its STATUS unless it is silent or taken. Call it with the user's KUBE32_HOME."""
+    if request.take:
+        return port, {}
+    port, status = _identity.inspect(port, provisioning.ANSWER_S)
+    if cause := ownership.owner_of(status):
         raise ownership.refusal(cause)
-    return status
+    if _lookup.own(port, status) if status else _lookup.known(port):
+        raise ownership.refusal("belongs to a cluster through your USB link (see kube32-build link status)")
+    return port, status
 
 
 def install(request: Request, port: Port, image: Firmware, notes: Path, screen: flashing.Screen) -> None:
     """Leaves the board running `image`, without a cluster. Call it with the user's KUBE32_HOME."""
-    board, before = request.board, check_owner(request, port)
+    board = request.board
+    port, before = check_owner(request, port)
     erases = request.take or ownership.is_left_by_a_run(before)
     wishes = flashing.Wishes(erases, patience_s=request.wait_s, ignore_psram=request.ignore_psram)
     with connected(port, board.download_mode, wishes.patience_s) as loader:
@@ -83,7 +86,7 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
                 raise ownership.refusal(cause)
         screen.say(f"Flashing {port.path}: {matching.describe(loader.facts)}...")
         flashing.install(loader, image, port, wishes, screen)
-    if (link := _provisioning.known(port)) is not None:
+    if request.take and (link := _lookup.known(replace(port, mac=_ports.digits(loader.facts.mac)))):
         _control.forget(link)
     status = flashing.await_firmware(port, wishes)
     # A board that was silent before tells only now whose it is.

@@ -15,14 +15,13 @@ from kube32_build._conformance.logbook import Logbook
 from kube32_build._conformance.ownership import NODE_NAME
 from kube32_build.boards import BoardError
 from kube32_build.build import BuildError
-from kube32_build.device import _decoding
-from kube32_build.device.console import describe
+from kube32_build.device import _decoding, _identity
 from kube32_build.device.errors import DeviceError
 from kube32_build.device.firmware import Firmware
-from kube32_build.device.ports import Port, choose, look
+from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
 from kube32_build.device.verbs import _has_flash
-from kube32_build.link import _control, _provisioning
+from kube32_build.link import _control, _records
 from kube32_build.partitions import PartitionError
 
 
@@ -61,9 +60,9 @@ class BoardRun:
     async def _prepare(self, stack: AsyncExitStack) -> suite.Cluster:
         request, notes = self._request, workspace.parent()
         await blocking(workspace.remove_dead)
-        port = self._port = await blocking(choose, request.path, request.mac, describe)
-        look(port)
-        await blocking(installing.check_owner, request, port)  # before a build of several minutes
+        port = await blocking(_identity.select, request.path, request.mac)
+        port, _ = await blocking(installing.check_owner, request, port)  # before a build of several minutes
+        self._port = port
         image = await blocking(installing.image_for, request, self._screen)
         digest = installing.digest_of(image)
         await blocking(installing.install, request, port, image, notes, self._screen)
@@ -98,13 +97,13 @@ class BoardRun:
             raise Skipped("needs a port that can reset the board, and this board has ignored its RTS line")
 
     def _read_console(self, title: str) -> str:
-        link = _provisioning.known(self._port)
-        return self._logbook.read(link.folder / _control.LOG, title) if link else ""
+        links = _records.folders()  # the run's own KUBE32_HOME has at most one
+        return self._logbook.read(links[0] / _control.LOG, title) if links else ""
 
     def _read_memory(self) -> None:
         with suppress(DeviceError):
             facts = cable.ask(self._port, "HEAP", "TASKS")
-            self._logbook.note_memory(facts.get("HEAP", {}), facts.get("TASKS", {}))
+            self._logbook.note_memory(facts["HEAP"], facts["TASKS"])
 
     def _close_logbook(self, image: Firmware) -> None:
         self._read_memory()
