@@ -29,6 +29,16 @@ using hardware::PinMode;
 constexpr uint32_t apb_hz = 80000000;
 constexpr uint32_t most_duty_bits = 13; // with all 14, a duty of 100 % overflows the counter
 
+// A duty that is neither 0 nor full keeps both of its levels, so that a dim light is never dark.
+constexpr uint32_t counts_of(uint32_t duty, uint32_t bits) {
+    const uint32_t counts = ((duty << bits) + hardware::pwm_max_duty / 2) / hardware::pwm_max_duty;
+    const bool is_constant = duty == 0 || duty == hardware::pwm_max_duty;
+    return is_constant ? counts : std::clamp<uint32_t>(counts, 1, (1U << bits) - 1);
+}
+// A light at 1% and 100 kHz, active high and active low; and the two constant levels.
+static_assert(counts_of(6, 9) == 1 && counts_of(hardware::pwm_max_duty - 6, 9) == 511);
+static_assert(counts_of(0, 9) == 0 && counts_of(hardware::pwm_max_duty, 9) == 512);
+
 // Pulses are counted in an interrupt, because PCNT records no times and filters only up to 13 us. The handler
 // is in IRAM and its data are static, so that it also runs while flash is written or erased.
 struct CountedPin {
@@ -122,7 +132,7 @@ class PinDriver final : public hardware::Pins {
         channel.speed_mode = LEDC_LOW_SPEED_MODE;
         channel.channel = ledc_channel_t(output);
         channel.timer_sel = ledc_timer_t(timer);
-        channel.duty = ((duty << bits) + hardware::pwm_max_duty / 2) / hardware::pwm_max_duty;
+        channel.duty = counts_of(duty, bits);
         esp_err_t error = ESP_OK;
         if (hz != timer_hz_[timer]) { // this restarts the period, which a servo would notice
             ledc_timer_config_t config{};
