@@ -7,6 +7,7 @@ if False:  # for editors
 
 
 _USES_DIMMABLE = const(1)  # as in _driver_switch.py
+_USES_ENTITY = const(1)
 FEATURES = ("speed_pct", "preset", "color", "effect")  # of a fan or a light
 
 
@@ -43,6 +44,9 @@ class Group:
         features = name == "set" and self.features
         repeated = features.outputs_to_repeat(members) if features else []
         result = name == "set" and self.set_named and self.set_named(self.driver, members, repeated)
+        # A cover comes first, because the main output would take its `stop` if that names a rule.
+        if _USES_ENTITY and not result and "state" in self.driver.outputs_by_name:
+            result = self.driver.outputs_by_name["state"].command(name, members)
         for output in self.driver.outputs_by_name.values():
             result = result or output.command(name, members)
         if repeated and not result:  # it is the main output
