@@ -37,7 +37,8 @@ DRIVER_PASSES = ("-mllvm", "-disable-lsr", "-mllvm", "-enable-pre=false")
 DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
-RULES_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
+RULES_LINK = (*LINK[:-1], "stack-size=528", "--compress-relocations", "--export=__heap_base")
+PAGE_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
 PAGE = "project-page"
 
 
@@ -90,7 +91,7 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
             if name == PAGE:
                 source, link, options = (
                     MODULES / "page" / "main.c",
-                    RULES_LINK,
+                    PAGE_LINK,
                     ["-Os", *macros(vars(page_format))],
                 )
                 made[name] = (out or Path(page_format.__file__).parent) / "page.wasm"

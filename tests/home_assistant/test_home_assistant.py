@@ -203,6 +203,9 @@ async def test_entities_readings_and_commands(house, tmp_path):
     await hass.shows("light.dimmer", "off")
     await hass.call("light", "turn_on", {"entity_id": "light.dimmer"})
     await hass.shows("light.dimmer", "on", brightness=102)
+    await hass.call("light", "turn_off", {"entity_id": "light.dimmer", "transition": 600})
+    await hass.shows("light.dimmer", "off")
+    assert pin(cluster, 5)["duty"] > 0
     await hass.shows("sensor.lounge_co2", "600", device_class="carbon_dioxide")
     await hass.shows("sensor.sun_illuminance", "300.0", unit_of_measurement="lx")
 

@@ -9,21 +9,14 @@ enum { FULL_DUTY = 65535, LEAST_HZ = 10 };
 static uint32_t hz;
 static uint8_t is_linear;
 
-// The unrolled loop makes the text part of the code, which a board runs from flash. A string would take a
-// twentieth of the driver's memory.
 static void put_description(void) {
-    enum { LENGTH = sizeof CONTRACT_DESCRIPTION - 1, WORD_BYTES = 8 };
-    char *const into = out + out_length;
-#pragma clang loop unroll(full)
-    for (uint32_t at = 0; at < LENGTH; at += WORD_BYTES)
-        __builtin_memcpy(into + at, &(CONTRACT_DESCRIPTION "\0\0\0\0\0\0\0")[at], WORD_BYTES);
-    out_length += LENGTH;
+    PUT_LITERAL(CONTRACT_DESCRIPTION);
 }
 
 // The square of the brightness gives steps that look even.
 static void drive(void) {
-    const uint32_t brightness = main_output.brightness;
-    uint32_t duty = main_output.is_on * brightness * (is_linear ? 100 : brightness) * FULL_DUTY / 10000;
+    const uint64_t share = pin_level * (is_linear ? FULL_LEVEL : pin_level);
+    const uint32_t duty = share * FULL_DUTY / (FULL_LEVEL * FULL_LEVEL);
     int32_t error = k32_pwm_set(pin, hz, is_active_low ? FULL_DUTY - duty : duty);
     failure = error == K32_ERR_BUSY ? "all PWM outputs are in use" : error ? "the pin cannot be written" : 0;
 }
@@ -35,7 +28,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     if (hz < LEAST_HZ && !is_misconfigured) {
         out_length = 0;
         put("CONFIG_FREQUENCY_HZ");
-        put(" must be at least 10");
+        PUT_LITERAL(" must be at least 10");
         refuse_setting();
     }
     start_output();

@@ -17,8 +17,24 @@ static OutputState main_output;
 static uint32_t interval_ms;
 static uint8_t pin, is_active_low, has_timeout;
 
+#if IS_DIMMABLE
+#include "fade.h"
+#define MAIN_KEYS "\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", "\"brightness_pct\"", "\"over_s\""
+enum { MAIN_MEMBER_COUNT = MEMBER_OVER_S + 1 };
+#define take_main_command take_fading_command
+#define tick_main_output tick_fading_output
+#else
+#define MAIN_KEYS "\"action\"", "\"on\"", "\"for_s\"", "\"rule\""
+enum { MAIN_MEMBER_COUNT = MEMBER_COUNT };
+#define take_main_command(members) take_command(&main_output, members)
+#define tick_main_output() tick_output(&main_output)
+#endif
+
 static void put_control(void) {
     put_control_of(&main_output);
+#if IS_DIMMABLE
+    put_fade();
+#endif
 }
 
 // With HAS_OWN_MEMBERS, the driver defines put_readings and act.
@@ -43,8 +59,14 @@ static void put_description(void) {
 
 // A tick repeats whatever has failed.
 static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
+    uint64_t off_at_ms = output->off_at_ms;
+#if IS_DIMMABLE
+    follow_fade(now_ms);
+    if (!output->is_on)
+        off_at_ms = dark_at_ms();
+#endif
     if (has_timeout) // the node then ends the time limit even if this pod no longer runs
-        k32_gpio_timeout(pin, is_active_low, output->off_at_ms ? output->off_at_ms - now_ms : 0);
+        k32_gpio_timeout(pin, is_active_low, off_at_ms ? off_at_ms - now_ms : 0);
     drive();
     if (output->is_unsaved)
         output->is_unsaved = k32_gpio_save(pin, state_to_save(output)) < 0;
@@ -53,19 +75,22 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     return publish() ? RETRY_MS : failure ? FAILURE_RETRY_MS : interval_ms;
 }
 
-// Sets the level after take_command, or turns the output off if a refused command has asked for that.
+// Sets the level after take_main_command, or turns the output off at once if a refused command asks for
+// "off".
 static const char *conclude(Text *members, const char *refusal) {
-    if (!refusal || (reduce_to_off(members) && !take_command(&main_output, members)))
+#if IS_DIMMABLE
+    members[MEMBER_OVER_S].at = 0;
+#endif
+    if (!refusal || (reduce_to_off(members) && !take_main_command(members)))
         finish_command(&main_output);
     return refusal;
 }
 
 #ifndef HAS_OWN_MEMBERS
 static const char *act(Text body) {
-    static const char *const keys[] = {
-        "\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", IS_DIMMABLE ? "\"brightness_pct\"" : 0, 0};
-    Text members[MEMBER_COUNT] = {0};
-    return conclude(members, read_members(body, keys, members) ? take_command(&main_output, members) : USAGE);
+    static const char *const keys[] = {MAIN_KEYS, 0};
+    Text members[MAIN_MEMBER_COUNT] = {0};
+    return conclude(members, read_members(body, keys, members) ? take_main_command(members) : USAGE);
 }
 #endif
 
@@ -89,7 +114,7 @@ static void start_output(void) {
 
 K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     (void)argument;
-    return tick_output(&main_output);
+    return tick_main_output();
 }
 
 #endif

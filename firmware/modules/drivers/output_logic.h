@@ -13,11 +13,13 @@ enum { CONTROL_MS = 60000, NAME_BYTES = 40, NAME_AT = sizeof "blocked by " - 1 }
 // The saved number is `brightness << 1 | is_on`. A switch has the brightness 0 and a light never has, so each
 // recognizes the other's state. NO_STATE replaces a state that is no longer kept current.
 enum { NO_STATE = 101 << 1 };
+// Reports have this number since drivers take `set_manually`.
+#define OUTPUT_PROTOCOL 2
 enum { LONGEST_S = 7 * 86400, FAILURE_RETRY_MS = 1000 };
 
 typedef struct {
     // On the pod's clock. `off_at_ms` is 0 without a time limit, and `manual_at_ms` is 0 unless the level
-    // comes from a command that named no rule. `on_at_ms` is when a command last turned it from off to on.
+    // comes from a manual command. `on_at_ms` is when a command last turned it from off to on.
     uint64_t off_at_ms, update_at_ms, control_until_ms, manual_at_ms, on_at_ms;
     uint32_t max_on_ms;
     // The brightness is 0 exactly if the output cannot be dimmed.
@@ -26,9 +28,9 @@ typedef struct {
     char block_refusal[NAME_AT + NAME_BYTES + 1];
 } OutputState;
 
-// A valid command. A brightness of 0 keeps the present one.
+// A valid command. A brightness of 0 keeps the present one. `is_manual`: it counts as a person's.
 typedef struct {
-    uint32_t control, turns_on, turns_off, is_release, brightness, limit_ms;
+    uint32_t control, turns_on, turns_off, is_release, is_manual, brightness, limit_ms;
 } OutputCommand;
 
 // The including file has included request.h, and defines NOINLINE, IS_DIMMABLE, USAGE and this function. It
@@ -140,6 +142,8 @@ static inline const char *parse_output_command(const OutputState *output, const 
                           : text_is(action, "\"block\"") ? BY_BLOCK
                                                          : BY_COMMAND;
     const uint32_t is_release = kind && is_bare && text_is(action, "\"release\"");
+    // The timed command of a rule with `manual`. It has the rule's name, so that a stop can find it.
+    const uint32_t is_named_manual = kind && text_is(action, "\"set_manually\"");
     const int dims = can_dim(output) && percent.at;
     const float level = dims ? decimal_of(percent) : 0;
     if (kind && (rule.length < 3 || rule.at[0] != '"' || rule.at[rule.length - 1] != '"'))
@@ -148,7 +152,7 @@ static inline const char *parse_output_command(const OutputState *output, const 
         turns_on = !output->is_on && kind != BY_BLOCK;
         turns_off = !turns_on;
     } else if (!is_release) {
-        const int sets = kind == BY_HOLD || text_is(action, "\"set\"");
+        const int sets = kind == BY_HOLD || is_named_manual || text_is(action, "\"set\"");
         const int has_level = on.at ? turns_on || turns_off : can_dim(output) != 0;
         if (!sets || !has_level || level < 0 || level > 100)
             return USAGE;
@@ -167,7 +171,8 @@ static inline const char *parse_output_command(const OutputState *output, const 
         else if (!kind) // the rules may be older than the setting
             return "for_s exceeds max-on-s";
     }
-    *command = (OutputCommand){kind, turns_on, turns_off, is_release, (uint32_t)(level + 0.5f), limit_ms};
+    *command = (OutputCommand){
+        kind, turns_on, turns_off, is_release, !kind || is_named_manual, (uint32_t)(level + 0.5f), limit_ms};
     return 0;
 }
 
@@ -182,13 +187,15 @@ static const char *take_command(OutputState *output, const Text *members) {
     if (output->control == BY_BLOCK && command.turns_on)
         return output->block_refusal;
 
-    if (!command.control)
+    const int keeps_control =
+        output->control == BY_BLOCK || (command.is_manual && output->control == BY_HOLD);
+    if (command.is_manual)
         output->manual_at_ms = now_ms + !now_ms;
     else if (command.turns_on || (command.turns_off && output->is_on))
         output->manual_at_ms = 0;
     if (command.is_release || (!command.control && output->control == BY_COMMAND))
         output->control = BY_NO_RULE;
-    else if (command.control == BY_BLOCK || (command.control && output->control != BY_BLOCK))
+    else if (command.control == BY_BLOCK || (command.control && !keeps_control))
         set_control(output, command.control, members[MEMBER_RULE]);
     if (command.brightness)
         output->brightness = command.brightness;

@@ -46,8 +46,8 @@ static uint32_t level_of(char channel) {
     }
     value = channel == 'w' ? white : value - white;
     strongest = strongest - white > white ? strongest - white : white;
-    const uint32_t brightness = main_output.is_on * main_output.brightness;
-    const uint32_t peak = (strongest * brightness * (is_linear ? 100 : brightness) + 9999) / 10000;
+    const uint64_t share = pin_level * (is_linear ? FULL_LEVEL : pin_level);
+    const uint32_t peak = (strongest * share + FULL_LEVEL * FULL_LEVEL - 1) / (FULL_LEVEL * FULL_LEVEL);
     return (value * peak + strongest / 2) / strongest;
 }
 
@@ -69,12 +69,12 @@ static void drive(void) {
 }
 
 static const char *act(Text body) {
-    static const char *const keys[] = {"\"action\"", "\"on\"", "\"for_s\"", "\"rule\"", "\"brightness_pct\"",
-                                       "\"color\"",  0};
-    Text members[MEMBER_COUNT + 1] = {0};
+    static const char *const keys[] = {MAIN_KEYS, "\"color\"", 0};
+    enum { MEMBER_COLOR = MAIN_MEMBER_COUNT };
+    Text members[MEMBER_COLOR + 1] = {0};
     const int is_known = read_members(body, keys, members);
-    const uint32_t wanted = members[MEMBER_COUNT].at ? color_of(members[MEMBER_COUNT]) : color;
-    const char *refusal = !is_known || wanted == NO_COLOR ? USAGE : take_command(&main_output, members);
+    const uint32_t wanted = members[MEMBER_COLOR].at ? color_of(members[MEMBER_COLOR]) : color;
+    const char *refusal = !is_known || wanted == NO_COLOR ? USAGE : take_main_command(members);
     if (!refusal)
         color = wanted;
     return conclude(members, refusal);

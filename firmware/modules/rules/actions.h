@@ -44,14 +44,16 @@ NOINLINE static void put_members(const Action *action) {
     }
 }
 
-NOINLINE static void perform(uint32_t index, const Action *action, const char *separator) {
+// With `is_early`, the sequence is being ended, so an "off" does not fade.
+NOINLINE static void perform(uint32_t index, const Action *action, const char *separator, int is_early) {
     const uint32_t kind = kind_of(action), device = action->device;
+    const int skips_fade = is_early && kind == DO_OFF && action->kind & ACTION_FADES;
     put(separator);
     if (kind != DO_WAIT) {
         put(device_name(device));
         put(" ");
     }
-    put(text(action->text));
+    put(skips_fade ? "off" : text(action->text));
     if (kind == DO_SEND)
         put_members(action);
     begin_command();
@@ -70,9 +72,10 @@ NOINLINE static void perform(uint32_t index, const Action *action, const char *s
     } else if (override_left_ms(index, device)) {
         put(FLASH(" (skipped: overridden)"));
     } else if (kind == DO_ON) {
-        request_on(index, action, action->argument);
+        request_on(index, action);
     } else if (kind == DO_OFF) {
-        request_off(index, device, action->argument != OFF_ENDS_OWN);
+        request_off(skips_fade ? (Command){index + 1, 0} : command_of(index, action), device,
+                    action->argument != OFF_ENDS_OWN);
     } else {
         request_toggle(index, action);
     }
@@ -88,7 +91,7 @@ NOINLINE static void skip_rest(uint32_t index) {
     }
     for (const Action *action = wait; action; action = next_action(action))
         if (kind_of(action) == DO_OFF || (kind_of(action) == DO_SEND && action->value == SEND_IS_OFF)) {
-            perform(index, action, separator);
+            perform(index, action, separator, 1);
             separator = ", ";
         }
     flush();
@@ -119,7 +122,8 @@ NOINLINE static uint64_t sequences_named(const char *name) {
     return found;
 }
 
-// `stopper` is the number of the rule that asks for it, or 0 for a client.
+// `stopper` is the number of the rule that asks for it, or 0 for a client. Only a restart names the sequence
+// itself.
 NOINLINE static void stop_sequences(uint64_t set, uint32_t stopper) {
     for (; set; set &= set - 1) {
         const uint32_t index = __builtin_ctzll(set);
@@ -130,7 +134,9 @@ NOINLINE static void stop_sequences(uint64_t set, uint32_t stopper) {
                 end_timed_command(index, device);
         begin_line(index);
         put(FLASH("stopped by "));
-        if (stopper)
+        if (stopper == index + 1)
+            put(FLASH("its next start"));
+        else if (stopper)
             put_rule(stopper);
         else
             put(FLASH("a command"));
@@ -159,9 +165,9 @@ NOINLINE static void run_actions(uint32_t index, const Action *action) {
             separator = "";
             continue;
         }
-        perform(index, action, separator);
+        perform(index, action, separator, 0);
         separator = ", ";
-        if (kind == DO_WAIT && next_action(action)) {
+        if (kind == DO_WAIT) {
             state->progress = action + 1 - first_action(index);
             set_time(state, now_ms);
         }
@@ -179,7 +185,7 @@ static void continue_sequence(uint32_t index) {
     }
     begin_line(index);
     put(FLASH("after the wait"));
-    run_actions(index, wait + 1);
+    run_actions(index, next_action(wait));
 }
 
 #endif

@@ -39,12 +39,16 @@ NOINLINE static uint32_t by_rank(uint32_t set, int is_highest) {
     return found;
 }
 
+// Whether an output stays lit although no rule asks for that.
+static int is_left_on(uint32_t device) {
+    const uint32_t mode = decisions[device].mode;
+    return devices[device].is_fading_out ? mode != BLOCK : mode == LEAVE && devices[device].is_on;
+}
+
 static void decide_interlocks(void) {
     uint32_t rivals = 0;
     for (uint32_t device = 0; device < program.header.devices; device++)
-        if (program.devices[device].interlocks &&
-            (is_on_mode(decisions[device].mode) ||
-             (decisions[device].mode == LEAVE && devices[device].is_on)))
+        if (program.devices[device].interlocks && (is_on_mode(decisions[device].mode) || is_left_on(device)))
             rivals |= 1u << device;
     while (rivals) {
         const uint32_t winner = by_rank(rivals, 1);
@@ -72,8 +76,7 @@ NOINLINE static void decide(void) {
              action = next_action(action)) {
             const uint32_t wish = wish_of(i, action);
             if (wish && !objection_to(i, action, wish))
-                offer(action->device, wish, (Command){i + 1, action->argument},
-                      rules[i].at_ms + action->value);
+                offer(action->device, wish, command_of(i, action), rules[i].at_ms + action->value);
         }
     for (uint32_t device = 0; device < program.header.devices; device++)
         if (devices[device].is_blocked && !sent[device].has_blocked && decisions[device].mode != BLOCK) {

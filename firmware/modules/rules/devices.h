@@ -126,6 +126,10 @@ static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted
     seen->is_on = is_on;
     seen->brightness = brightness;
     seen->has_control = manual_at_ms >= 0;
+    seen->names_manual = member_of(report, FLASH("protocol")).length != 0;
+    const int64_t fade_end_ms = number_in(&report, FLASH("fade_end_at"));
+    seen->can_fade = fade_end_ms >= 0;
+    seen->is_fading_out = fade_end_ms > 0 && !is_on;
     seen->is_blocked = member_of(report, "blocked_by").length != 0;
     seen->is_manual = manual_at_ms > 0 && (uint64_t)(uptime_ms - manual_at_ms) < MAX_AGE_MS;
     seen->manual_stamp = manual_at_ms;

@@ -42,7 +42,7 @@ NOINLINE static void expect_step(const Action *action) {
 
 // Whether the driver's time limit has just ended an "on" that was meant to last until the end of this wait.
 static int has_step_ended(uint32_t index, const Action *wait) {
-    const uint32_t fallen = settled_levels & levels_read_as(0), end_ms = waited_ms(index, wait + 1);
+    const uint32_t fallen = settled_levels & levels_read_as(0), end_ms = waited_ms(index, next_action(wait));
     for (const Action *action = first_action(index); action && action != wait; action = next_action(action)) {
         if (kind_of(action) != DO_ON || waited_ms(index, action) + action->value != end_ms)
             continue;
@@ -67,7 +67,7 @@ static void begin_handovers(void) {
         if (!is_due(rules[index].at_ms + wait->value) && has_step_ended(index, wait))
             set_time(&rules[index], now_ms - wait->value);
         if (is_due(rules[index].at_ms + wait->value))
-            expect_step(wait + 1);
+            expect_step(next_action(wait));
     }
 }
 

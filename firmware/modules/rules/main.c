@@ -162,8 +162,48 @@ NOINLINE static void read_untried_devices(void) {
             poll(device);
 }
 
+// Responds with the reason why a sequence cannot start.
+NOINLINE static int32_t refuse_start(uint32_t index) {
+    answer_begin(409, "text/plain");
+    is_answering = 1;
+    if (ignores_start(index)) {
+        put(FLASH("it is already running"));
+    } else {
+        put(FLASH("its 'if' is not true: "));
+        put_cause(program.rules[index].condition);
+    }
+    put("\n");
+    flush();
+    is_answering = 0;
+    return 409;
+}
+
+// Starts the first of these sequences whose `if` is true. Returns 0, or the status of the refusal that it has
+// sent.
+NOINLINE static int32_t start_by_request(uint64_t named) {
+    run();
+    if (!is_ready() || is_resuming)
+        return refuse(503, FLASH("the rules have not read their Devices yet\n"));
+    uint64_t rest = named;
+    while (rest && truth_of(program.rules[__builtin_ctzll(rest)].condition) != YES)
+        rest &= rest - 1;
+    const uint32_t index = __builtin_ctzll(rest ? rest : named);
+    if (!rest || ignores_start(index))
+        return refuse_start(index);
+    requested_start = index + 1;
+    evaluate();
+    return 0;
+}
+
+// As start_by_request, for all of these sequences.
+static int32_t stop_by_request(uint64_t named) {
+    stop_sequences(named, 0);
+    run();
+    return 0;
+}
+
 // A node's pod port has no authentication, so a new program must come with the pod's UID, which only API
-// clients know. A stop needs none, like the commands that the Devices take on that port.
+// clients know. A start or a stop needs none, like the commands that the Devices take on that port.
 K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length) {
     Text body = {request, length}, target = cut(&body, '\n');
     Text method = cut(&target, ' ');
@@ -172,13 +212,15 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     enter();
     const int with_reasons = text_is(target, "/why");
     const int is_post = text_is(method, "POST");
-    if (is_post && text_is(target, FLASH("/stop"))) {
+    const int starts = text_is(target, FLASH("/start"));
+    if (is_post && (starts || text_is(target, FLASH("/stop")))) {
         const uint64_t named = requested_sequences(body.at, body.length);
         if (!named)
             return refuse(404, FLASH("no sequence has this name\n"));
         read_untried_devices();
-        stop_sequences(named, 0);
-        run();
+        const int32_t refusal = starts ? start_by_request(named) : stop_by_request(named);
+        if (refusal)
+            return refusal;
     } else if (!text_is(method, "GET")) {
         cut(&target, '/');
         if (!is_post || !is_pod_uid(target.at, target.length))

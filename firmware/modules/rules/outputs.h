@@ -6,7 +6,7 @@
 #include "calls.h"
 #include "decisions.h"
 
-enum { DEFAULT_RENEWAL_MS = 20000, BRIDGE_MS = 2000 };
+enum { DEFAULT_RENEWAL_MS = 20000, BRIDGE_MS = 2000, LONGEST_LIMIT_MS = 7 * 86400000 };
 // Stands in for a mode in `send`.
 enum { RELEASE = 16 };
 
@@ -34,7 +34,14 @@ NOINLINE static void await_levels(uint32_t device, int is_on) {
             devices[program.readings[i].device].poll_at_ms = now_ms;
 }
 
-// Returns the HTTP status or an error. A driver without `has_control` only gets "set".
+// The seconds of a command's fade as text, or 0 if it has none or the driver cannot fade.
+static const char *fade_of(uint32_t device, uint32_t mode, Command command) {
+    const Action *action = mode != RELEASE && mode != BLOCK ? action_of(command) : 0;
+    return action && action->kind & ACTION_FADES && devices[device].can_fade ? text(action->text + 1) : 0;
+}
+
+// Returns the HTTP status or an error. A driver without `has_control` only gets "set". An "off" has its limit
+// only with a fade.
 NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, uint32_t limit_ms) {
     Observed *seen = &devices[device];
     const uint32_t is_on = is_on_mode(mode), blocks = mode == BLOCK && seen->has_control;
@@ -42,17 +49,27 @@ NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, ui
     // The driver tells the sender of a manual command that a hold will take the output back.
     const int holds = seen->has_control && (mode == HOLD || mode == KEEP_OFF) &&
                       !find_action(command.rule - 1, DO_OVERRIDE);
+    const int is_named_manual = is_manual && is_on && limit_ms && seen->names_manual;
+    const uint32_t brightness = is_on && !(percent_of(command) & ON_SETS_SPEED) ? percent_of(command) : 0;
+    const char *const fade_s = fade_of(device, mode, command);
     put(FLASH("{\"action\":\""));
-    put(mode == RELEASE ? "release\"" : blocks ? "block\"" : holds ? "hold\"" : "set\"");
+    if (is_named_manual)
+        put(FLASH("set_manually\""));
+    else
+        put(mode == RELEASE ? "release\"" : blocks ? "block\"" : holds ? "hold\"" : "set\"");
     if (mode != RELEASE && !blocks) {
         put(",\"on\":");
         put(is_on ? "true" : "false");
     }
-    if (is_on && command.brightness)
-        put_number(FLASH(",\"brightness_pct\":"), command.brightness);
-    if (limit_ms)
+    if (brightness)
+        put_number(FLASH(",\"brightness_pct\":"), brightness);
+    if (fade_s) {
+        put(FLASH(",\"over_s\":"));
+        put(fade_s);
+    }
+    if (limit_ms && (is_on || fade_s))
         put_thousandths(FLASH(",\"for_s\":"), limit_ms);
-    if (seen->has_control && !is_manual)
+    if (seen->has_control && (!is_manual || is_named_manual))
         put_rule_member(command.rule);
     put("}");
     sent[device].has_blocked |= blocks;
@@ -61,12 +78,13 @@ NOINLINE static int32_t send(uint32_t device, uint32_t mode, Command command, ui
         sent[device].has_blocked = seen->is_blocked = 0;
     } else if (status == 200) {
         seen->is_manual = is_manual || (seen->is_manual && !is_on && !seen->is_on);
+        seen->is_fading_out = fade_s && !is_on && (seen->is_on || seen->is_fading_out);
         seen->is_on = is_on;
         await_levels(device, is_on);
         if (is_manual)
             seen->manual_at_ms = now_ms;
-        if (is_on && command.brightness)
-            seen->brightness = command.brightness;
+        if (brightness)
+            seen->brightness = brightness;
     }
     return status;
 }
@@ -95,7 +113,7 @@ static void put_command(uint32_t device, int is_dimmed) {
     put_rule(last->command.rule);
     put_device(": ", device);
     if (is_dimmed) {
-        put_number(" ", last->command.brightness);
+        put_number(" ", percent_of(last->command));
         put("%");
     } else if (is_on_mode(last->mode)) {
         put(requests[device].logged ? " on" : FLASH(" on again"));
@@ -108,26 +126,25 @@ static void put_command(uint32_t device, int is_dimmed) {
 
 // Sends the command that `apply` has stored, and logs a change unless its rule has. A hold gets a time limit,
 // so that it ends if the rules stop. A failed "on" is repeated only for a hold: any other could come too
-// late.
-static void transmit(uint32_t device, int is_fresh) {
+// late. `ends_lease`: the previous command had such a limit, which must not cut a fade to off short.
+static void transmit(uint32_t device, int is_fresh, int ends_lease) {
     Sent *last = &sent[device];
     const uint32_t mode = last->mode, is_on = is_on_mode(mode);
     const uint32_t was_on = devices[device].is_on, old_brightness = devices[device].brightness;
     const uint32_t left_ms = decisions[device].until_ms - now_ms;
     const uint32_t lease_ms = is_on && is_renewed(mode) ? program.devices[device].lease_s * 1000 : 0;
-    const uint32_t limit_ms = mode == TIMED                                      ? left_ms
+    const uint32_t limit_ms = !is_on          ? ends_lease * LONGEST_LIMIT_MS
+                              : mode == TIMED ? left_ms
                               : mode & BRIDGED && left_ms + BRIDGE_MS < lease_ms ? left_ms + BRIDGE_MS
                                                                                  : lease_ms;
     int32_t status = 0;
     uint32_t culprit = is_on && (is_fresh || !was_on) ? clear_interlocks(device, &status) : NONE;
     if (culprit == NONE) {
         culprit = device;
-        Command command = last->command;
-        const uint32_t speed = command.brightness & ON_SETS_SPEED ? command.brightness - ON_SETS_SPEED : 0;
-        if (speed)
-            command.brightness = 0;
+        const uint32_t percent = percent_of(last->command);
+        const uint32_t speed = percent & ON_SETS_SPEED ? percent - ON_SETS_SPEED : 0;
         if (!speed || !is_on || send_speed(device, speed, &status))
-            status = send(device, mode, command, limit_ms);
+            status = send(device, mode, last->command, limit_ms);
     }
     const int is_new_failure = status != 200 && (is_fresh || !last->has_failed);
     last->is_pending = last->has_failed = status != 200;
@@ -177,15 +194,16 @@ NOINLINE static void apply(uint32_t device) {
     const Command command = decisions[device].command;
     const uint32_t before = last->mode, mode = mode_to_send(device), is_new = requests[device].is_new;
     const int is_fresh = is_new || mode != before || command.rule != last->command.rule ||
-                         command.brightness != last->command.brightness;
+                         percent_of(command) != percent_of(last->command);
     const int is_reachable = is_on_mode(mode) ? seen->has_level : seen->responds;
     const int may_send = is_fresh || (is_due(last->renew_at_ms) && is_reachable);
     log_refusal(device);
     drop_outranked(device, decisions[device].mode, command.rule);
     last->mode = mode;
     last->command = command;
+    const int is_lit = seen->is_on || (mode == INTERLOCK && seen->is_fading_out);
     if (mode == OFF || mode == INTERLOCK)
-        last->is_pending |= is_new || seen->is_on || before == HOLD || before == KEEP_OFF;
+        last->is_pending |= is_new || is_lit || before == HOLD || before == KEEP_OFF;
     else
         last->is_pending = mode != LEAVE && (last->is_pending || is_fresh);
     if (may_send && last->has_blocked && mode != BLOCK) {
@@ -194,7 +212,7 @@ NOINLINE static void apply(uint32_t device) {
             last->renew_at_ms = now_ms + RETRY_MS;
     }
     if (may_send && (last->is_pending || is_renewed(mode)))
-        transmit(device, is_fresh);
+        transmit(device, is_fresh, is_renewed(before));
     close_requests(device);
 }
 

@@ -31,7 +31,8 @@ typedef struct {
 } Term;
 
 // `argument` is a brightness, the text to send, the reading to add to, the name of the sequence to stop, or
-// OFF_ENDS_OWN. `value` is a duration in milliseconds, a number in thousandths, or SEND_IS_OFF.
+// OFF_ENDS_OWN. `value` is a duration in milliseconds, a number in thousandths, or SEND_IS_OFF. With
+// ACTION_FADES, the text after `text` has the seconds of the fade.
 typedef struct {
     uint8_t kind, device, argument, text;
     int32_t value;
@@ -74,7 +75,8 @@ static int locate_tables(Program *program, const char *bytes, uint32_t length) {
     if (length <= sizeof(Header) || length > MAX_PROGRAM_BYTES || bytes[length - 1])
         return 0;
     const Header h = program->header = *(const Header *)bytes;
-    if (h.magic != MAGIC || h.rules > MAX_RULES || h.devices > MAX_DEVICES || h.readings > MAX_READINGS ||
+    if ((h.magic != MAGIC && h.magic != MAGIC_2) || h.rules > MAX_RULES || h.devices > MAX_DEVICES ||
+        h.readings > MAX_READINGS ||
         sizeof h + h.rules * sizeof(Rule) + h.terms * sizeof(Term) + h.actions * sizeof(Action) +
                 h.devices * sizeof(Device) + h.readings * sizeof(Reading) + h.changes * sizeof(Change) >=
             length)

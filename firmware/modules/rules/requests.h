@@ -42,6 +42,24 @@ static uint32_t bit_of(uint32_t index, const Action *action) {
     return 1u << (action - first_action(index)) % ACTION_BITS;
 }
 
+static Command command_of(uint32_t index, const Action *action) {
+    return (Command){index + 1, action - first_action(index) + 1};
+}
+
+// The action that a command comes from, or 0.
+NOINLINE static const Action *action_of(Command command) {
+    if (!command.step || !command.rule || command.rule > program.header.rules)
+        return 0;
+    const Action *action = first_action(command.rule - 1) + command.step - 1;
+    return action < program.actions + program.header.actions ? action : 0;
+}
+
+// The argument of an "on", which is 0 if that keeps the present brightness.
+NOINLINE static uint32_t percent_of(Command command) {
+    const Action *action = action_of(command);
+    return action && kind_of(action) == DO_ON ? action->argument : 0;
+}
+
 static int is_on_mode(uint32_t mode) {
     return mode % BRIDGED >= PLAIN && mode % BRIDGED <= TIMED;
 }
@@ -151,9 +169,9 @@ NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logg
     }
 }
 
-static void request_on(uint32_t index, const Action *action, uint32_t brightness) {
+static void request_on(uint32_t index, const Action *action) {
     Requests *asked = &editable[action->device];
-    const Command command = {index + 1, brightness};
+    const Command command = command_of(index, action);
     open_request(index, action->device, LOGGED_ON);
     if (action->value) {
         asked->timed = command;
@@ -166,10 +184,11 @@ static void request_on(uint32_t index, const Action *action, uint32_t brightness
     make_latest(index, action->device);
 }
 
-NOINLINE static void request_off(uint32_t index, uint32_t device, int suspends) {
+NOINLINE static void request_off(Command command, uint32_t device, int suspends) {
+    const uint32_t index = command.rule - 1;
     open_request(index, device, LOGGED_OFF);
     editable[device].timed.rule = 0;
-    set_plain(device, OFF, (Command){index + 1, 0});
+    set_plain(device, OFF, command);
     if (suspends && !has_flag(index, RULE_MANUAL))
         suspend_holds(device, 0);
 }
@@ -177,9 +196,9 @@ NOINLINE static void request_off(uint32_t index, uint32_t device, int suspends) 
 static void request_toggle(uint32_t index, const Action *action) {
     const Requests *asked = &requests[action->device];
     if (asked->timed.rule || asked->plain_mode == PLAIN || (devices[action->device].is_on && !asked->is_new))
-        request_off(index, action->device, 1);
+        request_off(command_of(index, action), action->device, 1);
     else
-        request_on(index, action, 0);
+        request_on(index, action);
 }
 
 // Whether a timed command of a rule without `until` is in effect for an output.
@@ -189,13 +208,11 @@ static int has_timed_command(uint32_t index, uint32_t device) {
     return is_own && !is_due(asked->timed_until_ms);
 }
 
-// The driver reports a time limit from this rule. A request for "on" is about to replace that, or is its
-// cause.
+// The driver reports a time limit from this rule. Any request is about to replace that, or is its cause.
 static void adopt_timer(uint32_t index, uint32_t device, uint32_t left_ms) {
     Requests *asked = &editable[device];
-    if (asked->timed.rule || asked->plain_mode == PLAIN)
+    if (asked->timed.rule || asked->plain_mode != LEAVE)
         return;
-    leave_alone(device);
     if (!asked->timer_owner) // it is already known after a change of name
         asked->timer_owner = index + 1;
     asked->timed_until_ms = now_ms + left_ms;
@@ -205,7 +222,7 @@ static void adopt_timer(uint32_t index, uint32_t device, uint32_t left_ms) {
 // Ends a rule's timed command early. The next request then applies, as it would have after the whole time.
 static void end_timed_command(uint32_t index, uint32_t device) {
     if (requests[device].timer_owner)
-        request_off(index, device, 0);
+        request_off((Command){index + 1, 0}, device, 0);
     editable[device].timed.rule = 0;
 }
 
@@ -213,6 +230,14 @@ static void end_timed_command(uint32_t index, uint32_t device) {
 static void reclaim(uint32_t index, uint32_t device) {
     if (requests[device].plain_mode == LEAVE && !override_left_ms(index, device))
         set_plain(device, OFF, (Command){index + 1, 0});
+}
+
+// At the end of a hold that decides its output, the "off" takes the hold's fade.
+static void end_with_fade(uint32_t index, const Action *action) {
+    const Sent *last = &sent[action->device];
+    const int decides = is_on_mode(last->mode) && last->command.rule == index + 1;
+    if (decides && action->kind & ACTION_FADES && requests[action->device].plain_mode == OFF)
+        set_plain(action->device, OFF, command_of(index, action));
 }
 
 // Whether a timed command has run out. The driver ends it more exactly than an "off" would.

@@ -66,6 +66,8 @@ static int has_flipped(RuleState *state) {
 
 static int is_triggered(uint32_t index) {
     const Rule *rule = &program.rules[index];
+    if (rule->when == NONE && !has_flag(index, RULE_REPEATS)) // only a client starts it
+        return 0;
     const Truth when = truth_of(rule->when);
     if (has_flag(index, RULE_SETS_STATE) && (when == NO || rules[index].edge == DONE))
         rules[index].repeated = 0;
@@ -79,7 +81,15 @@ static int is_triggered(uint32_t index) {
         put_cause(rule->condition);
         flush();
     }
-    return condition == YES;
+    if (condition != YES || !ignores_start(index))
+        return condition == YES;
+    rules[index].outcome = 0;
+    if (!has_flag(index, RULE_REPEATS)) {
+        begin_line(index);
+        put(FLASH("skipped, because it is still running"));
+        flush();
+    }
+    return 0;
 }
 
 // Rules with `until`
@@ -185,6 +195,8 @@ NOINLINE static void follow_hold(uint32_t index) {
             sent[action->device].has_blocked |= is_resuming && output->is_blocked;
         else if (!wish && (has_changed || has_lapsed))
             reclaim(index, action->device);
+        if (has_changed && !wish && phase != FAILED)
+            end_with_fade(index, action);
         if (has_changed && is_on_mode(wish) && !resumes)
             make_latest(index, action->device);
         if (has_changed)
@@ -202,22 +214,34 @@ static int follows_sequence(uint32_t index) {
     return reads_sequence(rule->when) || reads_sequence(rule->until) || reads_sequence(rule->condition);
 }
 
+// The number of the sequence that a client starts in the next evaluation, or 0.
+static uint8_t requested_start;
+
+NOINLINE static void fire(uint32_t index) {
+    if (first_action(index)->kind & FIRST_RESTARTS)
+        stop_sequences(1ull << index, index + 1);
+    rules[index].fired++;
+    begin_line(index);
+    if (requested_start == index + 1)
+        put(FLASH("started by a command"));
+    else
+        put_trigger(&program.rules[index]);
+    run_actions(index, first_action(index));
+}
+
 // All rules without `until` decide before any acts. The first round also follows the other rules, except for
 // those that read the state of a sequence. Returns a bit for each of those.
 NOINLINE static uint64_t run_round(int is_first) {
     uint64_t firing = 0, postponed = 0;
     for (uint32_t i = 0; i < program.header.rules; i++)
-        if (!has_flag(i, RULE_HOLDS) && is_triggered(i))
+        if (!has_flag(i, RULE_HOLDS) && (is_triggered(i) || requested_start == i + 1))
             firing |= 1ull << i;
     for (uint64_t rest = firing; rest; rest &= rest - 1)
         expect_step(first_action(__builtin_ctzll(rest)));
     for (uint32_t i = 0; i < program.header.rules; i++) {
         age_rule(&rules[i]);
         if (firing >> i & 1) {
-            rules[i].fired++;
-            begin_line(i);
-            put_trigger(&program.rules[i]);
-            run_actions(i, first_action(i));
+            fire(i);
         } else if (!has_flag(i, RULE_HOLDS)) {
             continue_sequence(i);
         } else if (follows_sequence(i)) {
@@ -226,6 +250,7 @@ NOINLINE static uint64_t run_round(int is_first) {
             follow_hold(i);
         }
     }
+    requested_start = 0;
     return postponed;
 }
 

@@ -16,7 +16,7 @@ NOINLINE static uint32_t waited_ms(uint32_t index, const Action *end) {
 // The wait that a sequence is in, or 0.
 NOINLINE static const Action *wait_of(uint32_t index) {
     const uint32_t step = has_flag(index, RULE_HOLDS | RULE_SETS_STATE) ? 0 : rules[index].progress;
-    return step && program.rules[index].action + step < program.header.actions
+    return step && program.rules[index].action + step <= program.header.actions
                ? first_action(index) + step - 1
                : 0;
 }
@@ -48,6 +48,39 @@ NOINLINE static uint32_t last_timed_output(uint32_t index, int is_decided) {
 
 static int is_running(uint32_t index) {
     return wait_of(index) || last_timed_output(index, 0) != NONE;
+}
+
+// Whether an "off" of this output comes after `action`.
+NOINLINE static int is_ended_after(const Action *action, uint32_t device) {
+    while (action && !(kind_of(action) == DO_OFF && action->device == device))
+        action = next_action(action);
+    return action != 0;
+}
+
+// The time until the last wait and the last timed command of a running sequence will have ended.
+NOINLINE static int64_t left_ms_of(uint32_t index) {
+    const Action *const wait = wait_of(index);
+    int64_t step_ms = wait ? (int32_t)(rules[index].at_ms - now_ms) : 0;
+    int64_t end_ms = 0;
+    for (uint32_t device = 0; device < program.header.devices; device++) {
+        const uint32_t own_ms = requests[device].timed_until_ms - now_ms;
+        if (has_timed_command(index, device) && !is_ended_after(wait, device) && own_ms > end_ms)
+            end_ms = own_ms;
+    }
+    for (const Action *action = wait; action; action = next_action(action)) {
+        const uint32_t kind = kind_of(action);
+        const int lasts = kind == DO_WAIT || (kind <= DO_TOGGLE && !is_ended_after(action, action->device));
+        if (lasts && step_ms + action->value > end_ms)
+            end_ms = step_ms + action->value;
+        if (kind == DO_WAIT)
+            step_ms += action->value;
+    }
+    return end_ms;
+}
+
+// Whether a start does nothing, because the sequence runs and has `retrigger: ignore`.
+static int ignores_start(uint32_t index) {
+    return first_action(index)->kind & FIRST_IGNORES && is_running(index);
 }
 
 // Updates the readings NAME.running, and returns whether one has changed. `is_decided` is as above.

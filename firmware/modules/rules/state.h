@@ -15,10 +15,10 @@ enum { LEAVE, OFF, PLAIN, HOLD, TIMED, KEEP_OFF, INTERLOCK, BLOCK };
 // A timed command with another "on" below it. Its limit is extended, so that the output stays on in between.
 enum { BRIDGED = 8 };
 
-// `rule` counts from 1. It is 0 for none, or for one that was removed. A brightness of 0 keeps the present
-// one.
+// `rule` counts from 1. It is 0 for none, or for one that was removed. `step` counts that rule's actions from
+// 1, and gives the brightness and the fade. It is 0 for an "off" that must act at once.
 typedef struct {
-    uint8_t rule, brightness;
+    uint8_t rule, step;
 } Command;
 
 // What is known about a Device, from its reports and from the commands that it has confirmed.
@@ -35,6 +35,8 @@ typedef struct {
     // commands from those of rules.
     uint8_t has_events : 1, has_uptime : 1, has_presses : 1, is_large : 1, has_control : 1;
     uint8_t is_on : 1, is_manual : 1, is_blocked : 1;
+    // `names_manual`: the driver takes `set_manually`. `is_fading_out`: it counts as off, and is still lit.
+    uint8_t names_manual : 1, can_fade : 1, is_fading_out : 1;
 } Observed;
 
 // The last command for an output. A pending one is unconfirmed. `has_blocked`: the driver may have a block

@@ -1,6 +1,6 @@
-// The response to GET /. A sequence has "running". For GET /why, each rule also has "why": its cause, a note,
-// a time in milliseconds, the age of its last firing, and a Device and a rule that the note is about.
-// formats/rule_reasons.py words it.
+// The response to GET /. A sequence has "running", and then "left_ms". For GET /why, each rule also has
+// "why": its cause, a note, a time in milliseconds, the age of its last firing, and a Device and a rule that
+// the note is about. formats/rule_reasons.py words it.
 #ifndef STATUS_H
 #define STATUS_H
 
@@ -30,7 +30,7 @@ static void explain_outputs(uint32_t index, Reason *reason) {
         uint32_t note = objection_to(index, action, wish);
         if (!note && is_on_mode(wish) && decision->mode >= KEEP_OFF)
             note = decision->mode == INTERLOCK ? NOTE_INTERLOCK : NOTE_BLOCKED;
-        else if (!note && action->argument && action->argument != decision->command.brightness)
+        else if (!note && action->argument && action->argument != percent_of(decision->command))
             note = NOTE_OUTRANKED;
         else if (!note && sent[device].is_pending)
             note = NOTE_UNCONFIRMED;
@@ -122,6 +122,8 @@ NOINLINE static void answer_status(int with_reasons) {
             put(FLASH(",\"running\":"));
             put(is_running(i) ? "true" : "false");
         }
+        if (is_sequence(i) && is_running(i))
+            put_number(FLASH(",\"left_ms\":"), left_ms_of(i));
         if (is_current && with_reasons)
             put_reason(i, &reason);
         put("}");

@@ -85,6 +85,10 @@ Value fields_of(const Value &sensors, const Description &description, const Valu
         fill_fields(fields, table, kind["features"][feature.key()], entity, feature.str(),
                     description.declared(feature.str()));
     }
+    const bool is_dimmer = kind["main"] == name && entity["features"].has(kind.str("dims"));
+    if (is_dimmer && description.can_set("over_s")) {
+        fill_fields(fields, table, kind["fades"], entity, name, Value::none());
+    }
     const bool is_alone = description.body()["readings"].size() == 1 && !is_button;
     if (kind["main"] == name || (is_alone && (is_number || declared.has("class")))) {
         fields.set("name", Value::none()); // the entity takes the Device's name

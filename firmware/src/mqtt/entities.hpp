@@ -13,6 +13,7 @@ class Description {
     // An array of {type, name, declared, prefix, features}. `features` has the reading or action for each,
     // whose name starts with `prefix`. Those for the whole Device come first, and inferred controls last.
     Value entities() const;
+    bool can_set(std::string_view member) const { return settable_.has(member); }
     // The valid members of a declaration, with those that `ranges` and `classes` give.
     Value declared(std::string_view name) const;
     const Value &body() const { return body_; }

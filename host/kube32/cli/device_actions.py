@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+import sys
 from collections.abc import Sequence
 
 from kube32.cli.cluster import Cluster
@@ -102,15 +103,30 @@ def usage_of(actions: Obj) -> list[str]:
     members = actions.get("set", {})
     found = ["on", "off"] * ("on" in members) + ["0% to 100%"] * bool(_outputs.percent_member(actions))
     found += ["on --for DURATION"] * ({"on", _DURATION} <= members.keys())
+    found += ["0% to 100% over DURATION"] * _fades(actions)
     found += ["NUMBER"] * (_VALUE in members)
     for action, kinds in actions.items():
-        if action != "set" or kinds.keys() - {"on", _BRIGHTNESS, _VALUE, *[_DURATION] * ("on" in kinds)}:
+        short = {
+            "on",
+            _BRIGHTNESS,
+            _VALUE,
+            *[_DURATION] * ("on" in kinds),
+            *[_outputs.FADE] * _fades(actions),
+        }
+        if action != "set" or kinds.keys() - short:
             found.append(" ".join([action, *(f"{key}=<{kind}>" for key, kind in kinds.items())]))
     return found
 
 
+def _fades(actions: Obj) -> bool:
+    return {"on", _BRIGHTNESS, _outputs.FADE}.issubset(actions.get("set", {}))
+
+
 def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
-    """The body for POST /; None if `actions` has no such action or member. Raises CliError for bad syntax."""
+    """The body for POST /; None if `actions` has no such action or member. Raises CliError for bad syntax.
+
+    It has no fade if the driver declares none.
+    """
     try:
         command = parse([word, *members], actions)
         action = _without_members(command, actions)
@@ -119,13 +135,24 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     if action is None:
         return None
     if command.duration:
-        action[_DURATION] = _seconds(command.duration)
+        action[_DURATION] = _seconds("for", command.duration)
     for key, value in dict(command.members).items():
         if key in action:
             raise CliError(f"{key}={value} conflicts with {'for' if key == _DURATION else word}")
         action[key] = _outputs.member_value(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
-    return action if known is not None and action.keys() <= {"action", *known} else None
+    if known is None or not action.keys() <= {"action", *known}:
+        return None
+    return _with_fade(action, command.fade, actions) if command.fade else action
+
+
+def _with_fade(action: Obj, typed: str, actions: Obj) -> Obj:
+    seconds = _seconds("over", typed)
+    if action["action"] != "toggle" and not action.keys() & {"on", _BRIGHTNESS}:
+        raise CliError("only on, off, toggle and a percentage take 'over'")
+    if _outputs.FADE in action:
+        raise CliError(f"{_outputs.FADE}={action[_outputs.FADE]} conflicts with over")
+    return action | {_outputs.FADE: seconds} if _fades(actions) else action
 
 
 def _without_members(command: Command, actions: Obj) -> Obj | None:
@@ -142,9 +169,9 @@ def _without_members(command: Command, actions: Obj) -> Obj | None:
     return {"action": "set", "on": True, member: level} if level else {"action": "set", "on": False}
 
 
-def _seconds(duration: str) -> float:
+def _seconds(word: str, duration: str) -> float:
     if not (milliseconds := duration_ms(duration)):
-        raise CliError(f'for "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
+        raise CliError(f'{word} "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
     return milliseconds / 1000
 
 
@@ -206,7 +233,12 @@ async def _operate(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj
             raise
         await _act(targets, name, off)
         raise CliError(f'{error}; only "{" ".join(offs)}" was sent') from None
-    return await _act(targets, name, action)
+    report = await _act(targets, name, action)
+    if parse(words, actions).fade and _outputs.FADE not in action:
+        print(
+            f"kube32-cli: note: the driver of {name} cannot fade, so it has switched at once", file=sys.stderr
+        )
+    return report
 
 
 def _supported_action(name: str, words: Sequence[str], actions: Obj) -> Obj:

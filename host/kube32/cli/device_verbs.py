@@ -120,6 +120,7 @@ def set_device(
     """Operate a switch or a light, set a number, or send another action.
 
     A percentage such as 40% turns a light on at that brightness, and KEY=VALUE sets an entity, as in `mode=dry`.
+    `50% over 10m` and `off over 2s` fade a light.
     `describe` lists the other actions, such as `led r=0 g=32 b=0` for the LED of a weighing scale.
     NAME can be one output of a Device, as in `garden.lawn on`, and `garden.all off` turns each off.
     Prints the new readings.

@@ -8,7 +8,7 @@ from kube32.client import rules as remote
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.rule_reasons import duration_text
 
-_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override", "manual")
+_CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override", "manual", "retrigger")
 
 
 def _state_of(rule: Obj) -> str:

@@ -19,6 +19,9 @@ _devices_option = click.option(
     metavar="FILE",
     help="Take the Devices from this manifest instead of the cluster; repeatable.",
 )
+_rules_option = click.option(
+    "--rules", "rule_set", metavar="NAME", help="The rules that have it, if several do."
+)
 
 
 def _compiled(target: Target, file: Path, devices: tuple[Path, ...]) -> "Compiled":
@@ -111,9 +114,27 @@ def log(context: click.Context, name: str | None, follow: bool) -> None:
     run_in_cluster(context.obj, verb)
 
 
+@rules.command("start")
+@click.argument("sequence")
+@_rules_option
+@click.pass_context
+def _start(context: click.Context, sequence: str, rule_set: str | None) -> None:
+    """Start a sequence, which is a rule with a `wait` or a timed "on".
+
+    Its `if`, blocks and time limits apply as always. SEQUENCE is the rule's name in `rules list`.
+    """
+    from kube32.cli import _rules_start
+
+    async def verb(cluster: Cluster) -> int:
+        await _rules_start.start(cluster, sequence, rule_set)
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
 @rules.command("stop")
 @click.argument("sequence")
-@click.option("--rules", "rule_set", metavar="NAME", help="The rules that have it, if several do.")
+@_rules_option
 @click.pass_context
 def _stop(context: click.Context, sequence: str, rule_set: str | None) -> None:
     """Stop a running sequence, which is a rule with a `wait` or a timed "on".

@@ -24,6 +24,11 @@ async def load(client: ApiClient, pod: Obj, program: bytes) -> Obj:
     return await _send(client, pod, "POST", uid_of(pod), program)
 
 
+async def _start(client: ApiClient, pod: Obj, sequence: str) -> Obj:
+    """Starts the sequence with this name. Returns the pod's status. An ApiError with 409 has the reason."""
+    return await _send(client, pod, "POST", "start", sequence.encode())
+
+
 async def _stop(client: ApiClient, pod: Obj, sequence: str) -> Obj:
     """Stops the sequences with this name. Returns the pod's status."""
     return await _send(client, pod, "POST", "stop", sequence.encode())
@@ -38,7 +43,7 @@ async def overview(client: ApiClient, summary: Obj, pod: Obj | None) -> Obj:
     """The `name`, `node` and `rules` of one of `summaries`, and a `message` about any problem.
 
     Each rule has its `state` with a `reason`, how often it has `fired`, and `firedSecondsAgo`. A sequence also
-    has `running`.
+    has `running`, and while it runs `secondsLeft`.
     """
     data = summary.get("data") or {}
     found, message = {}, "its pod is gone; apply the file again"

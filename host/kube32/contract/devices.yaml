@@ -156,7 +156,7 @@ drivers:
     needs: {pwm_outputs: {amount: 1}, pwm_timers: {amount: 1, shared_by: frequency-hz}}
     readings: {"on": bool, brightness_pct: "%"}
     actions:
-      set: {"on": bool, brightness_pct: 0-100, for_s: s}
+      set: {"on": bool, brightness_pct: 0-100, for_s: s, over_s: s}
       toggle: {}
     config:
       active: &output_active {type: choice, of: [high, low], doc: The level while it is on}
@@ -283,7 +283,7 @@ drivers:
     readings: {"on": bool, brightness_pct: "%", color: text}
     entities: {"on": {type: light}}
     actions:
-      set: {"on": bool, brightness_pct: 0-100, color: string, for_s: s}
+      set: {"on": bool, brightness_pct: 0-100, color: string, for_s: s, over_s: s}
       toggle: {}
     config:
       brightness-pct: {type: int, default: 100, max: 100, doc: Its brightness at the start}
@@ -381,7 +381,8 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "9d0ca01ef9260d98", "f23270c4b0f0e2c8", "fd3ce71d9996f7b2", "0b7e35cdc1c642b0", "4ed9e19f50e22a44",
                    "5dface28fc2ec994", "4d50108115a34098", "bcaf81a6db4b4286", "1b241e84df786114", "55e34a0f6dc96f44",
                    "d8874de2f97927dc", "d9496d36e8fa48c6", "2b8ff6cb875450f7", "61b65d9b5b925a52", "a535cb22c7e78501",
-                   "2b8ff6cb875450f7", "0643c051f442ef69"]
+                   "2b8ff6cb875450f7", "0643c051f442ef69",
+                   "73284b4f003e3443", "d764560100f4175b", "04e8d196510f298b", "3f93f53a479fc51f"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

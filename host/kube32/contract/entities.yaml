@@ -10,6 +10,7 @@
 #   features: further readings that become part of it, or with `is_action` further actions. Unless it stands for the
 #     whole Device, their names start with its own and _. In fields, ^ is that prefix, and & the entity's name.
 #   dims: the feature that shows the level of a named output which the description lists as `dimmable`
+#   fades: the fields that replace others if it stands for the whole Device, has `dims`, and `set` takes over_s
 #   rounds: the field that starts with `rounding` if the reading is a temperature with a step
 value: "value_json.get('readings', value_json.get('output', {})).get('$')"
 # Home Assistant does not round a temperature that it has converted. $ is the list of its min and its step.
@@ -68,6 +69,15 @@ types:
         {% if red is defined %},\"^color\":\"{{ '#%02x%02x%02x' % (red, green, blue) }}\"{% endif %}\
         {% if effect is defined %},\"^effect\":{{ effect | to_json }}{% endif %}}"
       command_off_template: *set_false
+    fades:
+      fields:
+        command_on_template: "{\"action\":\"set\",\"on\":true\
+          {% if brightness is defined %},\"brightness_pct\":{{ [1, (brightness * 100 / 255) | round | int] | max }}{% endif %}\
+          {% if red is defined %},\"color\":\"{{ '#%02x%02x%02x' % (red, green, blue) }}\"{% endif %}\
+          {% if effect is defined %},\"effect\":{{ effect | to_json }}{% endif %}\
+          {% if transition is defined %},\"over_s\":{{ transition | round(3) }}{% endif %}}"
+        command_off_template: "{\"action\":\"set\",\"on\":false\
+          {% if transition is defined %},\"over_s\":{{ transition | round(3) }}{% endif %}}"
     features:
       brightness_pct:  # Home Assistant's brightness is 0 to 255
         fields:

@@ -54,6 +54,7 @@ rules:
           failsafe: {enum: ["off", "on", keep, false, true], doc: The state of held outputs while a reading is unknown.}
           override: {<<: *duration, doc: "How long a manual command outranks this rule, such as 1h."}
           manual: {type: boolean, doc: Whether its commands count as manual.}
+          retrigger: {enum: [overlap, restart, ignore], doc: What a start does while its sequence is running.}
 
 test:
   required: [steps]

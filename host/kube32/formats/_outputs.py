@@ -15,6 +15,8 @@ MAIN, ALL = "on", "all"
 SETTINGS = ("max-on-s", "initial", "restore")
 ACTIONS: Obj = {"set": {"on": "bool", "for_s": "s"}, "toggle": {}}
 """Those of every named output."""
+FADE = "over_s"
+"""The member of `set` by which a driver declares that it fades."""
 FEATURES = ("speed_pct", "preset", "color", "effect")
 """Of a fan or a light. On the whole Device, those of a named output have its name as a prefix."""
 # The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.

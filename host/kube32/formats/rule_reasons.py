@@ -59,9 +59,11 @@ def duration_text(milliseconds: float) -> str:
 def explained(state: Obj, rule_names: Sequence[str], devices: Sequence[str]) -> Obj:
     """A rule's entry in the module's status, with `reason` and `firedSecondsAgo` in place of `why`.
 
-    The module of an earlier release gives neither.
+    The module of an earlier release gives neither. `secondsLeft` takes the place of `left_ms`.
     """
-    found = {key: value for key, value in state.items() if key != "why"}
+    found = {key: value for key, value in state.items() if key not in ("why", "left_ms")}
+    if "left_ms" in state:
+        found["secondsLeft"] = -(-state["left_ms"] // 1000)
     if "why" not in state:
         return found | {"reason": "", "firedSecondsAgo": None}
     cause, note, left_ms, age_ms, device, other = state["why"]

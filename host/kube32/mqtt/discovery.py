@@ -4,6 +4,7 @@ import orjson
 
 from kube32.contract.mqtt import DISCOVERY, ENTITIES, WORDS
 from kube32.formats._entities import TYPES, Description, Entity, feature_prefix, mapping
+from kube32.formats._outputs import FADE
 from kube32.formats.objects import Obj
 from kube32.mqtt.settings import Settings
 
@@ -62,6 +63,9 @@ def _fields(description: Description, entity: Entity) -> Obj:
     fields |= _filled(kind, entity, entity.name, entity.declared)
     for key, name in entity.features.items():
         fields |= _filled(kind["features"][key], entity, name, description.declared(name))
+    is_dimmer = entity.name == kind.get("main") and kind.get("dims") in entity.features
+    if is_dimmer and FADE in description.settable:
+        fields |= _filled(kind.get("fades", {}), entity, entity.name, {})
     is_alone = len(description.readings) == 1 and not is_button
     if entity.name == kind.get("main") or (
         is_alone and (entity.type == "number" or "class" in entity.declared)

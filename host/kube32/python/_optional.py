@@ -15,6 +15,7 @@ _OS = "os/__init__.py"
 _NET, _NETWORK = "_net.py", "network.py"
 _SELECT, _SELECT_REST = "select.py", "_select.py"
 _REQUESTS = "requests.py"
+_DEVICES, _FADES = "kube32/_devices.py", "kube32/_fades.py"
 _REQUEST_FUNCTIONS = ("request", "get", "post", "put", "patch", "delete")
 _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
@@ -75,6 +76,19 @@ def _passes_stream(node: ast.AST) -> bool:
     return False
 
 
+def for_fades(library: Collection[str], trees: Iterable[ast.Module]) -> dict[str, bytes]:
+    """A `Device` that sends `over_s` only to a driver that declares it, for a program that has this word."""
+    is_needed = _DEVICES in library and any(_names_fade(node) for tree in trees for node in ast.walk(tree))
+    return _variant(_DEVICES) | _plain(_FADES) if is_needed else {}
+
+
+def _names_fade(node: ast.AST) -> bool:
+    match node:
+        case ast.keyword("over_s") | ast.Constant("over_s"):
+            return True
+    return False
+
+
 def for_files(files: Mapping[str, bytes]) -> dict[str, bytes]:
     """The modules behind `open` and `os`, and the data files, for a pod without volumes of its own."""
     found = filesystem(files, ("/python",), "") | _plain(_OS, *_FILE_PARTS)
@@ -102,6 +116,7 @@ def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
         LOCAL_TIME,
         _ZONE_TEXT,
         _SELECT_REST,
+        _FADES,
         "_data_file.py",
         *["_folders.py", "_volume.py"] * (_OS in library),
     ]

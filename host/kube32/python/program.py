@@ -231,6 +231,8 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
     added = _optional_modules(whole, references)
     if "requests.py" not in sources:
         added |= _optional.for_streamed_responses(library, trees.values())
+    if _compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
+        added |= _optional.for_fades(library, trees.values())
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
     parsed, basic = list(trees.values()), None

@@ -7,17 +7,19 @@ from dataclasses import dataclass
 from kube32.rules.model import RulesError, nearest, quoted, unknown
 
 _AMOUNT = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)%?")
+_TIMES = ("for", "over")
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """[VERB] [AMOUNT] [KEY=VALUE]... [for DURATION], each as it was written. The default verb is `set`."""
+    """[VERB] [AMOUNT] [KEY=VALUE]... [for DURATION] [over FADE], as they were written. The default verb is `set`."""
 
     verb: str
     amount: str
     members: tuple[tuple[str, str], ...]
     duration: str
+    fade: str = ""
 
     @property
     def percent(self) -> int | None:
@@ -35,24 +37,26 @@ def parse(words: Sequence[str], actions: Collection[str] = ()) -> Command:
     rest = list(words)
     lacks_verb = rest[0] not in actions and ("=" in rest[0] or _AMOUNT.fullmatch(rest[0]))
     verb = "set" if lacks_verb else rest.pop(0)
-    has_amount = verb in ("set", "add") and rest and "=" not in rest[0] and rest[0] != "for"
+    has_amount = verb in ("set", "add") and rest and "=" not in rest[0] and rest[0] not in _TIMES
     amount = rest.pop(0) if has_amount else ""
-    members, duration = [], ""
+    members, times = [], dict.fromkeys(_TIMES, "")
     while rest:
         word = rest.pop(0)
         key, equals, value = word.partition("=")
         if key and equals:
             members.append((key, value))
-        elif word != "for":
+        elif word not in times:
             raise _surplus(word)
-        elif duration:
-            raise RulesError("'for' is given twice")
-        elif not rest or not (duration := rest.pop(0)):
-            raise RulesError("expected a duration such as 5m after 'for'")
-    return Command(verb, amount, tuple(members), duration)
+        elif times[word]:
+            raise RulesError(f"'{word}' is given twice")
+        elif not rest or not rest[0]:
+            raise RulesError(f"expected a duration such as 5m after '{word}'")
+        else:
+            times[word] = rest.pop(0)
+    return Command(verb, amount, tuple(members), times["for"], times["over"])
 
 
 def _surplus(word: str) -> RulesError:
-    if nearest(word, ["for"]):
-        return unknown("word", word, ["for"])
+    if nearest(word, _TIMES):
+        return unknown("word", word, _TIMES)
     return RulesError(f"unexpected {quoted(word)}; write a member as KEY=VALUE, or a time limit as 'for 5m'")

@@ -1,4 +1,4 @@
-"""Reads and checks `stop NAME` and `NAME.running`. Where a Device has the same name, the Device keeps its meaning."""
+"""Checks sequences, and reads `stop NAME` and `NAME.running`. A Device with the same name keeps its meaning."""
 
 from collections.abc import Iterator, Sequence
 
@@ -7,6 +7,8 @@ from kube32.rules.catalog import _Catalog
 from kube32.rules.model import Action, Reading, Rule, RulesError, quoted, unknown
 from kube32.rules.words import Words
 
+NO_TRIGGER = "a rule needs 'when' or 'while', and 'then'"
+_SEQUENCE_NEEDS = "a 'wait' or a time limit, and no 'until' or 'while'"
 _RUNNING = "running"
 _QUOTES = "\"'"
 # The actions that the rules offer for a Device, beside those of its driver.
@@ -81,18 +83,56 @@ def _stopped_by(rule: Rule) -> list[str]:
     return [str(action.argument) for action in rule.actions if action.kind == fmt.DO_STOP]
 
 
+def _read_by(rule: Rule) -> list[str]:
+    return [term.left.name for term in rule.terms if term.left and term.left.kind == fmt.READING_RUNNING]
+
+
+def useless_wait(name: str) -> str:
+    """The error for a last `wait` that nothing depends on."""
+    use = (
+        f"read {_as_word(name)}.{_RUNNING}" if name else f"give this rule a 'name', and read NAME.{_RUNNING}"
+    )
+    return f"no action follows the last 'wait'; remove it, or {use} in the rule that is to pause meanwhile"
+
+
 def mistakes_in(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
-    """The errors in the names that one of the resolved `rules` uses."""
-    read = [term.left.name for term in rule.terms if term.left and term.left.kind == fmt.READING_RUNNING]
+    """The errors that show only when all `rules` are resolved."""
+    if not rule._has_trigger and not is_sequence(rule):
+        yield f"{NO_TRIGGER}; only a sequence, which has a 'wait' or a time limit, may have no trigger"
+    if rule.retrigger and not is_sequence(rule):
+        yield f"'retrigger' is for a sequence: that needs {_SEQUENCE_NEEDS}"
+    is_watched = rule.retrigger == "ignore" or any(rule.name in _read_by(other) for other in rules)
+    if rule.actions[-1].kind == fmt.DO_WAIT and not is_watched:
+        yield useless_wait(rule.name)
+    read = _read_by(rule)
     if rule.name in _stopped_by(rule):
         yield "a rule cannot stop itself; its sequence ends after its last action"
     for name in dict.fromkeys(read + _stopped_by(rule)):
         named = [other for other in rules if other.name == name]
         if named and not any(map(is_sequence, named)):
-            yield (
-                f"the rule {quoted(name)} is not a sequence: that needs a 'wait' or a time limit, "
-                "and no 'until' or 'while'"
-            )
+            yield f"the rule {quoted(name)} is not a sequence: that needs {_SEQUENCE_NEEDS}"
+
+
+def overlaps(rule: Rule, interlocks: Sequence[Sequence[str]]) -> Iterator[str]:
+    """A note if two outputs of a resolved rule take turns, and a second start would run both."""
+    if rule.retrigger or rule.flags & fmt.RULE_HOLDS or rule.name in _read_by(rule):
+        return
+    at_ms = 0
+    ends: dict[str, int] = {}
+    for action in rule.actions:
+        if action.kind == fmt.DO_WAIT:
+            at_ms += action.value
+        if action.kind != fmt.DO_ON or not action.value:
+            continue
+        for earlier, end_ms in ends.items():
+            is_interlocked = any({earlier, action.device} <= {*group} for group in interlocks)
+            if earlier != action.device and end_ms <= at_ms and not is_interlocked:
+                yield (
+                    f"a second start turns {earlier} on while {action.device} is still on; "
+                    "add 'retrigger: restart' or 'retrigger: ignore'"
+                )
+                return
+        ends[action.device] = at_ms + action.value
 
 
 def _turned_on_later(rule: Rule) -> set[str]:

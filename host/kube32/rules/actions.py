@@ -9,7 +9,7 @@ from kube32.rules import _sequences
 from kube32.rules import format as fmt
 from kube32.rules._commands import Command, parse
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
+from kube32.rules.model import Action, Reading, RulesError, _FadingAction, quoted, unknown
 from kube32.rules.words import Words, duration, is_number
 
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
@@ -52,7 +52,8 @@ def _actions(words: Words) -> list[Action]:
     if name.endswith(f".{_outputs.ALL}"):
         if not words.accept("off"):
             raise RulesError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
-        return [Action(fmt.DO_OFF, output.name, "off") for output in outputs]
+        fade = words.take("a duration such as 5m") if words.accept("over") else ""
+        return [_with_fade(Action(fmt.DO_OFF, output.name, "off"), fade) for output in outputs]
     if "." in outputs[0].name and outputs[0].entities["on"].get("type") == "cover" and words.next != "off":
         raise RulesError(f"a cover cannot be turned on; write '{device.name} open' or '{device.name} close'")
     return _of_command(words, outputs[0])
@@ -79,6 +80,8 @@ def _of_command(words: Words, device: Known) -> list[Action]:
     )
     if is_level or (verb in _SWITCHING and device.takes("set", "on")):
         return _switch_actions(command, device)
+    if command.fade:
+        raise RulesError("only on, off, toggle and a percentage take 'over'")
     if verb in ("set", "add") and is_settable and (command.amount or not command.members):
         return [_number_action(command, device)]
     if verb == "block" and verb not in verbs:
@@ -101,7 +104,11 @@ def _block(words: Words) -> list[Action]:
 
 def _sets_only_its_level(device: Known) -> bool:
     members = (device.actions or {}).get("set", {})
-    return "on" in members and members.keys() <= _LEVEL
+    return "on" in members and members.keys() <= _level_members(device)
+
+
+def _level_members(device: Known) -> set[str]:
+    return _LEVEL | {_outputs.FADE} if device._can_fade else _LEVEL
 
 
 def _verbs(device: Known) -> list[str]:
@@ -113,7 +120,14 @@ def _verbs(device: Known) -> list[str]:
 def _switch_actions(command: Command, device: Known) -> list[Action]:
     """Other members, such as a color, are set before the level."""
     members = [_other_action(Command("set", "", command.members, ""), device)] if command.members else []
-    return [*members, _switch_action(command, device)]
+    return [*members, _with_fade(_switch_action(command, device), command.fade)]
+
+
+def _with_fade(action: Action, typed: str) -> Action:
+    if not typed:
+        return action
+    text = f"{action.text} over {typed}"
+    return _FadingAction(action.kind, action.device, text, action.argument, action.value, duration(typed))
 
 
 def _level_argument(command: Command, device: Known) -> int:
@@ -170,7 +184,7 @@ def _other_action(command: Command, device: Known) -> Action:
             raise unknown("member", key, device.actions[verb], f"the action {verb}")
         if key in body:
             raise RulesError(f"{quoted(key)} is given twice")
-        if verb == "set" and key in _LEVEL and device.actions and device.takes("set", "on"):
+        if verb == "set" and key in _level_members(device) and device.actions and device.takes("set", "on"):
             raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
         options = device.options(key) if verb == "set" else []
         kind = "string" if options or value.startswith('"') else (device.actions or {}).get(verb, {}).get(key)

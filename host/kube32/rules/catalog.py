@@ -71,6 +71,11 @@ class Known:
         return self.has_control if self.actions is None else self.takes("set", "for_s")
 
     @property
+    def _can_fade(self) -> bool:
+        """Another driver's `over_s` may mean anything."""
+        return self.is_built_in and self.actions is not None and self.takes("set", _outputs.FADE)
+
+    @property
     def upgrade_advice(self) -> str:
         """How its driver gets the features of this release."""
         if self.is_built_in:

@@ -3,6 +3,8 @@
 from typing import Final
 
 MAGIC: Final = int.from_bytes(b"K3R1", "little")
+# An older module refuses this one. It marks a fade, a `retrigger`, a last `wait` or a rule without a trigger.
+MAGIC_2: Final = int.from_bytes(b"K3RB", "little")
 PROGRAM_PATH: Final = "/rules/program"
 MAX_PROGRAM_BYTES: Final = 2048
 MAX_RULES: Final = 48
@@ -40,6 +42,9 @@ SEND_IS_OFF: Final = 1
 ACTION_KIND, ACTION_LAST = 7, 8
 # A further kind. It has no Device, so a module that only knows those in ACTION_KIND refuses the program.
 DO_STOP: Final = 16
+ACTION_FADES: Final = 32
+# In the kind of a rule's first action: what a start does while the sequence runs, unless it overlaps.
+FIRST_RESTARTS, FIRST_IGNORES = 64, 128
 
 READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)
 # Whether a sequence runs. It has no Device either.

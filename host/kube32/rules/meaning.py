@@ -6,8 +6,11 @@ from dataclasses import replace
 
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Rule
+from kube32.rules.model import Action, Rule, _FadingAction
 from kube32.rules.words import WEEK_MS
+
+# Each wait can end a tick late, and so can a fade begin.
+_FADE_MARGIN_MS = 2000
 
 
 def is_turned_on_by_another(device: str, rule: Rule, rules: Sequence[Rule]) -> bool:
@@ -17,10 +20,15 @@ def is_turned_on_by_another(device: str, rule: Rule, rules: Sequence[Rule]) -> b
 
 
 def time_until_off(actions: Sequence[Action], at: int) -> int:
-    """The waits between an action of a sequence and the next `off` of its Device, in milliseconds, or 0."""
+    """The waits between an action of a sequence and the next `off` of its Device, in milliseconds, or 0.
+
+    If that `off` fades, the time includes the fade, which a time limit would otherwise cut short.
+    """
     total = 0
     for action in actions[at + 1 :]:
         if action.kind == fmt.DO_OFF and action.device == actions[at].device:
+            if total and isinstance(action, _FadingAction):
+                return total + action.fade_ms + _FADE_MARGIN_MS
             return total
         total += action.value * (action.kind == fmt.DO_WAIT)
     return 0

@@ -80,6 +80,13 @@ class Action:
 
 
 @dataclass(frozen=True, slots=True)
+class _FadingAction(Action):
+    """An on, off or toggle with `over`. It is a class of its own, so that other actions keep their repr."""
+
+    fade_ms: int = 0
+
+
+@dataclass(frozen=True, slots=True)
 class Rule:
     """`source` has the line and the fields as they were written. The repr identifies the rule's behavior."""
 
@@ -92,6 +99,12 @@ class Rule:
     for_ms: int
     actions: tuple[Action, ...]
     override_ms: int = field(default=0, repr=False)
+    retrigger: str = field(default="", repr=False)
+    """What a start does while its sequence runs, or "" if the rule does not say."""
+
+    @property
+    def _has_trigger(self) -> bool:
+        return bool(self.when or self.flags & fmt.RULE_REPEATS)
 
     @property
     def terms(self) -> list[Term]:

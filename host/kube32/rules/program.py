@@ -11,13 +11,14 @@ from kube32.formats.text_files import TextError
 from kube32.rules import format as fmt
 from kube32.rules._sun import SunTerm, halves
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term
+from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term, _FadingAction
 from kube32.rules.zones import table_of
 
 T = TypeVar("T", bound=Hashable)
 _HEADER = struct.Struct("<II6BbB")
 _RULE = struct.Struct("<IIH6B")
 _RECORD = struct.Struct("<4Bi")
+_RETRIGGER_BITS = {"restart": fmt.FIRST_RESTARTS, "ignore": fmt.FIRST_IGNORES}
 
 
 class _FullError(Exception):
@@ -58,7 +59,10 @@ class _Encoder:
             *rule.actions,
             *[Action(fmt.DO_OVERRIDE, "", "", 0, rule.override_ms)] * bool(rule.override_ms),
         ]
-        actions = [self._action(action, is_last=at == len(listed)) for at, action in enumerate(listed, 1)]
+        marks = [0] * len(listed)
+        marks[0] |= _RETRIGGER_BITS.get(rule.retrigger, 0)
+        marks[-1] |= fmt.ACTION_LAST
+        actions = [self._action(action, mark) for action, mark in zip(listed, marks, strict=True)]
         actions_key = _key((rule.actions, rule.flags & fmt.RULE_HOLDS), 2)
         conditions = map(self._condition, (rule.when, rule.until, rule.condition))
         name, first_action = self.texts.index(rule.name), self.actions.index(*actions)
@@ -94,13 +98,16 @@ class _Encoder:
             return _RECORD.pack(op, term.anchors, fmt.NONE, term.days, value)
         return _RECORD.pack(op, self._reading(term.left), self._reading(term.right), term.days, value)
 
-    def _action(self, action: Action, *, is_last: bool) -> bytes:
+    def _action(self, action: Action, mark: int) -> bytes:
         argument = action.argument
         if not isinstance(argument, int):
             argument = self.texts.index(argument) if isinstance(argument, str) else self._reading(argument)
         device = self.devices.index(action.device) if action.device else fmt.NONE
-        kind = action.kind | fmt.ACTION_LAST * is_last
-        return _RECORD.pack(kind, device, argument, self.texts.index(action.text), action.value)
+        kind, texts = action.kind | mark, [action.text]
+        if isinstance(action, _FadingAction):
+            kind |= fmt.ACTION_FADES
+            texts.append(str(action.fade_ms / 1000).removesuffix(".0"))
+        return _RECORD.pack(kind, device, argument, self.texts.index(*texts), action.value)
 
 
 def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
@@ -130,7 +137,14 @@ def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
     if _HEADER.size + len(body) > fmt.MAX_PROGRAM_BYTES:
         raise _FullError(f"{fmt.MAX_PROGRAM_BYTES} bytes when compiled")
     counts = [len(section) for section in sections]
-    return _HEADER.pack(fmt.MAGIC, _key((counts, offset, body), 4), *counts, offset, uses_clock) + body
+    magic = fmt.MAGIC_2 if any(map(_needs_second_format, rule_set.rules)) else fmt.MAGIC
+    return _HEADER.pack(magic, _key((counts, offset, body), 4), *counts, offset, uses_clock) + body
+
+
+def _needs_second_format(rule: Rule) -> bool:
+    fades = any(isinstance(action, _FadingAction) for action in rule.actions)
+    ends_with_wait = rule.actions[-1].kind == fmt.DO_WAIT
+    return fades or ends_with_wait or rule.retrigger in _RETRIGGER_BITS or not rule._has_trigger
 
 
 def _groups(rule_set: RuleSet, name: str) -> int:

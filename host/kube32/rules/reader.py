@@ -25,10 +25,23 @@ from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, nea
 from kube32.rules.words import Words, duration
 
 _FILE_FIELDS = ("name", "timezone", "location", "numbers", "flags", "interlocks", "rules")
-_RULE_FIELDS = ("name", "when", "while", "for", "until", "if", "then", "failsafe", "override", "manual")
+_RULE_FIELDS = (
+    "name",
+    "when",
+    "while",
+    "for",
+    "until",
+    "if",
+    "then",
+    "failsafe",
+    "override",
+    "manual",
+    "retrigger",
+)
 _FLAG_FIELDS = ("initial", "node")
 _NUMBER_FIELDS = ("min", "max", "step", "initial", "unit", "node")
 _FAILSAFES = {"off": 0, "on": fmt.RULE_FAILSAFE_ON, "keep": fmt.RULE_FAILSAFE_KEEP}
+_RETRIGGERS = ("overlap", "restart", "ignore")
 _MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
 _MAX_CHANGE_ALTERNATIVES = 8
@@ -230,9 +243,8 @@ class _RuleReader:
             joint = ", " if key == "then" else " and "
             source[key] = " ".join(joint.join(_text(item, key) for item in _items(node, key)).split())
         until, condition = self._condition("until"), self._condition("if")
-        return Rule(
-            self._name(), source, flags, when, until, condition, for_ms, actions, self._override(actions)
-        )
+        name, override_ms, retrigger = self._name(), self._override(actions), self._retrigger()
+        return Rule(name, source, flags, when, until, condition, for_ms, actions, override_ms, retrigger)
 
     def report_all(self) -> None:
         """After `read` has failed, reports the mistakes in each of the other fields."""
@@ -240,7 +252,7 @@ class _RuleReader:
             with _findings.tolerated():
                 if key != "when" or not self._period():
                     self._condition(key)
-        for check in (self._name, self._failsafe, lambda: self._delay(())):
+        for check in (self._name, self._failsafe, self._retrigger, lambda: self._delay(())):
             with _findings.tolerated():
                 check()
         if "then" in self._fields:
@@ -254,8 +266,9 @@ class _RuleReader:
         for key in ("when", "while", "until", "if"):  # YAML takes a leading '!' for a tag, and drops it
             if key in fields and self._file.startswith("!", fields[key].start_mark.index):
                 raise error_at(fields[key], NO_EXCLAMATION)
-        if "then" not in fields or not fields.keys() & {"when", "while"}:
-            raise error_at(self._node, "a rule needs 'when' or 'while', and 'then'")
+        may_lack_trigger = "name" in fields and not fields.keys() & {"until", "for"}
+        if "then" not in fields or not (fields.keys() & {"when", "while"} or may_lack_trigger):
+            raise error_at(self._node, _sequences.NO_TRIGGER)
         if "while" in fields and (other := fields.get("when") or fields.get("until")):
             raise error_at(other, "'while' replaces both 'when' and 'until'")
 
@@ -268,6 +281,13 @@ class _RuleReader:
         if len(name) > _MAX_NAME:
             raise error_at(node, f"a rule's name has up to {_MAX_NAME} characters")
         return name
+
+    def _retrigger(self) -> str:
+        if (node := self._fields.get("retrigger")) is None:
+            return ""
+        if (word := _text(node, "retrigger")) not in _RETRIGGERS:
+            raise error_at(node, str(unknown("retrigger", word, _RETRIGGERS)))
+        return word
 
     def _override(self, actions: tuple[Action, ...]) -> int:
         if (node := self._fields.get("override")) is None:
@@ -386,8 +406,8 @@ class _RuleReader:
                     actions.append(action)
                     if len(actions) >= fmt.NONE:
                         raise RulesError(f"the rule exceeds {fmt.MAX_PROGRAM_BYTES} bytes when compiled")
-        if actions[-1].kind == fmt.DO_WAIT:
-            raise error_at(item, "no action follows the last 'wait'")
+        if actions[-1].kind == fmt.DO_WAIT and not self._fields.keys() & {"name", "retrigger"}:
+            raise error_at(item, _sequences.useless_wait(""))
         return tuple(actions)
 
     def _check_held(self, action: Action, earlier: list[Action]) -> None:
@@ -505,9 +525,8 @@ def read(
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
         for mistake in _sequences.mistakes_in(rule, rules):
             _findings.report(TextError(mistake, rule.source["line"]))
-        warnings += [
-            (rule.source["line"], _findings.Note(each)) for each in _sequences.undone_offs(rule, rules)
-        ]
+        notes = [*_sequences.undone_offs(rule, rules), *_sequences.overlaps(rule, rule_set.interlocks)]
+        warnings += [(rule.source["line"], _findings.Note(each)) for each in notes]
     rule_set = replace(rule_set, rules=rules)
     if _findings.error_count() == errors:  # a faulty rule may turn an output off
         warnings += [

@@ -5,12 +5,16 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from kube32.formats import _outputs
 from kube32.formats._entities import Description
+from kube32.formats._findings import Note
 from kube32.formats.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
-from kube32.rules.model import Action, Condition, Rule, RuleSet
+from kube32.rules.model import Action, Condition, Rule, RuleSet, _FadingAction
+
+# A sequence that is shorter is meant to finish, whatever becomes of its `if`.
+_LONG_SEQUENCE_MS = 60_000
 
 
 def _is_set(device: Known, key: str) -> bool:
@@ -37,6 +41,8 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
             continue
         device, holds = devices[action.device], bool(rule.flags & fmt.RULE_HOLDS)
         yield from _in_held(action, rule, rules, device) if holds else _in_sent(action, device)
+        if isinstance(action, _FadingAction) and not device._can_fade:
+            yield Note(_no_fade(device))
         if rule.override_ms and _is_set(device, "restore"):
             yield f"a power cut ends the override, although {device.name} has 'restore'; a flag in 'if' would last"
         is_promised = not action.value and (holds or time_until_off(rule.actions, at))
@@ -45,6 +51,12 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
                 f"the driver of {device.name} has no time limit, so it stays on if the rules stop; "
                 + device.upgrade_advice
             )
+
+
+def _no_fade(device: Known) -> str:
+    is_old_light = device.is_built_in and device.takes("set", "brightness_pct")
+    advice = device.upgrade_advice if is_old_light else "only the drivers light and strip can"
+    return f"the driver of {device.name} cannot fade, so it switches at once; {advice}"
 
 
 def _latches(rule: Rule, rule_set: RuleSet, devices: Mapping[str, Known]) -> Iterator[str]:
@@ -78,12 +90,15 @@ def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Know
         yield "the time limit starts again after each power cut in this period; write 'when: at' with its start"
     if not holds and "for" in rule.source and _has(rule.condition, fmt.OP_BETWEEN):
         yield "'if' is checked only once, when 'for' ends; join the period to 'when' with 'and'"
-    if rule.condition and fmt.DO_WAIT in kinds:
+    waits_ms = sum(action.value for action in rule.actions if action.kind == fmt.DO_WAIT)
+    if rule.condition and waits_ms >= _LONG_SEQUENCE_MS:
         later = [each.device for each in rule.actions[kinds.index(fmt.DO_WAIT) :] if each.kind == fmt.DO_ON]
         blocked = {each.device for other in rules for each in other.actions if each.kind == fmt.DO_BLOCK}
         stopped = {each.argument for other in rules for each in other.actions if each.kind == fmt.DO_STOP}
-        if rule.name not in stopped and (later := [name for name in later if name not in blocked]):
-            yield f"'if' does not stop a sequence that has begun; add a 'while' rule with 'block {later[0]}'"
+        if rule.name not in stopped and not blocked.issuperset(later):
+            yield Note(
+                "'if' does not stop a sequence that has begun; to end it early, add a rule with 'stop NAME'"
+            )
     for terms in rule.when:
         for term in terms:
             if term.left and term.left.kind == fmt.READING_TEXT:

@@ -117,6 +117,27 @@ def test_a_stop_ends_a_command_from_before_an_edit_or_a_new_pod(desk, rules):
     )
 
 
+def test_a_command_starts_a_sequence(desk, rules):
+    def start(name, code):
+        return desk.cluster.cli("rules", "start", name, code=code)
+
+    text = """
+rules:
+- {name: flush, then: [relay on for 1h, wait 1h, valve on for 30m], retrigger: ignore}
+- {name: rinse, then: valve on for 1h}
+- {name: airing, if: air.temperature_c > 28, then: fan on for 1h}
+- {name: dry, while: air.humidity_pct < 90, then: block valve}
+"""
+    rules("apply", text)
+    assert start("flush", None) == (
+        "rules/rules: flush started; it ends in 1h30m\nkube32-cli: warning: valve stays off: the rule 'dry' blocks it\n"
+    )
+    assert desk.level(RELAY) == 1
+    assert "'flush' was not started: it is already running" in start("flush", 1)
+    assert "'rinse' has ended at once: valve stays off" in start("rinse", 1)
+    assert "its 'if' is not true: air.temperature_c (22) <= 28" in start("airing", 1)
+
+
 def test_rules_are_applied_edited_listed_and_deleted(desk, rules):
     assert rules("check", EXAMPLE).endswith("is valid: 3 rules, on node card, also offline\n")
     assert "No rules found" in rules("list", code=None)

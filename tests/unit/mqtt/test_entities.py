@@ -1,6 +1,10 @@
 """Typed entities: what Home Assistant, the web UI and the CLI make of a description, and what `deploy` names."""
 
+import json
+
 import pytest
+from jinja2 import Template
+from tests.unit.hardware.rig import Running
 
 from kube32.cli._entity_checks import problems, unrestored
 from kube32.cli.device_actions import action_of, reading_lines
@@ -78,6 +82,24 @@ def test_deploy_names_the_speed_that_a_compiled_driver_does_not_restore():
     assert next(unrestored({"restore": "true"}, fan)).startswith("restore leaves out speed_pct")
     assert [*unrestored({"on.restore": "true"}, fan)] == []
     assert [*unrestored({"restore": "true"}, fan | {"outputs": []})] == []
+
+
+@pytest.mark.parametrize("driver", ["light", "strip"])
+def test_a_transition_reaches_only_a_driver_that_fades(driver):
+    def commands(description, **values):
+        fields = entities_of(description)[0]["light/on"]
+        return [
+            json.loads(Template(fields[f"command_{word}_template"]).render(values)) for word in ("on", "off")
+        ]
+
+    rig = Running(driver)
+    description = rig.request("GET /describe")
+    on, off = commands(description, brightness=102, transition=2.5)
+    assert (on["brightness_pct"], on["over_s"], off["over_s"]) == (40, 2.5, 2.5)
+    assert rig.send(on)["fade_end_at"] > 0
+    plain = commands(description, brightness=102, red=1, green=2, blue=3)
+    del description["actions"][0]["over_s"]
+    assert commands(description, brightness=102, red=1, green=2, blue=3, transition=2.5) == plain
 
 
 def test_the_command_line():

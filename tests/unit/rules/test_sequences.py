@@ -7,6 +7,7 @@ import wasmtime
 from click.testing import CliRunner
 from tests.unit.rules import rig as rigs
 from tests.unit.rules.rig import DEVICES, Rig, compiled, device
+from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
 from kube32.cli._rules_outputs import reported_name
@@ -15,25 +16,7 @@ from kube32.contract import ABI, NAMES, paths
 from kube32.formats import yaml_io
 from kube32.rules import RulesError
 
-CYCLE = "name: cycle, when: button.pressed, then: [valve on for 3s, wait 3s, fan on for 3s]"
-FOLLOWER = "while: valve.on or fan.on, then: pump on"
 DAY_S = 86400
-
-
-def rules(*entries):
-    return "rules:\n" + "".join(f"- {{{entry}}}\n" for entry in entries)
-
-
-def stop(rig, name="cycle"):
-    return rig.request("POST /stop", name.encode())
-
-
-def running(rig):
-    return [rule.get("running") for rule in rig.request("GET /")["rules"]]
-
-
-def changes_of(rig, name):
-    return [(seconds, is_on) for seconds, each, is_on in rig.changes if each == name]
 
 
 def test_a_sequence_runs_until_its_last_command_has_ended():
@@ -139,10 +122,11 @@ def interrupt(site, how, text):
         site.exports["k32_init"](site.store)
 
 
+@pytest.mark.parametrize("manual", ["false", "true"])
 @pytest.mark.parametrize("how", ["edit", "new pod", "starting pod"])
 @pytest.mark.parametrize("name", ["cycle", "a, b", "前院 été", "é" * 40], ids=range(4))
-def test_a_stop_ends_a_command_that_the_pod_has_forgotten(how, name):
-    text = rules(f"name: '{name}', when: button.pressed, then: valve on for 60s", FOLLOWER)
+def test_a_stop_ends_a_command_that_the_pod_has_forgotten(how, name, manual):
+    text = rules(f"name: '{name}', when: button.pressed, then: valve on for 60s, manual: {manual}", FOLLOWER)
     site = Site(text)
     site.click()
     site.run(1)
@@ -297,7 +281,9 @@ def test_devices_keep_their_meaning():
     ],
 )
 def test_an_off_that_a_sequence_undoes_is_reported(sequence, actions, advice):
-    found = compiled(rules(sequence, f"when: door.open, then: [{actions}]")).rule_set.warnings
+    found = compiled(
+        rules(f"{sequence}, retrigger: restart", f"when: door.open, then: [{actions}]")
+    ).rule_set.warnings
     assert [(line, advice in text) for line, text in found] == [(3, True)] * bool(advice)
 
 

@@ -32,10 +32,10 @@ HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detecte
             "when: door.open and between 22:00 and 06:00, for: 10m, then: relay on for 1s",
         ),
         (
-            "when: at 06:00, if: not door.open, then: [fan on for 4s, wait 4s, valve on for 4s]",
-            "add a 'while' rule with 'block valve'",
-            "when: at 06:00, if: not door.open, then: [fan on for 4s, wait 4s, valve on for 4s]}\n"
-            "- {while: door.open, then: block valve",
+            "when: at 06:00, if: not door.open, then: [fan on for 9m, wait 4m, valve on for 4m]",
+            "add a rule with 'stop NAME'",
+            "name: a, when: at 06:00, if: not door.open, then: [fan on for 9m, wait 4m, valve on for 4m]}\n"
+            "- {when: door.open, then: stop a",
         ),
         (
             'when: reader.tag == "04", then: relay on for 1s',

@@ -283,6 +283,7 @@ static mp_obj_t add_control(mp_obj_t owner, mp_obj_t report) {
     if (part) {
         const OutputState *output = &part->state;
         const mp_obj_t rule = rule_of(output);
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_protocol), MP_OBJ_NEW_SMALL_INT(OUTPUT_PROTOCOL));
         mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_manual_at),
                           mp_obj_new_int_from_ll(output->manual_at_ms));
         mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_on_at), mp_obj_new_int_from_ll(output->on_at_ms));

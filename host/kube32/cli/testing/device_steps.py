@@ -76,10 +76,10 @@ def read_click(node: yaml.Node, _: Path) -> tuple[str, Click]:
 
 def _is_command(words: list[str]) -> bool:
     try:
-        limit = _commands.parse(words).duration
+        command = _commands.parse(words)
     except RulesError:
         return False
-    return not limit or bool(duration_ms(limit))
+    return all(duration_ms(each) for each in (command.duration, command.fade) if each)
 
 
 def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:

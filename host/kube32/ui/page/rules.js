@@ -3,7 +3,7 @@
 import { $, arrange, el, some, write } from "./dom.js";
 import { byName, cluster, item, items } from "./state.js";
 
-const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override", "manual"];
+const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override", "manual", "retrigger"];
 const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
 const cards = new Map();
 

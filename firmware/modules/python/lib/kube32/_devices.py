@@ -26,6 +26,7 @@ class Device:
             raise OSError(f"device {self.name}: {error}")
 
     def _call(self, url: str, action: dict | None) -> dict[str, object]:
+        # deploy may enable: from kube32._fades import adapted; action = adapted(self.name, url, action)
         response = requests.request(
             "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
         )
@@ -46,7 +47,7 @@ class Device:
         return self._send(members)
 
     def set(self, **members: object) -> dict[str, object]:
-        """Sends the action `set`, such as set(on=True, for_s=60), set(lawn=False) or set(value=21.5)."""
+        """Sends the action `set`, such as set(on=True, for_s=60), set(on=False, over_s=2) or set(value=21.5)."""
         return self.act("set", **members)
 
     def on_reading(self, handler: Callable[[dict[str, object]], object]) -> Callable:
