@@ -9,7 +9,7 @@ from tests.support.checking import assert_marked
 UNGUARDED = """\
 import gc, machine, os, utime
 import uasyncio as asyncio
-from hashlib import md5, sha256  # note: a pod has no hashlib.md5: only sha256 is built in
+from hashlib import md5, sha256  # note: a pod has no hashlib.md5: use sha256
 from os import path
 os.mount(None, "/sd")  # note: a pod has no os.mount: the node mounts
 os.mount(None, "/flash")

@@ -51,6 +51,7 @@ FIELDS = {
     "page": ("public", "app-page"),
     "layout": ("{}", "Deployment"),
     "callbacks": ("wait", "CALLBACKS"),
+    "broker": ("cluster", "Deployment"),
     "defaults": ("0.4.0", '"kube32.io/defaults": "0.4.0"'),
     "connect": ("[db.example:5432]", '"kube32.io/connect": "db.example:5432"'),
     "listen": ("[2121]", '"hostPort": 2121'),

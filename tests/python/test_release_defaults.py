@@ -30,6 +30,7 @@ def read(folder, files):
     [
         ({}, True),
         ({"devices.yaml": "defaults: 0.5.0"}, True),
+        ({"devices.yaml": "defaults: 0.8.0"}, True),
         ({"devices.yaml": "defaults: 0.4.0"}, False),
         ({"pod.yaml": POD}, False),
     ],
@@ -41,7 +42,7 @@ def test_one_line_chooses_the_defaults(tmp_path, files, runs_boot):
 @pytest.mark.parametrize(
     ("value", "cause"),
     [
-        ("0.4", "must be 0.4.0 or 0.5.0"),
+        ("0.4", "must be 0.4.0, 0.5.0 or 0.8.0"),
         ("", "must be"),
         ("[0.4.0]", "must be"),
         ("0.5.0", "is 0.5.0; remove one"),

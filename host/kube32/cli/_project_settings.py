@@ -13,6 +13,7 @@ from kube32.cli import _socket_settings
 from kube32.cli._project_fields import parsed
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
+from kube32.contract._release_defaults import has
 from kube32.formats import _findings
 from kube32.formats._user_files import file_at
 from kube32.formats.text_files import TextError
@@ -26,8 +27,8 @@ MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
 
 
-def read(folder: Path) -> Settings:
-    """Reports each mistake in the settings. Raises CliError."""
+def read(folder: Path, defaults: str = "") -> Settings:
+    """`defaults` is the project's release. Reports each mistake in the settings. Raises CliError."""
     files = files_of(folder)
     for problem in files.problems():
         _findings.report(CliError(problem))
@@ -38,10 +39,12 @@ def read(folder: Path) -> Settings:
         zones._hex_table_of(zone) if zone else "",
         files.value("storage", None),
         data or {},
-        files.value("callbacks"),
+        files.value("callbacks", "interrupt" if has(defaults, "callbacks") else ""),
         is_unread,
         zones._names_of(zone) if zone else {},
         _socket_settings.read(folder).wants_sockets,
+        defaults,
+        files.value("broker"),
     )
 
 

@@ -1,6 +1,6 @@
-"""The defaults on which 0.4.0 and 0.5.0 disagree, and how a project's files choose those of 0.4.0.
+"""How a project's files choose a release's defaults, and the settings that keep earlier ones in a stored object.
 
-See docs/reference/compatibility.md, "Defaults".
+contract/release_defaults.yaml has the table.
 """
 
 from collections.abc import Iterable
@@ -10,6 +10,7 @@ from pathlib import Path
 from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.contract import NAMES
+from kube32.contract._release_defaults import RELEASES, has
 from kube32.contract.devices import setting_key
 from kube32.formats import _findings
 from kube32.formats.devices import variable_name
@@ -19,7 +20,7 @@ from kube32.sdk._project_files import DEVICES, MANIFEST, files_of
 from kube32.sdk.errors import SdkError
 
 FIELD = "defaults"
-EARLIER, CURRENT = "0.4.0", "0.5.0"
+EARLIER = RELEASES[0]
 MAX_AGE, UART_WAITS, CALLBACKS_WAIT = "max-age-s", "uart-waits", "callbacks-wait"
 
 
@@ -35,11 +36,12 @@ def chosen_in(folder: Path) -> str:
             for release in filter(None, map(label_of, manifest_files.read(folder / name))):
                 choices[release] = f"{folder / name}: {NAMES.label_defaults}"
     for release, subject in choices.items():
-        if release not in (EARLIER, CURRENT):
-            _findings.report(CliError(f"{subject} must be {EARLIER} or {CURRENT}"))
+        if release not in RELEASES:
+            _findings.report(CliError(f"{subject} must be {', '.join(RELEASES[:-1])} or {RELEASES[-1]}"))
             return ""
     if len(choices) > 1:
-        raise CliError(f"{choices[EARLIER]} is {EARLIER}, but {choices[CURRENT]} is {CURRENT}; remove one")
+        first, second, *_ = sorted(choices, key=RELEASES.index)
+        raise CliError(f"{choices[first]} is {first}, but {choices[second]} is {second}; remove one")
     return next(iter(choices), "")
 
 
@@ -54,11 +56,19 @@ def has_setting(device: Obj, key: str) -> bool:
     return isinstance(config, dict) and setting_key(key) in {setting_key(str(each)) for each in config}
 
 
-def keep_earlier(obj: Obj, library: Iterable[str]) -> None:
-    """Gives a Python Device or workload the label and the settings of 0.4.0. `library` has its modules' paths."""
-    obj["metadata"]["labels"] = {**labels_of(obj), NAMES.label_defaults: EARLIER}
-    settings: Obj = {UART_WAITS: "true"} if "machine/_uart.py" in library else {}
-    _add_settings(obj, settings if manifests.pod_of(obj) else settings | {MAX_AGE: 0})
+def keep_earlier(obj: Obj, library: Iterable[str], release: str = EARLIER) -> None:
+    """Gives a Python Device or workload the label and the settings of a release before 0.5.0.
+
+    `library` has its modules' paths. The other rows of the table take effect in the packed program.
+    """
+    settings: Obj = {}
+    if not has(release, UART_WAITS) and "machine/_uart.py" in library:
+        settings[UART_WAITS] = "true"
+    if not has(release, "max-age") and not manifests.pod_of(obj):
+        settings[MAX_AGE] = 0
+    if release == EARLIER:
+        obj["metadata"]["labels"] = {**labels_of(obj), NAMES.label_defaults: release}
+        _add_settings(obj, settings)
 
 
 def let_callbacks_wait(obj: Obj) -> None:

@@ -49,4 +49,5 @@ fields:
         group: {type: [string, number], maxLength: 60, description: The heading under which it stands.}
         hidden: {type: boolean, description: "Whether it is left out. With false, a raw or diagnostic reading is not folded away."}
         confirm: {type: boolean, description: Whether its controls ask first. "Off" never asks.}
+  broker: {enum: [program, cluster], description: Whether Python's umqtt uses the broker that the program names or the cluster's.}
   defaults: {type: string, description: The release whose defaults the project keeps.}

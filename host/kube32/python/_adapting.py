@@ -4,23 +4,35 @@ import ast
 import re
 from collections.abc import Collection, Iterator, Mapping
 
+from kube32.contract._release_defaults import remedy
 from kube32.python import _library
+from kube32.python._defaults import viper
 from kube32.python._references import references_of
 from kube32.sdk import _loader
 
 _MACHINE_CODE = re.compile(r"viper|asm_\w+")
+_VIPER = "@micropython.viper"
 _LAZY_PACKAGES = ("machine", "kube32")
 
 
-def adapt(sources: Mapping[str, _loader.Source]) -> list[str]:
+def adapt(
+    sources: Mapping[str, _loader.Source], *, runs_viper: bool = False, has_sha1: bool = False
+) -> list[str]:
     """Changes the text and the tree of a program's files. Returns warnings."""
     warnings: list[str] = []
+    has_own_hashlib = "hashlib" in map(_library.module_name, sources)
+    needs_sha1 = has_sha1 and not has_own_hashlib and any("sha1" in each.text for each in sources.values())
     for source in sources.values():
         if source.read_error or source.parse_error:
             continue
         lines = source.text.split("\n")
         _expand_stars(source.tree, lines, sources)
-        warnings += [f"{source.file}:{warning}" for warning in _replace_machine_code(source.tree, lines)]
+        warnings += [
+            f"{source.file}:{warning}"
+            for warning in _replace_machine_code(source.tree, lines, runs_viper=runs_viper)
+        ]
+        if needs_sha1:
+            _rename_uhashlib(source.tree, lines)
         if (text := "\n".join(lines)) != source.text:
             source.text, source.tree = text, _loader._parenthesized(text)
     return warnings
@@ -37,6 +49,17 @@ def _expand_stars(tree: ast.Module, lines: list[str], sources: Mapping[str, _loa
                 statement = f"from {package} import {names}" if names else "pass"
                 pattern = rf"from\s+{package}\s+import\s*\*"
                 lines[node.lineno - 1] = re.sub(pattern, statement, lines[node.lineno - 1])
+
+
+def _rename_uhashlib(tree: ast.Module, lines: list[str]) -> None:
+    """The older name always stands for the module in C, which has no SHA-1."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.ImportFrom("uhashlib"):
+                lines[node.lineno - 1] = lines[node.lineno - 1].replace("uhashlib", "hashlib", 1)
+            case ast.alias("uhashlib", variable):
+                renamed = "hashlib" if variable else "hashlib as uhashlib"
+                lines[node.lineno - 1] = lines[node.lineno - 1].replace("uhashlib", renamed, 1)
 
 
 def _exported_by(package: str) -> set[str]:
@@ -67,16 +90,26 @@ def _emitter_of(function: ast.FunctionDef) -> str:
     return ""
 
 
-def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[str]:
-    """Makes each such function raise an error. As bytecode, it could compute other results."""
+def _replace_machine_code(tree: ast.Module, lines: list[str], *, runs_viper: bool = False) -> Iterator[str]:
+    """Makes each such function raise an error, unless it is translated. As it is, it could compute other results."""
     for node in ast.walk(tree):
         if not (isinstance(node, ast.FunctionDef) and (emitter := _emitter_of(node))):
             continue
         if not lines[node.lineno - 1]:  # it was inside another one
             continue
+        cause, advice = f"a pod cannot run {emitter}", "rewrite it in plain Python"
+        if emitter == _VIPER:
+            try:
+                translation = viper.translated(node, tree, lines)
+            except viper.UntranslatedError as error:
+                cause += f" with {error}" * runs_viper
+            else:
+                if runs_viper:
+                    lines[:] = translation
+                    continue
+                advice = remedy("viper")
         indent = lines[node.lineno - 1].partition("def")[0]
         for at in range(node.decorator_list[0].lineno - 1, node.end_lineno or node.lineno):
             lines[at] = ""
-        cause = f"a pod cannot run {emitter}"
         lines[node.lineno - 1] = f"{indent}def {node.name}(*_, **__): raise NotImplementedError({cause!r})"
-        yield f"{node.lineno}: a call of {node.name} will fail, because {cause}: rewrite it in plain Python"
+        yield f"{node.lineno}: a call of {node.name} will fail, because {cause}: {advice}"

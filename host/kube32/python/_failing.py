@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterator
 from functools import cache
 from pathlib import Path
 
+from kube32.contract._release_defaults import remedy
 from kube32.formats._findings import Note
 from kube32.python import _library
 from kube32.python._advice import advice_for
@@ -22,7 +23,7 @@ def call_note(name: str, call: Call) -> Note | None:
     if not call.is_live:
         return None
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
-        cause = f"a pod has no {name}: {advice}"
+        cause = f"a pod has no {name}: {advice}" + f"; {remedy('rtc')}" * (name == "machine.RTC")
     elif name == "_thread.start_new_thread":
         cause = advice_for("_thread")
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):

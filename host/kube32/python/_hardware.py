@@ -17,6 +17,7 @@ _OF_DEVICE = "the Device's"  # a pin or a bus that is already granted
 _INPUT_MODES = frozenset({Named("machine.Pin.IN"), 1})
 _OMITTED = frozenset({None, -1})
 _I2C_HZ = 400000  # MicroPython's default
+_SPI_PINS: dict[object, tuple[int, ...]] = {1: (12, 11, 13), 2: (36, 35, 37)}  # as in machine/_spi.py
 _RMT_DUTY = SETTINGS["rmt-tx"]["duty"][2]
 # Their first argument is an output: its name, and a further grant.
 _OUTPUT_USERS = {
@@ -64,7 +65,10 @@ def _numbers(keys: set[object]) -> set[int]:
 class Hardware:
     """Collects the calls with `note`, and completes the Needs with `finish`."""
 
-    def __init__(self, flow: Flow, needs: "Needs", *, has_slow_i2c: bool = False) -> None:
+    def __init__(
+        self, flow: Flow, needs: "Needs", *, has_slow_i2c: bool = False, has_spi_pins: bool = False
+    ) -> None:
+        self._has_spi_pins = has_spi_pins
         self._i2c_hz = SETTINGS["i2c-bus"]["hz"][2] if has_slow_i2c else _I2C_HZ
         self._flow, self._needs = flow, needs
         self._named: set[int] = set()  # excludes a pin that only skipped code creates
@@ -101,6 +105,8 @@ class Hardware:
                 self._needs.grants.add("spi")
                 self._pins(call, call.get(None, "miso"))
                 self._drive(call, _numbers(self._pins(call, call.get(None, "sck") | call.get(None, "mosi"))))
+                if name == _SPI and call.get(0, "id") and not self._sets_spi_clock():
+                    self._default_spi(call)
             case "machine.Pin.irq" | "?.irq":
                 self._needs.grants.add("edges")
             case "machine.time_pulse_us":
@@ -109,6 +115,18 @@ class Hardware:
                 self._needs.timed_pins |= {str(pin) if isinstance(pin, int) else "all" for pin in pins}
             case "esp32.RMT":
                 self._transmitter(call)
+
+    def _sets_spi_clock(self) -> bool:
+        """Objects with one id share their pins, so any call may set those of another."""
+        calls = (call for name, call in self._flow.calls if name in (_SPI, f"{_SPI}.init", "?.init"))
+        return any(call.get(None, "sck") for call in calls)
+
+    def _default_spi(self, call: Call) -> None:
+        self._needs.default_places.setdefault("spi-pins", call.place)
+        for number in _keys(call.get(0, "id")) if self._has_spi_pins else ():
+            for role, pin in zip(("sck", "mosi", "miso"), _SPI_PINS.get(number, [UNKNOWN] * 3), strict=True):
+                pins = set() if call.get(None, role) else _numbers(self._pins(call, one(pin)))
+                self._drive(call, set() if role == "miso" else pins)
 
     def _unresolved(self, call: Call, subject: str, resource: str) -> None:
         if call.is_live:

@@ -88,7 +88,7 @@ def _shared_names() -> set[str]:
 
 def _shortened(source: str) -> str:
     """Each distinct name takes about 20 bytes of a pod's heap, so all modules call their variables _0, _1 and so on."""
-    targets = " ".join(re.findall(r"^(_[\w, =]*) = ", source, re.MULTILINE))
+    targets = " ".join(re.findall(r"^(_[\w, =]*) = (?!const\()", source, re.MULTILINE))
     private = sorted(set(re.findall(r"\b_[A-Za-z]\w*", targets)) - _shared_names())
     names = {name: f"_{number}" for number, name in enumerate(private)}
     return re.sub(r"\b_\w+", lambda word: names.get(word[0], word[0]), source)

@@ -80,6 +80,11 @@ def other_heap_bytes(
     return int(code_bytes * _HEAP_PER_CODE_BYTE) + _HEAP_PER_MODULE * (len(loaded) + len(files)) + data_bytes
 
 
+def code_heap_bytes(modules: Collection[bytes]) -> int:
+    """What these compiled modules take once they are loaded."""
+    return int(sum(map(len, modules)) * _HEAP_PER_CODE_BYTE)
+
+
 def _output_types(trees: Collection[ast.Module]) -> list[str]:
     """The key of _PARTS_BY_TYPE for each output that a driver may declare. A computed name may stand for many."""
     found: list[str] = []

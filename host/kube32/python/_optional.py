@@ -20,8 +20,10 @@ _REQUEST_FUNCTIONS = ("request", "get", "post", "put", "patch", "delete")
 _FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
 
 
-def _variant(path: str, **values: object) -> dict[str, bytes]:
-    source = _library.with_values(_library.sources()[path].replace(_ENABLED, ""), values)
+def variant(path: str, *, is_enabled: bool = True, **values: object) -> dict[str, bytes]:
+    """A module with these values for its constants and, by default, with the code that its comments have."""
+    source = _library.with_values(_library.sources()[path], values)
+    source = source.replace(_ENABLED, "") if is_enabled else source
     return {path: _library.compiled_text(path, source)}
 
 
@@ -31,14 +33,12 @@ def _plain(*paths: str) -> dict[str, bytes]:
 
 def for_zone(table: str) -> dict[str, bytes]:
     """The module `time` with local time, and its parts."""
-    return _variant("time.py") | _variant(LOCAL_TIME, _TABLE=table) | _plain("_calendar.py", "_strftime.py")
+    return variant("time.py") | variant(LOCAL_TIME, _TABLE=table) | _plain("_calendar.py", "_strftime.py")
 
 
 def for_zone_directives(names: Mapping[int, str]) -> dict[str, bytes]:
     """A `strftime` with %z and %Z. `names` is as in Settings."""
-    return (
-        _variant(STRFTIME) | _variant(_ZONE_TEXT, _NAMES=dict(names or {0: "UTC"})) | _plain("_calendar.py")
-    )
+    return variant(STRFTIME) | variant(_ZONE_TEXT, _NAMES=dict(names or {0: "UTC"})) | _plain("_calendar.py")
 
 
 def for_sockets(library: Collection[str], files: Collection[References]) -> dict[str, bytes]:
@@ -47,11 +47,11 @@ def for_sockets(library: Collection[str], files: Collection[References]) -> dict
     names_select = any(_names_select(file) for file in files)
     added: dict[str, bytes] = {}
     if _SELECT in library and (has_sockets or names_select):
-        added |= _variant(_SELECT) | _plain(_SELECT_REST)
+        added |= variant(_SELECT) | _plain(_SELECT_REST)
     if has_sockets:
         added |= _asyncio_edits.edited(set(library))
     if _NETWORK in library and has_sockets:
-        added |= _variant(_NETWORK)
+        added |= variant(_NETWORK)
     return added
 
 
@@ -66,7 +66,7 @@ def for_streamed_responses(library: Collection[str], trees: Iterable[ast.Module]
     is_needed = _REQUESTS in library and any(
         _passes_stream(node) for tree in trees for node in ast.walk(tree)
     )
-    return _variant(_REQUESTS) if is_needed else {}
+    return variant(_REQUESTS) if is_needed else {}
 
 
 def _passes_stream(node: ast.AST) -> bool:
@@ -79,7 +79,7 @@ def _passes_stream(node: ast.AST) -> bool:
 def for_fades(library: Collection[str], trees: Iterable[ast.Module]) -> dict[str, bytes]:
     """A `Device` that sends `over_s` only to a driver that declares it, for a program that has this word."""
     is_needed = _DEVICES in library and any(_names_fade(node) for tree in trees for node in ast.walk(tree))
-    return _variant(_DEVICES) | _plain(_FADES) if is_needed else {}
+    return variant(_DEVICES) | _plain(_FADES) if is_needed else {}
 
 
 def _names_fade(node: ast.AST) -> bool:
@@ -106,7 +106,7 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
     constants = {"_REWRITE_BYTES": ABI.limits["file_rewrite_bytes"]}
     constants |= {"_USES_DATA": int(bool(files)), "_USES_ROOT": int(bool(root))}
     ordered = tuple(dict.fromkeys([root, *mounts] if root else mounts))
-    return _variant(FILESYSTEM, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
+    return variant(FILESYSTEM, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
 
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:

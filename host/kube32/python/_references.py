@@ -26,6 +26,8 @@ class References:
     """The attributes, imported names and variables that may stand for a function."""
     strings: set[str] = field(default_factory=set)
     assigned: set[str] = field(default_factory=set)
+    unset_options: set[str] = field(default_factory=set)
+    """The library's constants such as `_USES_RTC` that are 0. Whoever sets one also packs what it imports."""
 
     @property
     def can_import_anything(self) -> bool:
@@ -37,6 +39,10 @@ class References:
 def references_of(tree: ast.Module, path: str) -> References:
     """`path` is that from which the runtime imports the file."""
     found, package = References(), path.split("/")[:-1]
+    for statement in tree.body:
+        match statement:
+            case ast.Assign([ast.Name(name)], ast.Call(ast.Name("const"), [ast.Constant(0)])):
+                found.unset_options.update([name] * name.startswith("_USES_"))
     pending: list[tuple[ast.AST, str]] = [(tree, "")]
     while pending:
         node, function = pending.pop()
@@ -54,6 +60,10 @@ def _note(found: References, node: ast.AST, function: str, package: list[str]) -
             for line in body:
                 if isinstance(line, ast.ImportFrom):
                     found.lazy |= {each.variable: each.name for each in imports_in(line, package)}
+            return [*otherwise]
+        case ast.If(ast.Name(option) | ast.BoolOp(ast.And(), [ast.Name(option), *_]), _, otherwise) if (
+            option in found.unset_options
+        ):
             return [*otherwise]
         case ast.Assign([ast.Name("_attrs")], ast.Dict() as table) if package == ["asyncio"]:
             found.lazy |= {name: f"asyncio.{part}" for name, part in ast.literal_eval(table).items()}

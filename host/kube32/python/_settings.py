@@ -2,6 +2,8 @@
 
 from dataclasses import dataclass, field
 
+from kube32.contract import _release_defaults
+
 
 @dataclass(frozen=True, slots=True)
 class Settings:
@@ -19,3 +21,16 @@ class Settings:
     """The time zone's abbreviations, by their offsets in minutes. It is empty for UTC."""
     wants_sockets: bool = False
     """Whether the program gets the socket library even if its imports of it are guarded."""
+    defaults: str = ""
+    """The release whose defaults the project has, or ""."""
+    broker: str = ""
+    """Either "cluster" or "program", or "" if the file does not choose."""
+
+    def has(self, row: str) -> bool:
+        """Whether the project has the newer behavior of a row of contract/release_defaults.yaml."""
+        return _release_defaults.has(self.defaults, row)
+
+    @property
+    def has_own_broker(self) -> bool:
+        """Whether umqtt connects to the server that the program names."""
+        return self.broker == "program" if self.broker else self.has("broker")

@@ -12,9 +12,11 @@ from pathlib import Path
 from kube32.contract import NAMES
 from kube32.formats import _findings
 from kube32.python import _failing, _hardware, _opens, _pwm, _silence, _socket_calls, _urls
-from kube32.python._flow import Flow
+from kube32.python._defaults import clients, uses
+from kube32.python._flow import RESPONSE, Flow
+from kube32.python._settings import Settings
 from kube32.python._socket_use import SocketUse
-from kube32.python._values import Call, Handle, Named, Values, one
+from kube32.python._values import ANYTHING, Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
 from kube32.sdk._loader import nodes_of as nodes_of
 from kube32.sdk.errors import SdkError
@@ -31,7 +33,7 @@ _GRANTS = {
     "urequests": "call",
 }
 _MQTT = "mqtt."
-_CLIENTS = ("umqtt.simple.MQTTClient", "umqtt.robust.MQTTClient")
+_CLIENTS = uses.CLIENTS
 
 
 @dataclass(slots=True)
@@ -83,6 +85,10 @@ class Needs:
     failing_calls: dict[str, None] = field(default_factory=dict)
     """A note for each call that always fails, except in the installed packages."""
     sockets: SocketUse = field(default_factory=SocketUse)
+    default_places: dict[str, str] = field(default_factory=dict)
+    """Where it first depends on a row of the release defaults, by that row."""
+    reads_responses: bool = False
+    """Whether its `requests` goes over a socket, because it needs more of a response than the node passes."""
 
 
 def needs_of(
@@ -91,8 +97,10 @@ def needs_of(
     *,
     is_of_0_4: bool = False,
     data_files: Collection[str] | None = (),
+    settings: Settings | None = None,
 ) -> Needs:
     """`data_files` is None if any file may be one. Raises SdkError for code that cannot work in a pod."""
+    settings = settings or Settings()
     for file, tree in trees.items():
         for node in nodes_of(tree, file == main):
             match node:
@@ -107,7 +115,13 @@ def needs_of(
     flow: Flow = Flow(trees, main, result_of, _socket_calls.star_names())
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
-    hardware = _hardware.Hardware(flow, needs, has_slow_i2c=is_of_0_4)
+    hardware = _hardware.Hardware(
+        flow,
+        needs,
+        has_slow_i2c=is_of_0_4 or not settings.has("i2c-speed"),
+        has_spi_pins=settings.has("spi-pins"),
+    )
+    needs.default_places = uses.places_in(flow.calls, trees)
     parameters_in = cache(lambda file: {node.arg for node in ast.walk(trees[file]) if type(node) is ast.arg})
     assignments_in = cache(lambda file: _urls.assignments_in(trees[file]))
     for name, call in flow.calls:
@@ -115,7 +129,8 @@ def needs_of(
         if name == "kube32.driver.readings":
             needs.silence = _silence.place_of(call, trees[call.file])
         with _findings.tolerated():
-            _note(needs, name, call)
+            if not (settings.has_own_broker and name.startswith(_CLIENTS)):
+                _note(needs, name, call)
             if name in ("builtins.open", "io.open") and _names_its_path(call, parameters_in(call.file)):
                 _open(needs, call, main.parent, data_files)
             if name in _opens.FUNCTIONS and call.is_live:
@@ -124,12 +139,23 @@ def needs_of(
             needs.local_time = needs.local_time or call.place
         if _urls.is_request(name) and call.is_live:
             needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
-        if (note := _failing.call_note(name, call)) and not call.file.is_relative_to(main.parent / "lib"):
+        is_provided = name == "machine.RTC" and settings.has("rtc")
+        if (
+            not is_provided
+            and (note := _failing.call_note(name, call))
+            and not call.file.is_relative_to(main.parent / "lib")
+        ):
             needs.failing_calls[note] = None
     hardware.finish()
     if not all(request.url for request in needs.requests):
         needs.url_literals = _urls.literals_in(trees.values())
     needs.sockets = _socket_calls.use_of(flow)
+    if settings.has_own_broker:
+        clients.add_brokers(needs.sockets, flow)
+    if settings.has("requests") and "kube32.driver" not in needs.names and clients.reads_responses(flow):
+        needs.reads_responses = True
+        clients.add_servers(needs.sockets, needs.requests)
+        needs.requests = []
     needs.pwm = _pwm.outputs_of(flow.calls)
     needs.variables = variables_of(trees.values())
     return needs
@@ -147,6 +173,10 @@ def _result_of(name: str, call: Call) -> Values:
         return frozenset(
             Handle(name, each.partition(".")[0] if isinstance(each, str) else None) for each in given
         )
+    if _urls.is_request(name):
+        return ANYTHING | {Handle(RESPONSE)}
+    if name == "network.WLAN":
+        return ANYTHING | {Handle(name)}
     return one(Handle(_CLIENTS[0])) if name in _CLIENTS else _hardware.result_of(name, call)
 
 

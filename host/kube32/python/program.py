@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
+from kube32.contract._release_defaults import RELEASES, remedy
 from kube32.formats import _findings
 from kube32.python import (
     _absent,
@@ -19,6 +20,7 @@ from kube32.python import (
     _description,
     _esp_stub,
     _failing,
+    _headers,
     _library,
     _linked_os,
     _memory,
@@ -35,6 +37,8 @@ from kube32.python import (
     runtime,
 )
 from kube32.python._advice import advice_for
+from kube32.python._defaults import computed_imports, stored_modules, uses
+from kube32.python._defaults import library as defaults_library
 from kube32.python._references import References, references_of
 from kube32.python._settings import Settings
 from kube32.python._socket_use import SocketUse
@@ -94,6 +98,8 @@ class Program:
     """The names in its code that may stand for a function."""
     has_sockets: bool = False
     """Whether it can import the socket library."""
+    header_reads: dict[str, str] = field(default_factory=dict)
+    """Where it may first read each request header that a Service drops."""
 
     @property
     def has_callbacks(self) -> bool:
@@ -145,12 +151,14 @@ def read(file: Path, *, is_of_0_4: bool = False, settings: Settings | None = Non
     With `is_of_0_4`, the program keeps that release's defaults: boot.py does not run, and I2C has 100 kHz.
     """
     settings = settings or Settings()
-    found, boot = _read(file, None, settings, is_of_0_4=is_of_0_4), file.with_name(_BOOT)
+    if is_of_0_4:
+        settings = replace(settings, defaults=RELEASES[0])
+    found, boot = _read(file, None, settings), file.with_name(_BOOT)
     if file.name != MAIN or _BOOT in found.modules or not boot.is_file():
         return found
     cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
-    if not is_of_0_4:
-        cause = _boot.why_left_out(boot, file)
+    if settings.has("boot"):
+        cause = "" if settings.has("leftover-boot") else _boot.why_left_out(boot, file)
     if not cause:
         try:
             with _findings.on_trial():
@@ -160,20 +168,27 @@ def read(file: Path, *, is_of_0_4: bool = False, settings: Settings | None = Non
     return replace(found, warnings=(*found.warnings, f"{_BOOT} is left out: {cause}"))
 
 
-def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool = False) -> Program:
+def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
-    sources = _loader.load(file, {_BOOT_PATH: boot} if boot else {}, reserved=_RESERVED)
-    warnings = _adapting.adapt(sources)
+    sources, warnings = _sources_of(file, boot, settings)
     always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
-    left_out = _substitutes.left_out(sources, (_loader.MAIN_PATH, _BOOT_PATH))
+    must_compile = always_run | _loader.always_run(sources, _imported_as_main(sources))
+    left_out: frozenset[str] = frozenset()
+    if not settings.has("guarded-imports"):
+        left_out = _substitutes.left_out(sources, (_loader.MAIN_PATH, _BOOT_PATH))
     built_in = available() - left_out
     importable = {*built_in, *(_library.module_name(path).partition(".")[0] for path in sources)}
     for path, source in sources.items():
         is_first = source.file in (file, boot)
+        name = source.file.name if source.file and is_first else path
         with _findings.tolerated():
-            modules[path] = _compiled(source, source.file.name if source.file and is_first else path)
+            modules[path] = (
+                _compiled(source, name)
+                if path in must_compile
+                else _compiled_or_failing(source, name, warnings)
+            )
         references[path] = references_of(source.tree, path)
         if source.file:
             trees[source.file] = source.tree
@@ -190,23 +205,35 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
         ]
     data_files = None if settings.has_unread_files else settings.files
-    needs = needs_of(trees, file, is_of_0_4=is_of_0_4, data_files=data_files)
+    needs = needs_of(trees, file, data_files=data_files, settings=settings)
     if "socket" not in _socket_imports.built_in(sources):
         needs.sockets = SocketUse()
-    has_sockets = _has_sockets(sources, needs, settings)
+    replaced = defaults_library.replacements(references, needs, settings)
+    references |= {path: _library.references(each) for path, each in replaced.items()}
+    has_sockets = _has_sockets(sources, references, needs, settings)
     without = frozenset() if has_sockets else _socket_imports.PATHS
     without |= {f"{name}.py" for name in left_out}
     library = _library.modules_for(references, without)
-    if _esp_stub.PATH in library and _esp_stub.is_unwanted(trees.values()):
+    may_lack_esp = _esp_stub.PATH in library and not settings.has("guarded-imports")
+    if may_lack_esp and _esp_stub.is_unwanted(trees.values()):
         del library[_esp_stub.PATH]
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
+    replacements = defaults_library.compiled(replaced)
+    heap_bytes += _memory.code_heap_bytes(replacements.values())
     warnings += [
         _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls
-    warnings += _absent.notes(trees, file, set(map(_library.module_name, sources)))
+    warnings += _absent.notes(trees, file, set(map(_library.module_name, references)))
+    warnings += [*uses.notes(needs.default_places, settings), *stored_modules.notes(needs)]
+    if stored_modules.is_checked(references.values(), needs, settings):
+        library |= stored_modules.module(
+            [each.relative_to(file.parent).as_posix() for each in trees], settings
+        )
+        text = (sources[_BOOT_PATH].text if _BOOT_PATH in modules else "") + stored_modules.CHECK
+        (modules if boot else library)[_BOOT_PATH] = runtime.compiler().compile(_BOOT, text)
     whole = Program(
         file,
         dict(sorted(modules.items())),
@@ -223,6 +250,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         whole_temperatures=_declared.whole_temperatures_in(trees.values()),
         sleeping_handler=_callbacks.sleeping_handler(trees) if _callbacks.are_in(library) else "",
         has_sockets=has_sockets,
+        header_reads=_headers.dropped_in(trees) if has_sockets else {},
     )
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
     if _compaction.DRIVER in library and is_parsed:
@@ -233,6 +261,7 @@ def _read(file: Path, boot: Path | None, settings: Settings, *, is_of_0_4: bool 
         added |= _optional.for_streamed_responses(library, trees.values())
     if _compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
         added |= _optional.for_fades(library, trees.values())
+    added |= defaults_library.variants(library | added, added, trees.values(), needs, settings) | replacements
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
     parsed, basic = list(trees.values()), None
@@ -248,10 +277,42 @@ def _words_in(references: dict[str, References]) -> frozenset[str]:
     return frozenset(words)
 
 
-def _has_sockets(sources: dict[str, _loader.Source], needs: Needs, settings: Settings) -> bool:
+def _sources_of(
+    file: Path, boot: Path | None, settings: Settings
+) -> tuple[dict[str, _loader.Source], list[str]]:
+    """The program's files as they are compiled, and warnings."""
+    first = {_BOOT_PATH: boot} if boot else {}
+    sources = _loader.load(file, first, reserved=_RESERVED)
+    computed, warnings = computed_imports.candidates(sources), list[str]()
+    if computed and settings.has("computed-imports"):
+        sources = _loader.load(file, first | computed, reserved=_RESERVED)
+    else:
+        cause = f"only a computed import can reach it; {remedy('computed-imports')}"
+        warnings += [_findings.Note(f"{each} is left out: {cause}") for each in computed.values()]
+    return sources, warnings + _adapting.adapt(
+        sources, runs_viper=settings.has("viper"), has_sha1=settings.has("sha1")
+    )
+
+
+def _imported_as_main(sources: dict[str, _loader.Source]) -> list[str]:
+    """The paths of the modules that the main file imports below `if __name__ == "__main__"`."""
+    body = sources[_loader.MAIN_PATH].tree.body
+    tests = [node for node in body if isinstance(node, ast.If) and _loader.is_main_test(node.test)]
+    names = [f"{each.name}." for test in tests for line in test.body for each in _loader.imports_in(line, ())]
+    return [
+        path for path in sources if any(name.startswith(f"{_library.module_name(path)}.") for name in names)
+    ]
+
+
+def _has_sockets(
+    sources: dict[str, _loader.Source], references: dict[str, References], needs: Needs, settings: Settings
+) -> bool:
     """The settings are for the project's program, and not for its drivers."""
     is_app = "kube32.driver" not in needs.names
-    is_requested = is_app and (settings.wants_sockets or needs.sockets.has_streams)
+    judged = references.keys() if settings.has("guarded-imports") else references.keys() - sources.keys()
+    imported = {name.partition(".")[0] for path in judged for name, _ in references[path].imports}
+    imports_them = not imported.isdisjoint(_socket_imports.built_in(sources))
+    is_requested = is_app and (settings.wants_sockets or needs.sockets.has_streams or imports_them)
     return is_requested or _socket_imports.is_certain(sources, (_loader.MAIN_PATH, _BOOT_PATH))
 
 
@@ -335,6 +396,18 @@ def _check_integers(source: _loader.Source) -> None:
         for node in ast.walk(source.tree):
             if isinstance(node, ast.Constant) and isinstance(node.value, int) and node.value >> _INTEGER_BITS:
                 raise SdkError(f"{source.file}:{node.lineno}: the number has too many digits", 1)
+
+
+def _compiled_or_failing(source: _loader.Source, name: str, warnings: list[str]) -> bytes:
+    """For a module that may never be imported. One that does not compile raises SyntaxError then, as on a board."""
+    try:
+        return _compiled(source, name)
+    except SdkError as error:
+        if len(name.encode()) > archive.PATH_BYTES:
+            raise
+        warnings.append(f"{error}. The program fails only if it imports this file.")
+        cause = str(error).replace(str(source.file), name).replace(" SyntaxError:", "")
+        return runtime.compiler().compile(name, f"raise SyntaxError({cause!r})")
 
 
 def _compiled(source: _loader.Source, name: str) -> bytes:

@@ -4,7 +4,9 @@ Nothing here fails on a faulty file, so that it still counts as the project's. W
 """
 
 import ast
+import io
 import re
+import tokenize
 import warnings
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -160,8 +162,9 @@ def _read(file: Path) -> Source:
     except OSError as error:
         source.read_error = SdkError(f"{file}: {error.strerror}")
     except TextError as error:
-        source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
-        source.text = file_at(file).text
+        if (text := _with_only_comments_damaged(file)) is None:
+            source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
+        source.text = _NATIVE.sub("", text or file_at(file).text)
     try:
         source.tree = _parenthesized(source.text)
     except SyntaxError as error:
@@ -173,6 +176,19 @@ def _read(file: Path) -> Source:
             with suppress(SyntaxError):
                 source.tree.body += _parsed(f"{start} _" if start.startswith("from") else start).body
     return source
+
+
+def _with_only_comments_damaged(file: Path) -> str | None:
+    """The text of a file whose invalid UTF-8 is all in comments, which MicroPython skips. Otherwise None."""
+    data = file_at(file).start(TEXT_BYTES + 1)
+    if len(data) > TEXT_BYTES or b"\0" in data:
+        return None
+    text = re.sub(r"\r\n?", "\n", data.decode("utf-8-sig", "replace"))
+    with suppress(tokenize.TokenError, SyntaxError):
+        tokens = tokenize.generate_tokens(io.StringIO(text).readline)
+        if not any("\ufffd" in token.string for token in tokens if token.type != tokenize.COMMENT):
+            return text
+    return None
 
 
 def _parenthesized(text: str) -> ast.Module:

@@ -26,6 +26,7 @@ defaults: 0.5.0
 timezone: Europe/Berlin
 storage: true
 callbacks: wait
+broker: cluster
 files: [settings.json, www]
 connect: [db.example:5432, "*:123/udp"]
 listen: [21, 53/udp]

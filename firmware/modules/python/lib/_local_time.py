@@ -1,7 +1,9 @@
 """The functions of `time` for a project with a time zone."""
 
 import _k32
+from micropython import const
 
+_USES_RTC = const(0)
 _TABLE = ""  # deploy inserts the zone: see kube32/rules/zones.py
 _known = [None, 0]  # a quarter hour, and its offset
 
@@ -23,6 +25,10 @@ def _offset(seconds: int) -> int:
 def localtime(seconds: int | None = None) -> tuple[int, ...]:
     from _calendar import to_fields
 
+    if _USES_RTC:
+        import time
+
+        seconds = time.time() if seconds is None else seconds
     seconds = (_k32.unix_time_ms() or _k32.uptime_ms()) // 1000 if seconds is None else int(seconds)
     return to_fields(seconds + _offset(seconds))
 

@@ -1,6 +1,11 @@
-"""The node manages the network, so a program's station is always connected."""
+"""The node manages the network, so a program's station is connected from the start."""
 
 import _k32
+from micropython import const
+
+_USES_STATE = const(0)
+if _USES_STATE:
+    _state = {"active": True, "connected": True}  # only as the program sees it
 
 STA_IF, AP_IF = 0, 1
 STAT_IDLE, STAT_CONNECTING, STAT_GOT_IP, STAT_NO_AP_FOUND, STAT_WRONG_PASSWORD = 1000, 1001, 1010, 201, 202
@@ -19,18 +24,33 @@ class WLAN:
     def __init__(self, interface_id: int = STA_IF) -> None:
         self._is_station = interface_id == STA_IF
 
-    def active(self, is_active: bool = False) -> bool:
-        """True for the station."""
+    def active(self, is_active: bool | None = None) -> bool:
+        """True for the station, unless the program has turned it off."""
         if is_active and not self._is_station:
             raise NotImplementedError("a pod has no access point: serve pages with kube32.route")
+        if _USES_STATE:
+            if self._is_station and is_active is not None:
+                _state.update(active=bool(is_active), connected=bool(is_active) and _state["connected"])
+            return self._is_station and _state["active"]
         return self._is_station
 
     isconnected = active
 
     def connect(self, *arguments: object, **keywords: object) -> None:
-        """Does nothing."""
+        """The node's connection stays as it is."""
+        if _USES_STATE:
+            _state.update(active=True, connected=True)
 
     disconnect = connect
+
+    if _USES_STATE:
+
+        def disconnect(self) -> None:
+            if self._is_station:
+                _state["connected"] = False
+
+        def isconnected(self) -> bool:
+            return self._is_station and _state["connected"]
 
     def config(self, param: str = "", **settings: object) -> bytes | str | None:
         """The "mac" is a locally administered address from machine.unique_id. Most other queries raise ValueError."""
@@ -49,6 +69,8 @@ class WLAN:
         if param == "rssi":
             return 0
         self.config(param)
+        if _USES_STATE:
+            return STAT_GOT_IP if self.isconnected() else STAT_IDLE
         return STAT_GOT_IP if self._is_station else STAT_IDLE
 
     def ifconfig(self, addresses: tuple = ()) -> tuple[str, str, str, str]:

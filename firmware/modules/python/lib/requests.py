@@ -3,7 +3,10 @@
 import json as _json
 
 import _k32
+from micropython import const
 
+_USES_REDIRECT_ERROR = const(0)
+_BODY_BYTES = const(2048)
 _CAUSES = {
     2: "unknown host or Service, or no Ready pod",
     7: "the response is larger than max_bytes",
@@ -53,7 +56,7 @@ def request(
     headers: dict[str, str] | None = None,
     auth: tuple[str, str] | None = None,
     timeout: float = 5,
-    max_bytes: int = 2048,
+    max_bytes: int | None = None,
     # deploy may enable: stream: bool | None = None,
 ) -> Response:
     """Blocks until the response has arrived. Raises OSError if there is none, or if its body exceeds max_bytes."""
@@ -67,11 +70,12 @@ def request(
     fields.update(headers or {})
     lines = ""
     for name, value in fields.items():
-        line = f"{name}: {value}"
+        line = (b"%s: %s" % (name, value)).decode()
         if "\r" in line or "\n" in line:
             raise ValueError("a header must be one line")
         lines += line + "\r\n"
     length = bytearray(4)
+    max_bytes = _BODY_BYTES if max_bytes is None else max_bytes
     body = _buffer(max_bytes)
     try:
         status = _k32.http_call(method, url, lines, data or b"", body, length, round(timeout * 1000))
@@ -79,6 +83,8 @@ def request(
         if error.errno == 7 and len(body) < max_bytes:
             raise MemoryError("the response does not fit")
         raise OSError(error.errno, _CAUSES[error.errno]) if error.errno in _CAUSES else error
+    if _USES_REDIRECT_ERROR and status in (301, 302, 303, 307, 308):
+        raise OSError(95, f"the response is a redirect ({status}): pass allow_redirects")
     return Response(status, bytes(memoryview(body)[: int.from_bytes(length, "little")]))
 
 

@@ -3,7 +3,9 @@
 import sys
 
 import _k32
+from micropython import const
 
+_USES_HELD_WRITES = const(0)
 POLLIN, POLLOUT, POLLERR, POLLHUP = 1, 4, 8, 16
 _POLL_REQUEST = 3
 _POLL_MS = 10
@@ -25,6 +27,10 @@ class poll:
         core = sys.modules.get("asyncio.core")
         if not core or self is not core._io_queue.poller:
             return self.poll(ms)
+        if _USES_HELD_WRITES and ms:
+            from _held_writes import send_held
+
+            send_held()
         # asyncio stops when no task sleeps and no stream is open, but a handler can still wake a task.
         if _k32.hook():
             core._io_queue.map[0] = (None, None, None)

@@ -92,6 +92,12 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
         yield from _of_closed_port(address, grant, use, ", ".join(ports), has_routes=has_routes)
     for address in use.reached:
         yield from _of_destination(address, grant)
+    is_only_served = grant.http_port and all(port.container_port != grant.http_port for port in grant.listen)
+    for header, place in code.header_reads.items() if is_only_served else ():
+        remedy = _add_line(f"listen: [{grant.http_port}]")
+        yield Note(
+            f"{place}: a Service drops the header {header}; for clients that send it to the node, {remedy}"
+        )
     yield from _of_tls(use, grant)
     if use.reached and grant.count <= len(grant.listen):
         yield f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}"

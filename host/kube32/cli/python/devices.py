@@ -43,8 +43,7 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     own_lists = _topics.lists_in(device)
     run_program(device, program := installing.read(folder / driver, defaults, folder))
-    if defaults == _release_defaults.EARLIER:
-        _release_defaults.keep_earlier(device, program.library)
+    _release_defaults.keep_earlier(device, program.library, defaults)
     if program.has_callbacks and program.settings.callbacks == "wait":
         _release_defaults.let_callbacks_wait(device)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))

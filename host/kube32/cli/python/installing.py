@@ -11,7 +11,6 @@ import orjson
 
 from kube32.cli import _delivery, _project_settings, manifests, memory
 from kube32.cli._programs import plain_program
-from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
@@ -51,9 +50,9 @@ _BOARD_MODULE_BYTES = 768 << 10
 
 def read(file: Path, defaults: str = "", folder: Path | None = None) -> Program:
     """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises CliError."""
-    settings = _project_settings.read(folder or file.parent)
+    settings = _project_settings.read(folder or file.parent, defaults)
     try:
-        found = program.read(file, is_of_0_4=defaults == EARLIER, settings=settings)
+        found = program.read(file, settings=settings)
     except SdkError as error:
         raise CliError(str(error), error.code) from None
     if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:

@@ -50,8 +50,7 @@ class Script:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
         if plan.flags.embed:
             raise CliError("--embed does not apply to Python: all programs share one runtime")
-        if self.defaults == _release_defaults.EARLIER:
-            _release_defaults.keep_earlier(plan.main, self.program.library)
+        _release_defaults.keep_earlier(plan.main, self.program.library, self.defaults)
         if self.program.has_callbacks and self.program.settings.callbacks == "wait":
             _release_defaults.let_callbacks_wait(plan.main)
         if (pod := manifests.pod_of(plan.main)) is None:
@@ -129,14 +128,19 @@ def _read(
     if program.has_sockets and main.get("kind") != "Device":
         settings = _program.socket_settings(plan, _socket_settings.read(folder))
         has_routes = "kube32.route" in program.needs.names
-        plan.sockets = _sockets.for_python(settings, program.needs.sockets, has_routes=has_routes)
+        plan.sockets = _sockets.for_python(
+            settings,
+            program.needs.sockets,
+            has_routes=has_routes,
+            keeps_clients=program.settings.has("listener"),
+        )
     if objects:
         _program.fill(plan)
     elif name:
         _program.use_default_objects(plan, name)
     else:
         plan.folder_name = re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
-        prefers_folder = defaults == _release_defaults.EARLIER or not project.has_devices
+        prefers_folder = not program.settings.has("program-name") or not project.has_devices
         keeps_name = is_dns_label(plan.folder_name) and prefers_folder
         _program.use_default_objects(
             plan, plan.folder_name if keeps_name else device_file.project_name(folder)

@@ -1,8 +1,12 @@
 """An I2C controller."""
 
 import _k32
+from micropython import const
 
 from machine._wiring import IS_FIXED, number_of
+
+_USES_HELD_WRITES = const(0)
+_USES_LIMIT = const(0)  # deploy inserts the bytes of the longest transfer
 
 _set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
 
@@ -46,6 +50,10 @@ class I2C:
         if unsent := self._unsent:
             self._unsent = None
             self._call(_k32.i2c_write, *unsent)
+        if _USES_LIMIT:
+            for buffer in arguments[1:]:
+                if len(memoryview(buffer)) > _USES_LIMIT:
+                    raise OSError(22, f"an I2C transfer has at most {_USES_LIMIT} bytes: send it in parts")
         _set_up(*self._wiring)
         function(self._bus, *arguments)
 
@@ -66,12 +74,20 @@ class I2C:
         return found
 
     def writeto(self, addr: int, buf: bytes, stop: bool = True) -> int:
-        """Without `stop`, the bytes are sent with the next transfer; a read of the same part has a repeated start."""
+        """Without `stop`, the bytes are sent with the next transfer; a read of the same part has a repeated start.
+
+        With the defaults of 0.8.0, a sleep also sends them.
+        """
         if stop:
             self._call(_k32.i2c_write, addr, buf)
         else:
             self._call(max, 0)  # sends an earlier write
             self._unsent = (addr, _bytes_of(buf)) if len(buf) else None
+            if _USES_HELD_WRITES:
+                from _held_writes import buses
+
+                if self not in buses:
+                    buses.append(self)
         return len(buf)
 
     def writevto(self, addr: int, vector: list[bytes], stop: bool = True) -> int:

@@ -1,7 +1,9 @@
 """An SPI controller. Chip selects are ordinary pins."""
 
 import _k32
+from micropython import const
 
+_USES_DEFAULT_PINS = const(0)
 _by_id = {}
 _opened = {}  # the arguments of the last spi_open, by clock pin
 
@@ -80,4 +82,6 @@ class SPI(SoftSPI):
         super().__init__()
         if id != -1:
             self._settings = _by_id.setdefault(id, self._settings)
+        if _USES_DEFAULT_PINS and self._settings[0] < 0 and id in (1, 2):
+            self._settings[:3] = [12, 11, 13] if id == 1 else [36, 35, 37]
         self.init(baudrate, **keywords)

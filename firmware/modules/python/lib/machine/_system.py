@@ -1,6 +1,11 @@
 """The functions for the chip as a whole, and the names of the ESP32 port that a pod cannot use."""
 
 import _k32
+from micropython import const
+
+_USES_RTC = const(0)
+if _USES_RTC:
+    from machine._rtc import RTC as RTC
 
 PWRON_RESET, HARD_RESET, WDT_RESET, DEEPSLEEP_RESET, SOFT_RESET, SLEEP, DEEPSLEEP = 1, 2, 3, 4, 5, 2, 4
 

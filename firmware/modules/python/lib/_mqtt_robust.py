@@ -1,0 +1,49 @@
+"""The module `umqtt.robust` for a program's own broker. It connects again after an OSError."""
+
+import time
+
+from umqtt.simple import MQTTClient as _Client
+
+
+class MQTTClient(_Client):
+    DELAY, DEBUG = 2, False
+
+    def delay(self, attempt: int) -> None:
+        time.sleep(self.DELAY)
+
+    def log(self, in_reconnect: bool, error: OSError) -> None:
+        if self.DEBUG:
+            print("[umqtt]", "cannot reconnect:" if in_reconnect else "connection lost:", repr(error))
+
+    def reconnect(self) -> int:
+        """Tries until it succeeds, and resumes the session. A missing grant raises, because it is permanent."""
+        attempt = 0
+        while True:
+            try:
+                return _Client.connect(self, False)
+            except OSError as error:
+                if error.errno == 1:  # EPERM
+                    raise
+                self.log(True, error)
+            attempt += 1
+            self.delay(attempt)
+
+    def _repeated(self, attempts: int, method: object, *arguments: object) -> object:
+        """A negative number of attempts is endless."""
+        while attempts:
+            try:
+                return method(self, *arguments)
+            except OSError as error:
+                self.log(False, error)
+            self.reconnect()
+            attempts -= attempts > 0
+        return None
+
+    def publish(self, topic: str | bytes, msg: str | bytes, retain: bool = False, qos: int = 0) -> None:
+        self._repeated(-1, _Client.publish, topic, msg, retain, qos)
+
+    def wait_msg(self) -> int | None:
+        return self._repeated(-1, _Client.wait_msg)
+
+    def check_msg(self, attempts: int = 2) -> int | None:
+        return self._repeated(attempts, _Client.check_msg)

@@ -1,0 +1,81 @@
+"""The library modules that a project's defaults replace or add. A program gets only those that its code needs."""
+
+import ast
+from collections.abc import Collection, Mapping
+
+from kube32.contract.hardware import HARDWARE_LIMITS
+from kube32.python import _library, _optional
+from kube32.python._defaults import uses
+from kube32.python._references import References
+from kube32.python._settings import Settings
+from kube32.python.needs import Needs
+
+_MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.py"}
+_REQUESTS = {"requests.py": "_socket_requests.py"}
+_HASHLIB = {"hashlib.py": "_sha1.py"}
+_I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
+_LARGE_BODY_BYTES = 16 << 10
+
+
+def replacements(program: Mapping[str, References], needs: Needs, settings: Settings) -> dict[str, str]:
+    """The private module that is packed at each of these paths. `program` has the project's files."""
+    found: dict[str, str] = {}
+    if settings.has_own_broker and "umqtt" in needs.names:
+        found |= _MQTT
+    if needs.reads_responses:
+        found |= _REQUESTS
+    if found:
+        found = {path: found[path] for path in found.keys() & _library.reached(program)}
+    own = set(map(_library.module_name, program))
+    imported = {name.partition(".")[0] for file in program.values() for name, _ in file.imports}
+    names_sha1 = any("sha1" in file.words for file in program.values())
+    if settings.has("sha1") and names_sha1 and "hashlib" in imported - own:
+        found |= _HASHLIB
+    return found
+
+
+def compiled(replaced: Mapping[str, str]) -> dict[str, bytes]:
+    """Those from `replacements`, by path."""
+    return {path: _library.compiled_text(path, _library.sources()[each]) for path, each in replaced.items()}
+
+
+def variants(
+    library: Collection[str],
+    enabled: Collection[str],
+    trees: Collection[ast.Module],
+    needs: Needs,
+    settings: Settings,
+) -> dict[str, bytes]:
+    """The modules with an option set, and those that the options import. `enabled` are the paths from _optional.py."""
+    options: dict[str, dict[str, object]] = {path: {} for path in library}
+    added: list[str] = []
+
+    def use(name: str, *paths: str) -> None:
+        for path in options.keys() & paths:
+            options[path][f"_USES_{name}"] = 1
+
+    omits_stop = any(uses.may_omit_stop(node) for tree in trees for node in ast.walk(tree))
+    if settings.has("i2c-writes") and _I2C in library:
+        if omits_stop:
+            use("HELD_WRITES", _I2C, _TIME, _SELECT)
+            added.append("_held_writes.py")
+        if "kube32.driver" not in needs.names:  # a driver keeps its compact library
+            options[_I2C]["_USES_LIMIT"] = HARDWARE_LIMITS.i2c_bytes
+    if settings.has("wlan"):
+        use("STATE", "network.py")
+    if settings.has("spi-pins") and "spi-pins" in needs.default_places:
+        use("DEFAULT_PINS", "machine/_spi.py")
+    if settings.has("rtc") and "machine.RTC" in needs.names:
+        options.setdefault(_TIME, {})
+        use("RTC", "machine/_system.py", _TIME, _optional.LOCAL_TIME)
+        if _optional.LOCAL_TIME in library:
+            options[_optional.LOCAL_TIME]["_TABLE"] = settings.zone_table
+        added += ["machine/_rtc.py", "_calendar.py"]
+    if settings.has("requests") and "requests.py" in library:
+        use("REDIRECT_ERROR", "requests.py")
+        options["requests.py"]["_BODY_BYTES"] = _LARGE_BODY_BYTES
+    found = {path: _library.compiled(path) for path in added}
+    for path, values in options.items():
+        if values:
+            found |= _optional.variant(path, is_enabled=path in enabled, **values)
+    return found

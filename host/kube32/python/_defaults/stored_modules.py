@@ -1,0 +1,37 @@
+"""`import` never runs a file of a volume. This lets the pod's log, and `deploy`, name the files that it ignores."""
+
+from collections.abc import Collection, Iterable, Iterator
+
+from kube32.formats._findings import Note
+from kube32.python import _optional, _private_modules
+from kube32.python._references import References
+from kube32.python._settings import Settings
+from kube32.python.needs import Needs
+
+CHECK = f"\n__import__({_private_modules.packed_name('_stored_modules')!r})\n"
+"""The last statement of the boot file."""
+
+
+def is_checked(files: Iterable[References], needs: Needs, settings: Settings) -> bool:
+    """With earlier defaults, only a program that names a Python file pays for the check."""
+    has_claim = settings.storage or any(not path.startswith("/") for path in needs.paths)
+    names_code = any(text.endswith((".py", ".mpy")) for file in files for text in file.strings)
+    is_app = "kube32.driver" not in needs.names
+    return bool(has_claim) and is_app and (names_code or settings.has("stored-modules"))
+
+
+def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:
+    """`paths` are those of the program's files in its folder. A data file is not a stored one."""
+    return _optional.variant(
+        "_stored_modules.py", _PATHS="\n".join(sorted(set(paths) - settings.files.keys()))
+    )
+
+
+def notes(needs: Needs) -> Iterator[Note]:
+    """One for each call that writes a Python file."""
+    for call in needs.opens:
+        if call.is_known and not call.only_reads and call.path.endswith((".py", ".mpy")):
+            yield Note(
+                f"{call.place}: import never runs a stored file such as {call.name}, but only deployed code; "
+                "keep settings in JSON, and update code with kube32-cli deploy"
+            )

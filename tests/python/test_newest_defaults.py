@@ -1,0 +1,404 @@
+"""What a program gets with `defaults: 0.8.0`, and what it keeps and is told without that line."""
+
+import hashlib
+import textwrap
+
+import pytest
+
+from kube32.cli.errors import CliError
+from kube32.cli.manifests import PodFlags, pod_of
+from kube32.cli.projects import _folder
+from kube32.cli.python import installing
+from kube32.contract import paths
+from kube32.contract._release_defaults import NEWEST
+from kube32.contract.data import load
+from kube32.sdk.new import new_project
+from tests.python.project_rig import App, project
+from tests.python.rig import http_server
+from tests.python.socket_rig import SocketPod
+
+NEW = "defaults: 0.8.0\n"
+CONNACK = bytes.fromhex("20020000")
+
+
+@pytest.fixture
+def read(tmp_path):
+    count = iter(range(100))
+
+    def read(main, settings=NEW, **files):
+        files = {f"{name.replace('__', '/', 1)}.py": text for name, text in files.items()}
+        return project(tmp_path / f"app-{next(count)}", textwrap.dedent(main), settings, files)
+
+    return read
+
+
+def start(wanted, **options):
+    class Packed(SocketPod):
+        def call(self, *arguments):
+            self.files["/python/code"] = installing.program_of(wanted.program.main).encode()
+            return super().call(*arguments)
+
+    return Packed("", memory=128 << 10, env={"DEVICE_ABI": "5"}, **options).run(300)
+
+
+def pod_text(wanted):
+    pod = pod_of(wanted.program.main)
+    annotations = {key: value for key, value in pod["metadata"]["annotations"].items() if "code" not in key}
+    return str([annotations, pod["spec"]])
+
+
+def notes(wanted):
+    return "\n".join(wanted.notes)
+
+
+def test_the_manual_has_each_row_of_the_table():
+    rows = [name for name, row in load("release_defaults.yaml")["rows"].items() if row["since"] == NEWEST]
+    section = (paths.ROOT / "docs/reference/python.md").read_text().split("## Defaults")[1].split("\n## ")[0]
+    assert section.count("\n| ") == len(rows) + 1
+
+
+@pytest.mark.parametrize(
+    ("language", "template"), [("python", "http"), ("python", "driver"), ("", "empty"), ("", "sprinkler")]
+)
+def test_a_new_project_has_the_newest_defaults(tmp_path, language, template):
+    new_project(tmp_path / "app", language, template)
+    wanted = _folder.read(tmp_path / "app", "", PodFlags())
+    assert (wanted.defaults, wanted.notes) == ("0.8.0", [])
+
+
+def test_a_guarded_or_nested_import_works_only_with_the_line(read):
+    main = """
+        def has(name):
+            try:
+                if name == "socket":
+                    import socket
+                    socket.socket().connect(("db.example", 5432))
+                elif name == "ntptime":
+                    import ntptime
+                else:
+                    import _thread
+            except ImportError:
+                return False
+            return True
+        print(has("socket"), has("ntptime"), has("_thread"))
+    """
+    assert start(read(main, "")).log == ["False False False"]
+    wanted = read(main)
+    assert start(wanted).log == ["True True True"]
+    assert "db.example:5432" in pod_text(wanted)
+
+
+MQTT = """
+    from umqtt.%s import MQTTClient
+    client = MQTTClient("id", "broker.example", user="u", password="p", keepalive=9)
+    client.set_callback(print)
+    client.set_last_will("w", "x", True, 1)
+    client.connect()
+    client.publish("t", "1", True, 1)
+    print("acknowledged")
+    client.subscribe("s", 1)
+    print(client.check_msg())
+    while True:
+        client.wait_msg()
+"""
+
+
+def test_umqtt_speaks_to_the_named_broker_and_waits_for_its_acknowledgement(read):
+    wanted = read(MQTT % "simple")
+    assert ("broker.example:1883" in pod_text(wanted), "mqtt-publish" in pod_text(wanted)) == (True, False)
+    pod = start(wanted, greeting=[CONNACK])
+    [broker] = pod.peers
+    assert broker.address == ("broker.example", 1883)
+    assert broker.sent == [b"\x10\x1a\0\4MQTT\4\xee\0\x09\0\2id\0\1w\0\1x\0\1u\0\1p", b"\x33\6\0\1t\0\0011"]
+    assert pod.log == []
+    broker.incoming += [b"\x40\2\0\1", b"\x90\3\0\2\1"]
+    assert pod.run(100).log == ["acknowledged", "None"]
+    broker.incoming.append(b"\x32\xcd\1\0\1s\0\7" + b"m" * 200)
+    assert pod.run(100).log[2:] == [f"b's' {b'm' * 200}"]
+    assert broker.sent[2:] == [b"\x82\6\0\2\0\1s\1", b"\x40\2\0\7"]
+
+
+def test_umqtt_reports_a_refusal_and_the_robust_client_connects_again(read):
+    assert start(read(MQTT % "simple"), greeting=[bytes.fromhex("20020005")]).log[-1] == "MQTTException: 5"
+    pod = start(read(MQTT % "robust"), greeting=[CONNACK])
+    pod.peers[0].incoming.append(b"")
+    first, second = pod.run(300).peers
+    assert (first.is_closed, second.sent[1], pod.log) == (True, b"\x33\6\0\1t\0\0021", [])
+
+
+def test_umqtt_uses_tls_with_a_context(read):
+    wanted = read("""
+        import tls
+        from umqtt.simple import MQTTClient
+        MQTTClient("id", "broker.example", ssl=tls.SSLContext(tls.PROTOCOL_TLS_CLIENT)).connect()
+    """)
+    assert "broker.example:8883" in pod_text(wanted)
+    assert "tls-sessions" in pod_text(wanted)
+    assert start(wanted, greeting=[CONNACK]).peers[0].tls == ("broker.example", b"", 1)
+
+
+def test_the_clusters_broker_stays_by_choice_or_with_a_note(read):
+    old, chosen = read(MQTT % "simple", ""), read(MQTT % "simple", NEW + "broker: cluster")
+    assert pod_text(old) == pod_text(chosen)
+    assert "mqtt-publish" in pod_text(old)
+    assert "main.py:3: umqtt uses the cluster's broker" in notes(old)
+    assert (chosen.notes, read(MQTT % "simple", "broker: cluster").notes) == ([], [])
+    assert start(read(MQTT % "simple", "broker: program"), greeting=[CONNACK]).peers[0].sent
+
+
+def test_a_copy_of_umqtt_in_the_project_wins(read):
+    own = "class MQTTClient:\n    def __init__(self, *_): print('own')"
+    wanted = read("from umqtt.simple import MQTTClient\nMQTTClient('a', 'b')", umqtt__simple=own)
+    assert start(wanted).log == ["own"]
+
+
+def test_requests_has_headers_and_large_bodies_and_follows_redirects_without_the_password(read):
+    wanted = read("""
+        import requests
+        response = requests.post("http://a.example/x", data="1", auth=("a", "b"), headers={b"X-Id": b"12ab"})
+        print(response.status_code, response.reason, response.headers["content-type"], len(response.content))
+        print(response.headers.get("Content-Type"), "etag" in response.headers)
+    """)
+    assert "a.example:80" in pod_text(wanted)
+    pod = start(wanted)
+    pod.peers[0].incoming.append(b"HTTP/1.0 302 Found\r\nLocation: https://b.example/y\r\n\r\n")
+    first, second = pod.run(300).peers
+    second.incoming += [b"HTTP/1.0 200 Fine\r\nContent-Type: a/b\r\n\r\n", b"x" * 20000, b""]
+    assert pod.run(1000).log == ["200 b'Fine' a/b 20000", "a/b False"]
+    assert b"Authorization: Basic YTpi\r\n" in first.received
+    assert second.received == b"GET /y HTTP/1.0\r\nHost: b.example\r\nX-Id: 12ab\r\n\r\n"
+    assert (second.tls, pod.sockets) == (("b.example", b"", 1), {})
+
+
+def test_requests_through_the_node_sends_bytes_and_names_a_redirect(read):
+    main = """
+        import requests
+        print(len(requests.get("http://a.example/%d", headers={b"X-Id": b"12ab"}).content))
+        print(requests.get("http://a.example/moved").status_code)
+    """
+    calls = []
+    server = http_server(calls, lambda call: (200, bytes(int(call[1][17:]))) if call[2] else (302, b""))
+    assert start(read(main % 2000, ""), k32_http_call=server).log == ["2000", "302"]
+    assert calls[0][2] == "X-Id: 12ab\r\n"
+    log = start(read(main % 9000), k32_http_call=server).log
+    assert (log[0], "a redirect (302): pass allow_redirects" in log[-1]) == ("9000", True)
+
+
+def test_the_station_is_disconnected_until_it_connects(read):
+    main = """
+        import network
+        station = network.WLAN(network.STA_IF)
+        station.disconnect()
+        print(station.isconnected(), network.WLAN().status(), station.active(False))
+        station.active(True), station.connect("a", "b")
+        print(station.isconnected())
+    """
+    assert start(read(main)).log == ["False 1000 False", "True"]
+    old = read(main, "")
+    assert start(old).log == ["True 1010 True", "True"]
+    assert 'main.py:4: the station stays connected after this call; with "defaults: 0.8.0"' in notes(old)
+
+
+@pytest.mark.parametrize("sleep", ["time.sleep_ms(50)", "await asyncio.sleep_ms(50)"])
+def test_an_i2c_write_without_a_stop_leaves_before_a_sleep(read, sleep):
+    main = f"""
+        import asyncio, time
+        from machine import I2C
+        async def main(bus):
+            bus.writeto(0x44, b"a", False)
+            {sleep}
+            bus.readfrom(0x44, 1)
+            bus.writeto(0x44, b"b", False)
+            bus.readfrom(0x44, 1)
+        asyncio.run(main(I2C(0)))
+    """
+    names = ("esp32_i2c_write", "esp32_i2c_read", "k32_i2c_transfer")
+    bus = {
+        name: lambda pod, *_, name=name: pod.log.append(f"{name[-4:]} {pod.now_ms}") or 1 for name in names
+    }
+    bus["k32_i2c_setup"] = lambda *_: 1
+    assert start(read(main), **bus).log == ["rite 0", "read 50", "sfer 50"]
+    old = read(main, "")
+    assert start(old, **bus).log == ["sfer 50", "sfer 50"]
+    assert "main.py:5: this write is sent only with the next transfer" in notes(old)
+
+
+def test_a_long_i2c_transfer_names_the_limit(read):
+    pod = start(read("from machine import I2C\nI2C(0).writeto(1, bytes(8193))"), k32_i2c_setup=lambda *_: 1)
+    assert "an I2C transfer has at most 2048 bytes" in pod.log[-1]
+
+
+def test_spi_has_default_pins_unless_some_call_sets_the_clock(read):
+    main = "from machine import SPI\nbus = SPI(1)\n"
+    wanted = read(main)
+    assert all(name in pod_text(wanted) for name in ("gpio-12", "gpio-11", "gpio-input-13"))
+    opened = start(wanted, k32_spi_open=lambda pod, *pins: pod.log.append(pins[:3]) or 0)
+    assert opened.log == [(12, 11, 13)]
+    assert "gpio-12" not in pod_text(read(main + "bus.init(sck=4)")) + pod_text(read(main, ""))
+    assert "main.py:2: this bus has no pins" in notes(read(main, ""))
+
+
+@pytest.mark.parametrize(("zone", "hour"), [("", 4), ("timezone: Asia/Tokyo", 13)])
+def test_setting_the_rtc_moves_the_programs_clock(read, zone, hour):
+    main = """
+        import machine, time
+        rtc = machine.RTC()
+        rtc.datetime((2030, 2, 3, 0, 4, 5, 6, 0))
+        time.sleep_ms(100)
+        print(rtc.datetime(), time.localtime()[:4], time.time())
+    """
+    wanted = read(main, NEW + zone)
+    assert start(wanted).log == [f"(2030, 2, 3, 6, 4, 5, 6, 100000) (2030, 2, 3, {hour}) 1896321906"]
+    assert (wanted.notes, "defaults: 0.8.0" in notes(read(main, zone))) == ([], True)
+
+
+@pytest.mark.parametrize("module", ["hashlib", "uhashlib"])
+def test_sha1_agrees_with_cpython(read, module):
+    sizes = (0, 3, 55, 56, 64, 130)
+    main = f"""
+        import {module}
+        for size in {sizes}:
+            digest = {module}.sha1("a")
+            digest.update(bytes(range(size)))
+            print(digest.digest().hex())
+        print({module}.sha256(b"a").digest().hex())
+    """
+    wanted = read(main)
+    expected = [hashlib.sha1(b"a" + bytes(range(size))).hexdigest() for size in sizes]
+    assert (start(wanted).log, wanted.notes) == ([*expected, hashlib.sha256(b"a").hexdigest()], [])
+    assert "defaults: 0.8.0" in notes(read(main, ""))
+
+
+VIPER = """
+    from micropython import const
+    _MASK = const(255)
+    class Hash:
+        @micropython.viper
+        def fnv(self, data: ptr8, size: int) -> uint:
+            state = uint(0x811C9DC5)
+            for at in range(size):
+                state ^= data[at]
+                state = (state *
+                         16777619)
+            return state
+    @micropython.viper
+    def fill(words, count: int) -> int:
+        view = ptr16(words)
+        value = _MASK
+        while count:
+            count -= 1
+            value <<= 8
+            view[count] = value >> 4
+    @micropython.viper
+    def signs(a: int, shift: int):
+        return (a << shift, uint(a) >> 28, a >> 28, -a, ptr32(b"\\xff\\xff\\xff\\xff")[0])
+    buffer = bytearray(4)
+    print(Hash().fnv(b"foobar", 6), fill(buffer, 2), buffer.hex(), signs(0x80000001, 1))
+    fill(0x60004000, 1)
+"""
+
+
+def test_viper_runs_with_its_casts_and_wraps_at_32_bits(read):
+    wanted = read(VIPER)
+    first, *traceback = start(wanted).log
+    assert (first, wanted.notes) == ("3214735720 0 00f0f00f (2, 8, -8, 2147483647, -1)", [])
+    assert '  File "main.py", line 15, in fill' in traceback
+    assert traceback[-1] == "NotImplementedError: a pod cannot reach the chip's registers"
+    assert "a call of fnv will fail, because a pod cannot run @micropython.viper: with" in notes(
+        read(VIPER, "")
+    )
+
+
+@pytest.mark.parametrize(
+    ("line", "subject"),
+    [("return bool(a)", "a cast of an integer to bool"), ("print(ptr8(a))", "the pointer ptr8(a)")],
+)
+def test_viper_that_is_not_translated_is_refused_by_name(read, line, subject):
+    wanted = read(f"@micropython.viper\ndef f(a: int):\n    {line}\nf(1)")
+    assert f"cannot run @micropython.viper with {subject}" in notes(wanted)
+    assert subject in start(wanted).log[-1]
+
+
+@pytest.mark.parametrize("settings", [NEW, ""])
+@pytest.mark.parametrize("others", [{}, {"boot": "print('boot')"}])
+def test_a_stored_module_is_named_in_the_log_and_by_deploy(read, tmp_path, settings, others):
+    main = "import limits\nprint(limits.MOST)\nopen('limits.py', 'w').close()"
+    wanted = read(main, settings, limits="MOST = 20", **others)
+    assert "main.py:3: import never runs a stored file such as limits.py" in notes(wanted)
+    boot = ["boot"] * len(others)
+    assert App(wanted, tmp_path / "node").log == [*boot, "20"]
+    ignored = "[python] import ignores the stored file limits.py and runs the deployed one"
+    assert App(wanted, tmp_path / "node").log == [*boot, ignored, "20"]
+
+
+def test_a_module_that_only_a_string_names_is_packed_or_named(read):
+    package = {
+        "shapes____init__": "def load(name):\n    return __import__('shapes.' + name, None, None, True)"
+    }
+    files = package | {"shapes__square": "SIDES = 4", "shapes__circle": ""}
+    main = "import shapes\nprint(shapes.load('square').SIDES)"
+    assert start(read(main, **files)).log == ["4"]
+    assert "square.py is left out: only a computed import can reach it" in notes(read(main, "", **files))
+
+
+SERVER = """
+    import socket
+    server = socket.socket()
+    server.bind(("", 80))
+    server.listen(1)
+    print(b"Authorization: Basic YTpi" in server.accept()[0].recv(99))
+"""
+
+
+def test_a_listener_has_sockets_for_a_second_client(read):
+    assert "'kube32.io/sockets': '3'" in pod_text(read(SERVER, NEW + "listen: [80]"))
+    assert "'kube32.io/sockets': '2'" in pod_text(read(SERVER, "listen: [80]"))
+
+
+def test_a_header_that_the_service_drops_is_named(read):
+    assert "main.py:6: a Service drops the header Authorization" in notes(read(SERVER, ""))
+    assert read(SERVER, "listen: [80]").notes == []
+
+
+@pytest.mark.parametrize(
+    ("test", "is_granted"),
+    [
+        ("sys.platform == 'pyboard'", False),
+        ("PLATFORM in ('rp2', 'esp8266') or sys.platform.startswith('linux')", False),
+        ("'esp' in sys.platform", False),
+        ("sys.implementation.name != 'micropython'", False),
+        ("sys.platform != 'pyboard'", True),
+        ("sys.platform == 'rp2' or sys.argv", True),
+        ("platform == 'rp2'", True),
+    ],
+)
+def test_a_branch_for_another_platform_gets_no_grants(read, test, is_granted):
+    main = f"""
+        import sys
+        from machine import Pin
+        PLATFORM, platform = sys.platform, "rp2"
+        if {test}:
+            import other
+            Pin(4, Pin.OUT)
+        Pin(6, Pin.OUT)
+    """
+    needs = read(main, "", other="import machine\nmachine.Pin(5, 3)").program.script.program.needs
+    assert needs.outputs == ({4, 5, 6} if is_granted else {6})
+
+
+def test_a_module_that_does_not_compile_fails_only_when_it_is_imported(read):
+    main = "print('started')\ndef turn():\n    import rotation\nturn()"
+    wanted = read(main, "", rotation="UNIT = 1j")
+    assert "rotation.py:1: SyntaxError: complex values not supported. The program fails only" in notes(wanted)
+    log = start(wanted).log
+    assert (log[0], log[-1]) == ("started", "SyntaxError: rotation.py:1: complex values not supported")
+    with pytest.raises(CliError, match="complex values"):
+        read("if __name__ == '__main__':\n    import rotation", "", rotation="UNIT = 1j")
+
+
+def test_latin_1_is_accepted_only_in_comments(tmp_path):
+    (tmp_path / "main.py").write_bytes(b"print(1)  # 20 \xb0C\r\n")
+    assert start(_folder.read(tmp_path, "app", PodFlags())).log == ["1"]
+    (tmp_path / "main.py").write_bytes(b"print('20 \xb0C')\n")
+    with pytest.raises(CliError, match=r"main\.py:1: invalid UTF-8"):
+        _folder.read(tmp_path, "app", PodFlags())
