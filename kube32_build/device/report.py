@@ -33,6 +33,8 @@ _PUBLIC = {
     "reason",
     "networkState",
     "disabled",
+    "engine",
+    "link",
     "lastCrash",
 }
 # These can consist of digits.

@@ -57,6 +57,7 @@ def test_the_symbols_of_another_build_are_named_as_such(run, release, tmp_path):
 
 def test_monitor_and_report_show_the_last_crash(run, usb, release, tmp_path):
     facts = {"version": "0.7.0", "lastCrash": release.crash, "flashMhz": "80", "disabled": "wpa3"}
+    facts |= {"engine": "native", "link": "usb"}
     lines = (f"K32_STATUS:{name}={value}\n" for name, value in ({"node": "tiny"} | facts).items())
     status = "".join(lines) + "K32_OK:STATUS\n"
     usb.plug(running(lambda line: status if line == "K32_CMD:STATUS" else Board()(line)))
