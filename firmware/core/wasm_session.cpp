@@ -189,6 +189,9 @@ std::string Session::load(Words words, std::unique_ptr<Loaded> &into) {
         !why.empty()) {
         return "error " + why;
     }
+    if (!engine.empty()) {
+        into->engine.share_stack(start);
+    }
     error = into->instance.start(into->module, into->host, start);
     if (error) {
         return failed(error);
@@ -379,6 +382,7 @@ std::string Session::go_on(const Outcome &outcome) {
 Error Session::function_goes_on(const Outcome &outcome, Trap &trap) {
     trap = Trap::none;
     pod_->engine.paused();
+    pod_->instance.claim_stack(); // the host function reads its arguments there
     const uint64_t bits = pod_->host.pod.go_on(outcome, pod_->instance.memory(), trap);
     return trap == Trap::paused ? Error() : pod_->instance.resume(bits, results_, trap);
 }

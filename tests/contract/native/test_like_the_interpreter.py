@@ -209,6 +209,47 @@ def test_a_call_resumes_after_a_host_function_has_waited(engine, load, agreed):
     assert entries == (5 if engine == NATIVE else 3)
 
 
+def test_a_paused_leaf_returns_after_another_pod_has_used_the_stack(load, agreed):
+    module = """(module (func (export "f") (param i32) (result i32) (local i32)
+        (loop (local.set 1 (i32.add (local.get 1) (local.get 0)))
+            (br_if 0 (local.tee 0 (i32.sub (local.get 0) (i32.const 1)))))
+        (local.get 1)))"""
+    answers, entries = agreed([load(module), call("f", 9)], "fuel=3")
+    assert answers[1] == "values i32:0000002d"
+    assert entries > 2
+
+
+def test_an_indirect_call_finds_a_table_that_has_grown(load, agreed):
+    module = """(module (table $table 1 200 funcref)
+        (func $two (export "two") (result i32) (i32.const 2))
+        (func (export "f") (param i32) (result i32)
+            (drop (table.grow $table (ref.func $two) (local.get 0)))
+            (call_indirect (result i32) (local.get 0))))"""
+    assert agreed([load(module), call("f", 100)]) == (["ok", "values i32:00000002"], 1)
+
+
+# In each, the first access succeeds, and proves nothing about the second.
+STALE_PROOFS = {
+    "wrapped sum": (
+        "(i32.store8 (i32.add (local.get 0) (i32.const 8)) (i32.const 1)) (drop (i32.load (local.get 0)))",
+        -8,
+    ),
+    "results of a call": (
+        """(i32.store (i32.and (local.get 0) (i32.const 4)) (i32.mul (local.get 0) (local.get 0)))
+           (i32.store (call $pair))""",
+        0,
+    ),
+}
+
+
+@pytest.mark.parametrize("case", STALE_PROOFS)
+def test_a_bounds_check_does_not_cover_another_address(case, load, agreed):
+    body, argument = STALE_PROOFS[case]
+    module = f"""(module (memory 1 1) (func $pair (result i32 i32) (i32.const 70000) (i32.const 5))
+        (func (export "f") (param i32) {body}))"""
+    assert agreed([load(module), call("f", argument)]) == (["ok", OUTSIDE], 1)
+
+
 def test_random_pods_have_the_same_snapshots(load, agreed, tmp_path):
     lines = []
     for seed in range(40):
