@@ -4,7 +4,6 @@
 #include "partition.hpp"
 #include "storage.hpp"
 
-#include "kube32/generated/board.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
 #include "kube32/storage/flash_files.hpp"
@@ -26,11 +25,6 @@ FlashFiles *files;
 
 Error no_files(std::string_view path) {
     return Error(ErrorKind::io, std::string(path) + ": flash storage is not available");
-}
-
-size_t begin_draft(std::string_view place, uint64_t expected_bytes) {
-    const bool is_lent = board::has_native_code && place.starts_with(native_code_folder);
-    return is_lent ? files->begin_lent(expected_bytes) : files->begin(expected_bytes);
 }
 
 } // namespace
@@ -109,7 +103,7 @@ Error keep_file(const std::string &path, Bytes content) {
 
 // Its content lies on the flash from the start; `file_` is the number of the draft.
 NewFile::NewFile(std::string place, uint64_t expected_bytes)
-    : place_(std::move(place)), file_(files ? int(begin_draft(place_, expected_bytes)) : -1), fault_(0) {}
+    : place_(std::move(place)), file_(files ? int(files->begin_at(place_, expected_bytes)) : -1), fault_(0) {}
 
 NewFile::~NewFile() {
     if (file_ >= 0) {

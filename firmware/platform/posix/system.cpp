@@ -64,8 +64,8 @@ Error not_kept(const std::string &path, int cause) {
 } // namespace
 
 NewFile::NewFile(std::string place, uint64_t expected_bytes) : place_(std::move(place)) {
-    if (on_flash(place_)) {
-        file_ = int(mounted()->begin(expected_bytes));
+    if (const auto path = on_flash(place_)) {
+        file_ = int(mounted()->begin_at(*path, expected_bytes));
         return;
     }
     make_folders(place_);

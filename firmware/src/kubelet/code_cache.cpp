@@ -5,11 +5,14 @@
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/formats/strings.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/k32l_layout.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_code.hpp"
 #include "kube32/platform/files.hpp"
+#include "kube32/storage/flash_files.hpp"
 #include "kube32/wasm/pod_abi.hpp"
 
 #include <algorithm>
@@ -126,6 +129,22 @@ async::Task<Error> CodeCache::produce(MappedModule &into, const std::string &dig
     co_return error;
 }
 
+// Bytecode and native code. Returns whether there was any bytecode.
+bool CodeCache::remove_other_firmware() {
+    const std::string ending = name_of("");
+    const auto remove_in = [&ending](const std::string &folder) {
+        bool has_removed = false;
+        for (const platform::FolderEntry &entry : platform::folder_entries(folder)) {
+            if (contains(entry.name, ".") && !entry.name.ends_with(ending)) {
+                has_removed = platform::remove_file(folder + "/" + entry.name) || has_removed;
+            }
+        }
+        return has_removed;
+    };
+    remove_in(options_.folder + "/native");
+    return remove_in(options_.folder);
+}
+
 async::Task<Error> CodeCache::store(MappedModule &into, const std::string &digest, size_t bytes) {
     if (const uint64_t free = platform::free_file_bytes(); free < bytes) {
         co_return Error::of(ErrorKind::full, text::code::flash_full, free);
@@ -133,7 +152,10 @@ async::Task<Error> CodeCache::store(MappedModule &into, const std::string &diges
     if (loop_.now_ms() < next_write_ms_) {
         co_return Error::of(ErrorKind::io, text::code::write_paused);
     }
-    FileSink sink(options_.folder + ".part", bytes);
+    if constexpr (board::has_native_code) { // which needs a large gap
+        is_after_update_ = remove_other_firmware() || is_after_update_;
+    }
+    FileSink sink(options_.folder + std::string(is_after_update_ ? retranslated_ending : ".part"), bytes);
     Error error = co_await translate(into, sink);
     error = error ? std::move(error) : sink.file.keep(file_of(digest));
     if (!error) {

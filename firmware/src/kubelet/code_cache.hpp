@@ -43,6 +43,7 @@ class CodeCache {
 
   private:
     async::Task<Error> translate(MappedModule &into, wasm::CodeSink &sink);
+    bool remove_other_firmware();
     async::Task<Error> store(MappedModule &into, const std::string &digest, size_t bytes);
     async::Task<Error> keep_in_ram(MappedModule &into, size_t bytes);
     std::string name_of(const std::string &digest) const;
@@ -50,6 +51,7 @@ class CodeCache {
 
     async::Loop &loop_;
     const Options options_;
+    bool is_after_update_ = false; // this boot has found the code of other firmware
     // A pod retries its start every few seconds. After a failed write, that must not wear the flash.
     uint32_t write_pause_ms_ = 0;
     uint64_t next_write_ms_ = 0;

@@ -257,6 +257,19 @@ FlashFiles::Gap FlashFiles::largest_gap(Use obstacle, Claims claims) const {
     return {best.first + left_free, best.sectors - left_free};
 }
 
+// The smallest run of free sectors that has so many. It has none if there is no such run.
+FlashFiles::Gap FlashFiles::smallest_gap(uint32_t needed) const {
+    Gap best;
+    for (uint32_t at = 0, length = 0; at <= sectors_.size(); at++) {
+        const bool is_free = at < sectors_.size() && sectors_[at] < Use::cached && !is_claimed(at);
+        if (!is_free && length >= needed && (best.sectors == 0 || length < best.sectors)) {
+            best = {at - length, length};
+        }
+        length = is_free ? length + 1 : 0;
+    }
+    return best;
+}
+
 uint64_t FlashFiles::free_bytes() const {
     return uint64_t(largest_gap(Use::taken).sectors) * space_.geometry().sector_bytes;
 }
@@ -284,6 +297,11 @@ uint32_t FlashFiles::first_sector_for(const Draft &draft) const {
         const Gap gap = fits ? unused : largest_gap(Use::lent);
         const bool has_place = needed <= gap.sectors && !draft.is_displaced;
         return has_place ? gap.first + gap.sectors - needed : uint32_t(sectors_.size());
+    }
+    if (board::has_native_code && draft.is_packed) {
+        if (const Gap gap = smallest_gap(needed); gap.sectors != 0) {
+            return gap.first + gap.sectors - needed;
+        }
     }
     for (const Use obstacle : {Use::cached, Use::taken}) {
         const Gap unclaimed = largest_gap(obstacle, Claims::respected);
@@ -334,6 +352,15 @@ size_t FlashFiles::begin(uint64_t expected_bytes) {
 size_t FlashFiles::begin_lent(uint64_t bytes) {
     const size_t number = begin(bytes);
     drafts_[number].is_lent = true;
+    return number;
+}
+
+size_t FlashFiles::begin_at(std::string_view place, uint64_t expected_bytes) {
+    if (board::has_native_code && place.starts_with(native_code_folder)) {
+        return begin_lent(expected_bytes);
+    }
+    const size_t number = begin(expected_bytes);
+    drafts_[number].is_packed = expected_bytes != 0 && place.ends_with(retranslated_ending);
     return number;
 }
 

@@ -4,6 +4,7 @@
 
 #include "platform/posix/board.hpp"
 
+#include "kube32/generated/board.hpp"
 #include "kube32/platform/heap.hpp"
 #include "kube32/storage/flash_memory.hpp"
 #include "kube32/storage/worker_log.hpp"
@@ -181,6 +182,23 @@ TEST_CASE("code cache: other firmware translates again, and deletes the old code
     const auto entries = node.files->entries("/code");
     REQUIRE(entries.size() == 1);
     CHECK(entries[0].name == program.digest + ".second");
+}
+
+TEST_CASE("code cache: updates with saved pods do not split the free space" *
+          doctest::skip(!board::has_native_code)) {
+    FlashNode node(64);
+    const Generated program(24'000, 1);
+    REQUIRE(node.runs_from_flash(program));
+    const uint64_t free = node.files->free_bytes();
+    const uint64_t code_bytes = program.code.size() + 4096;
+    for (const char *firmware : {"second", "third", "fourth", "fifth"}) {
+        REQUIRE(!node.files->write("/pods/state", std::vector<uint8_t>(40'000, 7)));
+        node.boot(firmware);
+        const ModulePtr running = node.load(program);
+        REQUIRE(program.is(running));
+        REQUIRE(!node.files->remove("/pods/state"));
+        CHECK(node.files->free_bytes() + code_bytes >= free);
+    }
 }
 
 TEST_CASE("code cache: unused code gives way to any file, and running code never does") {

@@ -23,6 +23,8 @@ inline constexpr std::string_view file_key_prefix = "/files/";
 inline constexpr std::string_view cache_folder = "/code";
 // The part of the cache whose files are lent.
 inline constexpr std::string_view native_code_folder = "/code/native";
+// The place of a draft with this ending is for code that replaces that of other firmware.
+inline constexpr std::string_view retranslated_ending = "-update.part";
 // For small files that change often. They stay in the log, which spreads the wear over its sectors.
 inline constexpr std::string_view state_folder = "/state";
 
@@ -75,6 +77,9 @@ class FlashFiles {
     // For a file that will be lent. It goes to the end of a gap, so that it does not split the free space.
     // Its sectors count as free, and writing fails once another file has taken one.
     size_t begin_lent(uint64_t bytes);
+    // For a platform::NewFile, whose place tells what it is for. Retranslated code goes to the end of the
+    // smallest gap that it fits. Else it would follow the saved pods, and split the space that they free.
+    size_t begin_at(std::string_view place, uint64_t expected_bytes);
     Error append(size_t draft, Bytes piece);
     Error keep(size_t draft, std::string_view path);
     void drop(size_t draft);
@@ -118,6 +123,7 @@ class FlashFiles {
     struct Draft {
         bool is_open = false;
         bool is_lent = false;
+        bool is_packed = false;
         bool is_displaced = false;
         uint64_t expected_bytes = 0;
         std::string rest; // what is not on the flash yet
@@ -143,6 +149,7 @@ class FlashFiles {
     uint32_t sectors_of(uint64_t bytes) const;
     bool is_claimed(uint32_t sector) const;
     Gap largest_gap(Use obstacle, Claims claims = Claims::ignored) const;
+    Gap smallest_gap(uint32_t needed) const;
     void mark(const Place &place, Use use);
     uint32_t first_sector_for(const Draft &draft) const;
     void reclaim(uint32_t sector);
