@@ -123,6 +123,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         "tcp": tcp.receive_limits(facts),
         "speed_module": base64.b64decode(load("speed.yaml")["module"]),
         "check_module": base64.b64decode(load("speed.yaml")["check"]["module"]),
+        "calls_module": base64.b64decode(load("speed.yaml")["calls"]["module"]),
     }
     jinja = environment()
     names = (

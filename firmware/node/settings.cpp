@@ -178,6 +178,11 @@ Error keep_setting(Machine &machine, std::string_view command, std::string_view 
     if (Error error = check(command, value)) {
         return error;
     }
+    if (command == "DISABLE" && value.empty()) {
+        if (Error error = machine.set(native_crash_setting, "")) {
+            return error;
+        }
+    }
     for (const Setting &setting : settings) {
         if (setting.command == command) {
             return machine.set(setting.name, value);

@@ -26,6 +26,8 @@ inline constexpr Techniques all = dispensable | wpa3 | native_code;
 } // namespace technique
 
 inline constexpr std::string_view disable_setting = "disable";
+// Its value is the build in which native code crashed. An empty DISABLE clears it.
+inline constexpr std::string_view native_crash_setting = "native-crashed";
 
 // Reads names that are separated by commas. Returns nothing if one is unknown.
 std::optional<Techniques> parse_techniques(std::string_view names);

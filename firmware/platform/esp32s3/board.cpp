@@ -299,9 +299,9 @@ void run() {
     }
     memory::set_reserve(limits::memory_reserve_bytes);
     const bool is_external = platform::has_external_ram();
-    start_task(
-        {node_task, is_control_plane ? control_plane_stack_bytes : node_stack_bytes, 5, 1, is_external}, live,
-        &chip);
+    start_task({node_task, is_control_plane ? control_plane_stack_bytes : node_stack_bytes, 5, node_core,
+                is_external},
+               live, &chip);
     tell_heap("flash");
     start_tcp_ip();
     has_tcp_ip = true;

@@ -26,9 +26,13 @@ constexpr uint32_t crash_mark = 0x4B333243; // "K32C"
 bool is_recorded;
 
 // It runs in the panic handler, and so must neither allocate nor lock. The first call of a boot counts.
-void record_crash(const char *cause, const void *saved_registers) {
+// `core` is negative for a cache error that cannot be traced to one.
+void record_crash(const char *cause, const void *saved_registers, int core) {
     if (std::exchange(is_recorded, true)) {
         return;
+    }
+    if (core >= 0 && core != node_core) { // native code may have been running, but did not crash
+        retained().native_activity = 0;
     }
     CrashRecord &record = retained().crash;
     std::memset(&record, 0, sizeof record);
@@ -68,7 +72,7 @@ extern "C" void __real_esp_panic_handler(panic_info_t *panic);
 
 // ESP-IDF has stopped the other core, and has enabled the flash cache.
 extern "C" void __wrap_esp_panic_handler(panic_info_t *panic) {
-    record_crash(cause_of(*panic), panic->frame);
+    record_crash(cause_of(*panic), panic->frame, panic->core);
     __real_esp_panic_handler(panic);
 }
 // NOLINTEND(bugprone-reserved-identifier)
@@ -79,7 +83,7 @@ void abort_for_task(const char *task_name, const char *cause) {
         vTaskDelay(pdMS_TO_TICKS(20)); // the other core saves its registers
         TaskSnapshot_t snapshot{};
         if (vTaskGetSnapshot(task, &snapshot) != pdFALSE) {
-            record_crash(cause, snapshot.pxTopOfStack);
+            record_crash(cause, snapshot.pxTopOfStack, node_core);
         }
     }
     esp_backtrace_print_all_tasks(32); // it may be waiting for another task

@@ -21,9 +21,7 @@ namespace kube32 {
 
 namespace {
 
-// Its value is the build in which native code crashed.
-constexpr std::string_view crashed_setting = "native-crashed";
-constexpr size_t build_bytes = 8;
+constexpr size_t build_bytes = sizeof(board::CrashRecord::build);
 // Interrupts are off while the cache is invalidated, so that is done in pieces.
 constexpr uint32_t invalidated_bytes = 4096;
 
@@ -31,21 +29,33 @@ bool has_crashed;
 
 } // namespace
 
+// The panic handler has cleared the activity word if another core crashed. After an update or a rollback,
+// the build that crashed is not the one that runs now.
 void board::note_native_crash(node::Reset reset, std::string &crash) {
     const std::string build = hex(Bytes(esp_app_get_description()->app_elf_sha256, build_bytes));
     const bool was_running = std::exchange(retained().native_activity, 0) == wasm::native::activity_mark;
-    const bool is_new = was_running && (reset == node::Reset::panic || reset == node::Reset::watchdog);
-    if (is_new) {
-        static_cast<void>(set_setting(crashed_setting, build)); // else the next crash tries again
-        crash.insert(0, crash.empty() ? "watchdog" : "");
-        crash.insert(0, "in native code, so pods run as bytecode until the next firmware update: ");
-    }
-    has_crashed = is_new || setting(crashed_setting) == build;
+    has_crashed = setting(node::native_crash_setting) == build;
     wasm::native::keep_activity_in(retained().native_activity);
+    if (!was_running || (reset != node::Reset::panic && reset != node::Reset::watchdog)) {
+        return;
+    }
+    const std::string crashed_build = crash.empty() ? build : hex(retained().crash.build);
+    if (!has_crashed) { // the setting holds one build, and this one matters most
+        static_cast<void>(set_setting(node::native_crash_setting, crashed_build)); // else the next crash does
+        has_crashed = crashed_build == build;
+    }
+    crash.insert(0, crash.empty() ? "watchdog" : "");
+    crash.insert(0, "in native code, so that build runs pods as bytecode: ");
 }
 
-bool platform::allows_native_code() {
-    return !has_crashed && !board::is_disabled(node::technique::native_code) && has_external_ram();
+platform::NativeCodePermit platform::native_code_permit() {
+    if (!has_external_ram()) {
+        return NativeCodePermit::no_psram;
+    }
+    if (board::is_disabled(node::technique::native_code)) {
+        return NativeCodePermit::disabled;
+    }
+    return has_crashed ? NativeCodePermit::crashed : NativeCodePermit::granted;
 }
 
 // The two buses share one MMU table, so each mapped page has an address on both.

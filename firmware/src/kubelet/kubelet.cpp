@@ -126,7 +126,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
                    PodWorker::resumes_with(options_.folder, digest);
         };
         if (options_.firmware != nullptr) {
-            options_.firmware->listen([this] { has_changed_.set(); });
+            options_.firmware->listen([this] { on_firmware_change(); });
         }
     }
     ~State() override {
@@ -139,8 +139,10 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
 
     Error start() {
         Error error = check_interpreter();
-        const double native_mops = error ? 0 : start_native_code();
-        reporter_.set_speed(native_mops > 0 ? native_mops : measured_mops());
+        const bool has_compiler = !error && start_native_code();
+        if (!has_compiler) {
+            update_speed();
+        }
         if (!error && !options_.ingress_host.empty()) {
             error = services_.open_ingress(options_.ingress_host, options_.ingress_port);
             if (error && options_.any_ingress_port) {
@@ -167,6 +169,10 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         tasks_.spawn(write_crash(std::move(description), std::move(on_written)));
     }
     Error connect(net::Tls *tls) {
+        if constexpr (wasm::native::is_available) { // the Node registers with its speed
+            native_code::probe_now();
+            update_speed();
+        }
         server_.emplace(loop_, endpoints_, tls);
         Error error;
         if (options_.pipe != nullptr) {
@@ -259,7 +265,9 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     std::string deliver_locally(const std::string &space, const std::string &topic,
                                 const std::string &payload, std::string_view only);
     async::Task<void> collect_states();
-    double start_native_code();
+    void on_firmware_change();
+    bool start_native_code();
+    void update_speed();
     async::Task<void> become_ready();
     async::Task<void> follow_pool();
     async::Task<void> write_crash(std::string description, std::function<void()> on_written);
@@ -287,6 +295,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
     Departure departure_;
     const uint64_t began_ms_ = loop_.now_ms();
     bool has_warned_of_plaintext_ = false;
+    double bytecode_mops_ = 0;  // 0 until it is needed
     async::Signal has_changed_; // what the Node says
     SavedStates states_;
     NodeReporter reporter_;
@@ -363,20 +372,52 @@ uint64_t Kubelet::State::used_bytes() const {
     return sum;
 }
 
-// Returns the speed of native code, or 0 if pods run as bytecode.
-double Kubelet::State::start_native_code() {
+void Kubelet::State::on_firmware_change() {
+    if constexpr (wasm::native::is_available) {
+        if (!options_.firmware->state().is_on_trial) {
+            native_code::end_trial();
+        }
+    }
+    has_changed_.set();
+}
+
+// False if this boot never compiles.
+bool Kubelet::State::start_native_code() {
     if constexpr (wasm::native::is_available) {
         if (options_.firmware == nullptr || options_.is_safe_boot) {
-            return 0;
+            return false;
         }
-        const native_code::Probe probe = native_code::start(
-            loop_, options_.folder + std::string(cache_folder), options_.firmware->state().running.sha256);
-        if (probe.error) {
-            report_crash(std::string(probe.error.text()), [] {});
-        }
-        return probe.mops;
+        const auto on_change = [this] {
+            update_speed();
+            has_changed_.set();
+            for (const PodPtr &pod : registry_.all()) {
+                pod->report_engine();
+            }
+        };
+        const auto on_failed_probe = [this] {
+            report_crash("native code failed its probe, so pods run as bytecode", [] {});
+        };
+        const FirmwareState &firmware = options_.firmware->state();
+        return native_code::start(loop_,
+                                  {options_.folder + std::string(cache_folder), firmware.running.sha256,
+                                   firmware.is_on_trial, on_change, on_failed_probe});
     }
-    return 0;
+    return false;
+}
+
+// The Node shows the speed of the engine that a new pod would get.
+void Kubelet::State::update_speed() {
+    double mops = 0;
+    if constexpr (wasm::native::is_available) {
+        mops = native_code::mops();
+    }
+    if (mops == 0 && bytecode_mops_ == 0) {
+        bytecode_mops_ = measured_mops();
+    }
+    mops = mops > 0 ? mops : bytecode_mops_;
+    if (mops > 0) { // measuring needs memory
+        reporter_.set_speed(mops);
+    }
 }
 
 async::Task<void> Kubelet::State::write_crash(std::string description, std::function<void()> on_written) {

@@ -255,10 +255,7 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     put_or_remove(text, noted, usb_link::annotation,
                   net::SerialLink::current() != nullptr ? usb_link::kind : "");
     if (now.mops > 0 || before == nullptr || !before->has_annotation(names::ann_interp_mops)) {
-        std::array<char, 32> mops{};
-        const auto tenths = unsigned(now.mops * 10 + 0.5); // a chip's printf has no floating point
-        snprintf(mops.data(), mops.size(), "%u.%u", tenths / 10, tenths % 10);
-        text.put(names::ann_interp_mops, mops.data());
+        text.put(names::ann_interp_mops, mops_text(now.mops));
     }
     if constexpr (wasm::native::is_available) {
         text.put(native_code::engine_annotation, native_code::engine());
@@ -313,6 +310,13 @@ bool has_card(const Options &options) {
 
 std::string node_object(const client::ObjectPtr &before, const Options &options, const NodeNow &now) {
     return node_at(now_text(), before, options, now);
+}
+
+std::string mops_text(double mops) {
+    std::array<char, 32> text{};
+    const auto tenths = unsigned(mops * 10 + 0.5); // a chip's printf has no floating point
+    snprintf(text.data(), text.size(), "%u.%u", tenths / 10, tenths % 10);
+    return text.data();
 }
 
 size_t node_hash(const Options &options, const NodeNow &now) {

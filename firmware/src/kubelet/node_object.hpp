@@ -17,6 +17,9 @@ struct NodeNow {
     std::string saved_states = {}; // JSON; empty if there are none
 };
 
+// As the annotation kube32.io/interp-mops has it.
+std::string mops_text(double mops);
+
 bool has_card(const Options &options);
 
 // The whole object, also as a merge patch. `before` is the server's, nothing if it has none.

@@ -59,7 +59,9 @@ async::Task<bool> NodeReporter::report() {
         NodeNow status = now();
         const size_t hash = node_hash(options_, status);
         status.is_leaving = status.is_leaving || !registered.is_set();
-        if (registered.is_set() && before->has_annotation(names::ann_interp_mops)) {
+        const bool is_outdated =
+            former_mops_ > 0 && before->annotation(names::ann_interp_mops) == mops_text(former_mops_);
+        if (registered.is_set() && before->has_annotation(names::ann_interp_mops) && !is_outdated) {
             status.mops = 0; // keeps a speed that a user has set
         }
         if (options_.hardware != nullptr && options_.hardware->has_layout()) {

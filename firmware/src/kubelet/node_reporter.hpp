@@ -18,7 +18,12 @@ class NodeReporter {
         : registered(node.loop), node_(node), options_(options), registry_(registry), departure_(departure),
           states_(states), has_changed_(has_changed) {}
 
-    void set_speed(double mops) { mops_ = mops; }
+    // The speed changes with the engine. A value that a user has set in the Node stays.
+    void set_speed(double mops) {
+        if (mops != mops_) {
+            former_mops_ = std::exchange(mops_, mops);
+        }
+    }
     // Reports until it is cancelled. While the heap is short, it closes the spare connections of `server`.
     async::Task<void> keep(net::Server &server);
 
@@ -43,7 +48,8 @@ class NodeReporter {
     SavedStates &states_;
     async::Signal &has_changed_;
     std::string refusal_;
-    double mops_ = 0; // of the interpreter
+    double mops_ = 0;
+    double former_mops_ = 0; // of the other engine
     // The last status patch.
     struct {
         size_t hash = 0;      // see node_hash

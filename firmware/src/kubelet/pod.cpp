@@ -11,6 +11,7 @@
 #include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
+#include "kube32/wasm/native.hpp"
 
 #include <algorithm>
 
@@ -396,6 +397,9 @@ async::Task<PodWorker::Written> PodWorker::send_status() {
     }
     const bool is_starting = pod_->has_annotation(names::ann_restore_from) && !record_.is_named();
     const bool is_shared = is_starting || (*pod_)["spec"]["readinessGates"].size() != 0;
+    if constexpr (wasm::native::is_available) {
+        update_engine();
+    }
     std::string patch = status_patch(*pod_, record_, node_.facts.ip, is_shared);
     Sha256 hash;
     hash.update(as_bytes(patch));

@@ -145,6 +145,8 @@ class PodWorker {
     // Writes the status as it is now until the server has answered. False: the pod is gone, or not ours; or
     // it is silent.
     async::Task<bool> settle();
+    // Writes the status if the engine has changed. Only if `wasm::native::is_available`.
+    void report_engine();
     // It is Failed, whatever its containers say.
     void fail() { record_.is_failed = true; }
     // It runs elsewhere.
@@ -165,6 +167,7 @@ class PodWorker {
     // Waits while another pod holds a pin. False: the pod has failed or is stopping.
     async::Task<bool> claim_hardware();
     void report_safe_boot();
+    bool update_engine(); // in `record_`; returns whether it has changed
     bool is_misreported() const;
     void reconcile();
     async::Task<void> repair_status();

@@ -30,7 +30,7 @@ double measured_mops() {
 double measured_mops(const wasm::Module &module) {
     Nobody host;
     wasm::Instance instance;
-    Error error = instance.start(module, host, {});
+    Error error = instance.start(module, host, {.memory_limit = probe_memory_bytes});
     const wasm::Export *tick = error ? nullptr : module.find(speed::called);
     const std::array<wasm::Value, 1> argument{{{0x7F, 0}}}; // an i32
     std::array<wasm::Value, 1> result{};
@@ -60,7 +60,7 @@ Error check_interpreter() {
 Error check_results(const wasm::Module &module) {
     Nobody host;
     wasm::Instance instance;
-    Error error = instance.start(module, host, {});
+    Error error = instance.start(module, host, {.memory_limit = probe_memory_bytes});
     if (error.kind() == ErrorKind::memory) { // pods will say so
         return {};
     }

@@ -6,6 +6,9 @@
 
 namespace kube32::kubelet {
 
+// The modules of speed.yaml need no more. They may run when pods have most of the pool.
+inline constexpr uint32_t probe_memory_bytes = 17 * 1024;
+
 // Million WebAssembly instructions in a second of processor time. Takes `interp_mops_ms`.
 double measured_mops();
 // The same with `speed::module` already loaded, which may have native code.

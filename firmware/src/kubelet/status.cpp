@@ -252,8 +252,13 @@ void write_conditions(JsonWriter &json, const client::Object &pod, PodRecord &re
     for (size_t number = 0; number < mine.size(); number++) {
         write(json, mine[number], before, record.transitions[number]);
     }
+    constexpr std::string_view engine_type = "kube32.io/NativeCode";
+    if (EngineRecord *engine = record.engine.get()) {
+        write(json, {engine_type, engine->is_native, engine->reason, engine->message}, before,
+              engine->transition);
+    }
     for (const JsonView other : before) { // those of others stay
-        bool is_mine = false;
+        bool is_mine = other["type"].is(engine_type);
         for (const Condition &condition : mine) {
             is_mine = is_mine || other["type"].is(condition.type);
         }

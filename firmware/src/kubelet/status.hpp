@@ -4,6 +4,7 @@
 #include "kube32/client/api.hpp"
 
 #include <array>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,14 @@ struct Transition {
     bool is_true = false;
 };
 
+// The condition NativeCode, on a board that compiles its pods.
+struct EngineRecord {
+    bool is_native = false;
+    std::string_view reason;
+    std::string message;
+    Transition transition;
+};
+
 // What the node knows of a pod, beside its object.
 struct PodRecord {
     std::vector<const Record *> containers;
@@ -63,6 +72,7 @@ struct PodRecord {
     bool has_volumes = false; // they and its address are there
 
     std::array<Transition, 5> transitions; // of the conditions that a kubelet writes
+    std::unique_ptr<EngineRecord> engine;
 
     // Whether a container has run under the pod's uid.
     bool is_named() const;

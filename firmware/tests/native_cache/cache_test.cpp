@@ -21,6 +21,8 @@ namespace native_code = kubelet::native_code;
 
 namespace {
 
+using State = native_code::Engine::State;
+using Permit = platform::NativeCodePermit;
 using ModulePtr = std::shared_ptr<const wasm::Module>;
 
 constexpr uint32_t quiet_ms = 2000;
@@ -28,9 +30,10 @@ constexpr uint32_t sector_bytes = 4096;
 const std::string native_folder = "flash:/code/native";
 
 struct Chip {
-    bool allows_native_code = true;
+    Permit permit = Permit::granted;
     bool can_execute = true;
-    std::vector<std::string> executed; // the content of each file that was made executable
+    std::vector<std::string> executed;      // the content of each file that was made executable
+    std::vector<const uint8_t *> addresses; // of the same files
     uint32_t entries = 0;
 } chip;
 
@@ -56,14 +59,14 @@ class ObservedFlash final : public Flash {
 struct Board {
     explicit Board(uint32_t sectors = 128) : space(sectors) {
         chip = {};
-        probe = boot();
+        boot();
     }
     ~Board() {
         native_code::stop();
         platform::mount(nullptr);
     }
 
-    native_code::Probe boot(const std::string &firmware = "first") {
+    void boot(const std::string &firmware = "first", bool is_on_trial = false) {
         native_code::stop();
         files.reset();
         for (MemoryFlash *flash : {&journal, &space.memory}) {
@@ -74,9 +77,12 @@ struct Board {
         REQUIRE(bool(opened));
         log.emplace(std::move(*opened));
         platform::mount(&files.emplace(*log, space));
-        native_code::Probe found = native_code::start(loop, "flash:/code", firmware);
+        chip.addresses.clear();
+        native_code::start(loop, {"flash:/code", firmware, is_on_trial, [this] { changes++; },
+                                  [] { FAIL("the probe has failed"); }});
+        CHECK(chip.addresses.empty());
+        native_code::probe_now();
         chip.executed.clear();
-        return found;
     }
     async::Task<void> sleep(uint32_t ms) { co_await loop.sleep(ms); }
     void wait(uint32_t ms = 60'000) { loop.run(sleep(ms)); }
@@ -103,11 +109,11 @@ struct Board {
     std::optional<FlashLog> log;
     std::optional<FlashFiles> files;
     async::Loop loop;
-    native_code::Probe probe;
+    unsigned changes = 0;
 };
 
-ModulePtr load(uint8_t seed) {
-    const tests::Generated program(20'000, seed);
+ModulePtr load(uint8_t seed, size_t code_bytes = 20'000, size_t functions = 8) {
+    const tests::Generated program(code_bytes, seed, functions);
     wasm::MemorySource source(as_bytes(program.wasm));
     const auto module = std::make_shared<wasm::Module>();
     REQUIRE(!wasm::Module::load(source, {}, *module));
@@ -118,10 +124,14 @@ std::string path_of(const ModulePtr &module, const std::string &firmware = "firs
     return native_folder + "/" + hex(module->digest) + "." + firmware;
 }
 
+native_code::Engine engine_of(const ModulePtr &module) {
+    return native_code::engine_of(*module, 65536).value();
+}
+
 } // namespace
 
-bool platform::allows_native_code() {
-    return chip.allows_native_code;
+Permit platform::native_code_permit() {
+    return chip.permit;
 }
 
 uintptr_t platform::make_executable(Bytes content) {
@@ -130,6 +140,7 @@ uintptr_t platform::make_executable(Bytes content) {
     }
     const heap::OffBoard machine;
     chip.executed.emplace_back(as_text(content));
+    chip.addresses.push_back(content.data());
     chip.entries++;
     return reinterpret_cast<uintptr_t>(content.data());
 }
@@ -143,19 +154,75 @@ extern "C" uint32_t __wrap__ZN6kube324wasm6native7entriesEv() {
     return chip.entries == 0 ? 0 : chip.entries++;
 }
 
-TEST_CASE("a board that may not or cannot execute its flash keeps to bytecode") {
+TEST_CASE("a board that may not or cannot execute its flash keeps to bytecode, and says why") {
     Board board;
-    CHECK(board.probe.mops > 0);
+    CHECK(native_code::mops() > 0);
     CHECK(native_code::engine() == "native");
-    for (bool *ability : {&chip.allows_native_code, &chip.can_execute}) {
+    const ModulePtr module = load(1);
+    for (const auto &[permit, state] : {std::pair(Permit::disabled, State::disabled),
+                                        {Permit::crashed, State::crashed},
+                                        {Permit::granted, State::write_failed}}) {
         chip = {};
-        *ability = false;
-        const native_code::Probe probe = board.boot();
-        CHECK(probe.mops == 0);
-        CHECK(!probe.error);
+        chip.permit = permit;
+        chip.can_execute = permit != Permit::granted;
+        board.boot();
+        CHECK(native_code::mops() == 0);
         CHECK(native_code::engine() == "bytecode");
-        CHECK(board.run(load(1)).empty());
+        CHECK(board.run(module).empty());
+        CHECK(engine_of(module).state == state);
     }
+    chip.permit = Permit::no_psram;
+    board.boot();
+    CHECK(!native_code::engine_of(*module, 65536));
+}
+
+TEST_CASE("firmware on trial executes nothing, and compiles the running modules once it is confirmed") {
+    Board board;
+    const ModulePtr module = load(1);
+    board.boot("second", true);
+    board.run(module);
+    CHECK(chip.addresses.empty());
+    CHECK(native_code::mops() == 0);
+    CHECK(engine_of(module).state == State::update_pending);
+
+    native_code::end_trial();
+    board.wait();
+    CHECK(engine_of(module).state == State::native);
+    CHECK(native_code::mops() > 0);
+    CHECK(board.changes > 0);
+}
+
+TEST_CASE("the first probe of a firmware replaces code at the same address") {
+    Board board;
+    REQUIRE(chip.addresses.size() == 4);
+    CHECK(chip.addresses[0] == chip.addresses[1]);
+    board.boot();
+    CHECK(chip.addresses.size() == 3);
+}
+
+TEST_CASE("a probe without flash is repeated when there is some") {
+    Board board;
+    REQUIRE(!platform::keep_file("flash:/filler", as_bytes(std::string(board.files->free_bytes(), 'x'))));
+    board.boot();
+    const ModulePtr module = load(1);
+    CHECK(board.run(module).empty());
+    CHECK(engine_of(module).state == State::no_flash);
+    CHECK(platform::remove_file("flash:/filler"));
+    board.wait();
+    CHECK(engine_of(module).state == State::native);
+}
+
+TEST_CASE("a file ends with padding for the processor's prefetch") {
+    Board board;
+    CHECK(board.run(load(1)).ends_with(std::string(16, '\0')));
+}
+
+TEST_CASE("a module beyond a limit of the compiler names its function") {
+    Board board;
+    const ModulePtr module = load(1, 400'000, 1);
+    CHECK(board.run(module).empty());
+    CHECK(engine_of(module).cause() == "function 0 exceeds a limit of the compiler");
+    CHECK(native_code::mops() > 0);
 }
 
 TEST_CASE("compiling waits for a quiet time, which a migration starts again") {
@@ -223,7 +290,7 @@ TEST_CASE("after a power cut in any write, the next boot runs the right code") {
     }
 }
 
-TEST_CASE("a load interrupts the writing of a file, which is tried three times") {
+TEST_CASE("a load interrupts the writing of a file, and the fourth attempt waits") {
     for (const int loads : {2, 3}) {
         Board board;
         const ModulePtr module = load(1);
@@ -236,6 +303,8 @@ TEST_CASE("a load interrupts the writing of a file, which is tried three times")
         }
         board.wait();
         CHECK(chip.executed.size() == (loads < 3 ? 1 : 0));
+        board.wait(120'000);
+        CHECK(chip.executed.size() == 1);
     }
 }
 
@@ -253,16 +322,42 @@ TEST_CASE("a module that is unloaded during its compilation leaves no file") {
     CHECK(board.files->free_bytes() == free_bytes);
 }
 
-TEST_CASE("native code gives its flash to another file, and does not take it back") {
+TEST_CASE("native code gives its flash to another file, and returns when that is deleted") {
     Board board;
     const ModulePtr module = load(1);
-    const uint64_t free_bytes = board.files->free_bytes();
+    const std::string saved_pod(board.files->free_bytes(), 'x');
     REQUIRE(!board.run(module).empty());
-    const std::string saved_pod(free_bytes, 'x');
+    const unsigned changes = board.changes;
     CHECK(!platform::keep_file("flash:/saved", as_bytes(saved_pod)));
     CHECK(!platform::exists(path_of(module)));
+    const uint64_t before = board.operations();
+    board.wait();
+    CHECK(board.operations() == before);
+    CHECK(engine_of(module).state == State::no_flash);
+    CHECK(native_code::mops() == 0);
+    CHECK(board.changes == changes + 1);
+
     CHECK(platform::remove_file("flash:/saved"));
-    CHECK(board.run(module).empty());
+    board.wait();
+    CHECK(engine_of(module).state == State::native);
+    CHECK(native_code::mops() > 0);
+    CHECK(board.changes == changes + 2);
+}
+
+TEST_CASE("a file that is displaced every minute is written only a few times in an hour") {
+    Board board;
+    const ModulePtr module = load(1);
+    const std::string saved_pod(board.files->free_bytes(), 'x');
+    board.run(module);
+    for (int minute = 0; minute < 60; minute++) {
+        if (engine_of(module).state == State::native) {
+            REQUIRE(!platform::keep_file("flash:/saved", as_bytes(saved_pod)));
+            REQUIRE(platform::remove_file("flash:/saved"));
+        }
+        board.wait();
+    }
+    CHECK(chip.executed.size() >= 5);
+    CHECK(chip.executed.size() <= 8);
 }
 
 TEST_CASE("a new file leaves as much flash again, and displaces no running code") {
@@ -314,4 +409,7 @@ TEST_CASE("nothing is compiled while the heap is short" * doctest::test_suite(te
     heap::limit(heap::unlimited);
     memory::set_reserve(0);
     CHECK(board.operations() == before);
+    CHECK(engine_of(module).state == State::no_memory);
+    board.wait();
+    CHECK(engine_of(module).state == State::native);
 }

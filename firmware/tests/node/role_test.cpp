@@ -77,6 +77,15 @@ TEST_CASE("BUDGET takes a size within its range, and only on a control plane") {
     CHECK(!node::pod_budget(board));
 }
 
+TEST_CASE("an empty DISABLE turns native code on again after its crash") {
+    Devkit board;
+    board.kept["native-crashed"] = "ab01020304050607";
+    CHECK(board.answers("DISABLE:wpa3", "K32_OK"));
+    CHECK(!board.setting("native-crashed").empty());
+    CHECK(board.answers("DISABLE:", "K32_OK"));
+    CHECK(board.setting("native-crashed").empty());
+}
+
 TEST_CASE("DISABLE takes only the names of techniques") {
     Devkit board;
     CHECK(board.answers("DISABLE:wpa3,wifi", "rtc-buffers,cache-resize,fast-flash,wpa3,native-code"));

@@ -76,3 +76,26 @@ TEST_CASE("a pod's status names the cause that keeps its container from starting
     container.run("2026-01-01T00:00:00Z");
     CHECK(shown() == "True ");
 }
+
+TEST_CASE("a pod's status shows its engine, and not that of an earlier boot") {
+    using namespace kube32;
+    const auto pod = client::Object::read(R"({"metadata":{"name":"a","uid":"1"},"spec":{},
+        "status":{"conditions":[{"type":"kube32.io/NativeCode","status":"True"}]}})");
+    kubelet::Record container;
+    kubelet::PodRecord record;
+    record.containers = {&container};
+    const auto shown = [&] {
+        const auto patch = client::Object::read(kubelet::status_patch(*pod, record, "127.0.0.1", false));
+        std::string found;
+        for (const JsonView condition : (*patch)["status"]["conditions"]) {
+            if (condition["type"].is("kube32.io/NativeCode")) {
+                found += condition["status"].text() + " " + condition["reason"].text();
+            }
+        }
+        return found;
+    };
+    CHECK(shown().empty());
+    record.engine =
+        std::make_unique<kubelet::EngineRecord>(kubelet::EngineRecord{false, "NoFlash", "why", {}});
+    CHECK(shown() == "False NoFlash");
+}

@@ -56,3 +56,37 @@ check:
           (br_if $again (local.tee $left (i32.sub (local.get $left) (i32.const 1)))))
         (i64.xor (local.get $x) (global.get $all))))
   module: AGFzbQEAAAABDQJgBH5/fH0BfmAAAX4DAwIAAQUEAQEBAQYGAX4BQgALBwkBBWNoZWNrAAEK0QECJgAjACABrHwkACAAIAJEGw3gLZCg5j+i/AaFIANDzczMPZK8rYULpwEDAX8BfgF/QfQDIQADQCABQq3+1eTUhf2o2AB+Qs+Cnrvv796CFHwhASABIAEgAUI6iImFIQEgASABIAFCKIdCA4R/fCEBIAEgAULDhD2CfSEBIAEgAXkgAXogAXt8fHwhASABp0H4H3EhAiACIAE3AwAgAjQCBCACMAADIAIzAQAgAX58fCEBIAEgAacgAbkgAbUQACEBIABBAWsiAA0ACyABIwCFCwBSBG5hbWUBCAEABW1peGVkAi0CAAQABHdpZGUBBm5hcnJvdwIEbG9uZwMFc2hvcnQBAwAEbGVmdAEBeAICYXQDCgEBAQAFYWdhaW4HBgEAA2FsbA==
+
+# A board runs this as native code before any pod: indirect calls, a branch table, unaligned accesses, a host function that
+# returns its argument's complement, and a loop that reaches a poll. Its export is named like that of `check`.
+calls:
+  result: 1128707915
+  wat: |
+    (module
+      (import "env" "invert" (func $invert (param i32) (result i32)))
+      (memory 1 1)
+      (table 3 funcref)
+      (elem (i32.const 0) $invert $spread $choose)
+      (func $spread (param $x i32) (result i32) (local $at i32)
+        (local.set $at (i32.and (local.get $x) (i32.const 255)))
+        (i32.store offset=1 (local.get $at) (i32.mul (local.get $x) (i32.const 1664525)))
+        (memory.copy (i32.const 3) (local.get $at) (i32.and (local.get $x) (i32.const 31)))
+        (i32.add (i32.load offset=2 (local.get $at)) (i32.load16_s (i32.const 5))))
+      (func $choose (param $x i32) (result i32)
+        (block $third (block $second (block $first
+          (br_table $first $second $third (i32.and (i32.shr_u (local.get $x) (i32.const 8)) (i32.const 3))))
+          (return (call $invert (i32.rotl (local.get $x) (i32.const 7)))))
+          (return (i32.rem_u (local.get $x) (i32.const 1000003))))
+        (i32.reinterpret_f32 (f32.mul (f32.convert_i32_s (local.get $x)) (f32.const 0.3))))
+      (func (export "check") (result i64) (local $left i32) (local $x i32)
+        (local.set $left (i32.const 96))
+        (loop $again
+          (local.set $x (i32.add (i32.mul (local.get $x) (i32.const 69069))
+            (call_indirect (param i32) (result i32) (local.get $x) (i32.rem_u (local.get $left) (i32.const 3)))))
+          (br_if $again (local.tee $left (i32.sub (local.get $left) (i32.const 1)))))
+        (local.set $left (i32.const 17000))
+        (loop $until_poll
+          (local.set $x (i32.add (local.get $x) (local.get $left)))
+          (br_if $until_poll (local.tee $left (i32.sub (local.get $left) (i32.const 1)))))
+        (i64.extend_i32_u (local.get $x))))
+  module: AGFzbQEAAAABCgJgAX8Bf2AAAX4CDgEDZW52BmludmVydAAAAwQDAAABBAQBcAADBQQBAQEBBwkBBWNoZWNrAAMJCQEAQQALAwABAgqsAQMxAQF/IABB/wFxIQEgASAAQY3M5QBsNgIBQQMgASAAQR9x/AoAACABKAICQQUuAQBqCzIAAkACQAJAIABBCHZBA3EOAgABAgsgAEEHdxAADwsgAEHDhD1wDwsgALJDmpmZPpS8C0UBAn9B4AAhAANAIAFBzZsEbCABIABBA3ARAABqIQEgAEEBayIADQALQeiEASEAA0AgASAAaiEBIABBAWsiAA0ACyABrQsAbARuYW1lARkDAAZpbnZlcnQBBnNwcmVhZAIGY2hvb3NlAhoDAQIAAXgBAmF0AgEAAXgDAgAEbGVmdAEBeAMuAgIDAAV0aGlyZAEGc2Vjb25kAgVmaXJzdAMCAAVhZ2FpbgEKdW50aWxfcG9sbA==

@@ -315,6 +315,26 @@ class Code:
         """read-back verification failed"""
     def digest(self) -> str:
         """digest: expected the module's SHA-256 as 64 hex digits"""
+    def native_update_pending(self) -> str:
+        """native code starts when the firmware update is confirmed"""
+    def native_disabled(self) -> str:
+        """native code is turned off by DISABLE:native-code"""
+    def native_crashed(self) -> str:
+        """this firmware crashed in native code; the console commands DISABLE: and REBOOT turn it on again"""
+    def native_probe_failed(self) -> str:
+        """native code gave a wrong result in its probe"""
+    def native_module_limit(self) -> str:
+        """its native code would exceed 512 KiB"""
+    def native_function_limit(self, *, index: object) -> str:
+        """function {index} exceeds a limit of the compiler"""
+    def native_small_memory(self, *, size: object) -> str:
+        """its native code needs a memory limit of at least {size} bytes"""
+    def native_no_flash(self, *, size: object) -> str:
+        """its native code needs {size} contiguous bytes of flash, and as much again must stay free; it is compiled when there is space"""
+    def native_no_memory(self) -> str:
+        """the node has too little free memory to compile it; it will try again"""
+    def native_write_failed(self) -> str:
+        """its native code could not be written to flash or mapped"""
 
 class Devices:
     def placement(self) -> str:

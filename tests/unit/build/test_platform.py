@@ -176,6 +176,16 @@ def test_the_first_panic_of_a_boot_is_kept_for_the_next(folders, tmp_path):
     assert cause == "a?" * 39 + "a" and backtrace.count("0x") == 16
 
 
+def test_native_code_is_blamed_only_for_a_crash_of_its_core_and_build(folders, tmp_path):
+    portable = [FIRMWARE / "src/base/error.cpp"]
+    boots = model("native_crash", ["crash.cpp", "native_code.cpp", *portable], folders, tmp_path)
+    assert boots("A0", "A") == ["on", "on"]
+    for crash in ("A1", "Au", "Aw"):
+        assert boots(crash, "A", "A", "B") == ["on", "off blames", "off", "on"]
+    assert boots("B1", "A", "B") == ["on", "on blames", "off"]  # a rollback
+    assert boots("A1", "A", "B1", "A") == ["on", "off blames", "on", "off blames"]
+
+
 def test_mapped_flash_stays_correct_on_qemus_mmu(folders, tmp_path):
     without, wrapped = model("qemu_flash", ["qemu_flash.cpp"], folders, tmp_path)()
     assert without == "image -1 -1, unmapped 1; data 14 15 16"

@@ -39,5 +39,15 @@ def test_the_check_of_an_interpreter_is_what_wasmtime_computes() -> None:
     assert isinstance(call, wasmtime.Func) and call(store) == check["result"]
 
 
+def test_the_probe_of_calls_is_what_wasmtime_computes():
+    speed = load("speed.yaml")
+    module = base64.b64decode(speed["calls"]["module"])
+    assert module == bytes(wasmtime.wat2wasm(speed["calls"]["wat"]))
+    store, word = wasmtime.Store(), wasmtime.ValType.i32()
+    invert = wasmtime.Func(store, wasmtime.FuncType([word], [word]), lambda value: ~value)
+    instance = wasmtime.Instance(store, wasmtime.Module(store.engine, module), [invert])
+    assert instance.exports(store)[speed["check"]["export"]](store) == speed["calls"]["result"]
+
+
 def test_the_figure_is_a_speed(lab: Lab) -> None:
     assert 1 < interp_mops(lab.engine, 5) < 1_000_000

@@ -11,8 +11,9 @@ class FileBorrower;
 
 namespace kube32::platform {
 
-// False after DISABLE, after a crash in native code with this firmware, and without external RAM.
-bool allows_native_code();
+// `crashed`: this firmware has crashed in native code.
+enum class NativeCodePermit : uint8_t { granted, no_psram, disabled, crashed };
+NativeCodePermit native_code_permit();
 
 // The address at which the content of a KeptFile can be executed, or 0. It discards what the instruction
 // cache has of an earlier file in that place.

@@ -7,6 +7,8 @@
 #include "kube32/generated/board.hpp"
 #include "kube32/wasm/module.hpp"
 
+#include <optional>
+
 namespace kube32::wasm::native {
 
 // Whether this firmware can run native code. The compiler itself works on any processor.
@@ -42,6 +44,8 @@ class Compiler {
     Status write(CodeSink &sink);
     // Complete when measuring or writing is done.
     Layout layout() const;
+    // After `unsupported`: the function that exceeds a limit, imports first. Nothing if the whole file does.
+    std::optional<uint32_t> unsupported_function() const;
 
   private:
     class Work;
@@ -82,7 +86,7 @@ void keep_activity_in(volatile uint32_t &word);
 // Sets that word while the compiler works, because its crash would also recur in every boot.
 class Activity {
   public:
-    Activity();
+    explicit Activity(bool is_active = true);
     ~Activity();
     Activity(const Activity &) = delete;
     Activity &operator=(const Activity &) = delete;

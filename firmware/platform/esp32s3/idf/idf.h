@@ -95,6 +95,7 @@ struct XtExcFrame {
 
 // --- esp_private/panic_internal.h
 struct panic_info_t {
+    int core;
     const char *reason;
     const void *frame;
 };

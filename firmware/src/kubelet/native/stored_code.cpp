@@ -18,17 +18,20 @@ size_t padded_bytes(const wasm::native::Layout &layout) {
     return std::max<size_t>(layout.bytes, k32l::file_inline_bytes + 1);
 }
 
-uint64_t total_free_bytes() {
-    const auto gaps = platform::free_file_gaps();
-    return gaps ? std::accumulate(gaps->begin(), gaps->end(), uint64_t(0)) : 0;
-}
+using State = Engine::State;
 
 } // namespace
 
+// As much flash again must stay free, or the file would soon be displaced, and written again in every boot.
+bool has_flash_for(uint64_t bytes, uint64_t spared_bytes) {
+    const auto gaps = platform::free_file_gaps();
+    const uint64_t total = gaps ? std::accumulate(gaps->begin(), gaps->end(), uint64_t(0)) : 0;
+    return total >= 2 * bytes + spared_bytes && platform::free_file_bytes() >= bytes;
+}
+
 void StoredCode::step(uint64_t spared_bytes) {
-    const wasm::native::Activity marked;
     if (!memory::has_free(memory::Work::prefers, 0)) {
-        end(Phase::interrupted);
+        give_up({State::no_memory});
     } else if (phase_ == Phase::waiting) {
         open();
     } else if (phase_ == Phase::comparing) {
@@ -40,8 +43,13 @@ void StoredCode::step(uint64_t spared_bytes) {
     }
 }
 
-void StoredCode::retry() {
-    phase_ = phase_ == Phase::interrupted ? Phase::waiting : phase_;
+bool StoredCode::retry(uint64_t spared_bytes) {
+    const bool lacks_flash = engine_.state == State::no_flash && !has_flash_for(engine_.number, spared_bytes);
+    if (phase_ != Phase::interrupted || lacks_flash || !memory::has_free(memory::Work::prefers, 0)) {
+        return false;
+    }
+    phase_ = Phase::waiting;
+    return true;
 }
 
 void StoredCode::interrupt_writing() {
@@ -54,8 +62,14 @@ bool StoredCode::give_way() {
     if (code_ && !code_->withdraw()) {
         return false;
     }
-    end(Phase::interrupted);
+    give_up({State::no_flash, uint32_t(file().size())});
     return true;
+}
+
+// Only a shortage can pass.
+void StoredCode::give_up(Engine why) {
+    engine_ = why;
+    end(why.state == State::no_flash || why.state == State::no_memory ? Phase::interrupted : Phase::failed);
 }
 
 void StoredCode::end(Phase phase) {
@@ -68,7 +82,10 @@ void StoredCode::end(Phase phase) {
 
 Error StoredCode::take(Bytes piece) {
     if (draft_) {
-        return draft_->write(piece);
+        const wasm::native::Activity unmarked(false); // other tasks run while this one waits for the flash
+        Error error = draft_->write(piece);
+        is_flash_full_ = error.kind() == ErrorKind::full;
+        return error;
     }
     const bool is_equal = as_text(file().subspan(compared_)).starts_with(as_text(piece));
     compared_ += is_equal ? piece.size() : 0;
@@ -80,17 +97,23 @@ void StoredCode::open() {
     platform::lend_file(file(), borrower_);
     compared_ = 0;
     phase_ = Phase::comparing;
+    const wasm::native::Activity marked;
     if (compiler_.emplace(module_).adopt(file()) != Status::done) {
         begin_measuring();
     }
 }
 
+StoredCode::Status StoredCode::compile_piece() {
+    const wasm::native::Activity marked;
+    return phase_ == Phase::measuring ? compiler_->measure() : compiler_->write(*this);
+}
+
 void StoredCode::compare() {
-    const Status status = compiler_->write(*this);
+    const Status status = compile_piece();
     if (status == Status::done) {
         run();
     } else if (status == Status::no_memory) {
-        end(Phase::interrupted);
+        give_up({State::no_memory});
     } else if (status != Status::working) {
         begin_measuring();
     }
@@ -101,55 +124,69 @@ void StoredCode::begin_measuring() {
     compiler_.emplace(module_);
 }
 
-// As much flash again must stay free, or the file would soon be displaced, and written again in every boot.
 void StoredCode::measure(uint64_t spared_bytes) {
-    const Status status = compiler_->measure();
+    const Status status = compile_piece();
     if (status == Status::working) {
         return;
     }
     if (status != Status::done) {
-        end(status == Status::no_memory ? Phase::interrupted : Phase::failed);
+        const uint32_t function = compiler_->unsupported_function().value_or(Engine::whole_module);
+        give_up(status == Status::no_memory ? Engine{State::no_memory}
+                                            : Engine{State::compiler_limit, function});
         return;
     }
-    const uint64_t bytes = padded_bytes(compiler_->layout());
-    if (total_free_bytes() < 2 * bytes + spared_bytes) {
-        end(Phase::failed);
+    const size_t bytes = padded_bytes(compiler_->layout());
+    if (!has_flash_for(bytes, spared_bytes)) {
+        give_up({State::no_flash, uint32_t(bytes)});
         return;
     }
     draft_.emplace(path_ + ".part", bytes);
+    is_flash_full_ = false;
     phase_ = Phase::writing;
 }
 
+// Pads the draft, and gives it its name.
+bool StoredCode::keep() {
+    const wasm::native::Layout layout = compiler_->layout();
+    static constexpr std::array<uint8_t, 64> zeros{};
+    Error error;
+    for (size_t bytes = layout.bytes; !error && bytes < padded_bytes(layout); bytes += zeros.size()) {
+        error = draft_->write(zeros);
+    }
+    error = error ? std::move(error) : draft_->keep(path_);
+    is_flash_full_ = error.kind() == ErrorKind::full;
+    return !error;
+}
+
 void StoredCode::write() {
-    const Status status = compiler_->write(*this);
+    const Status status = compile_piece();
     if (status == Status::working) {
         return;
     }
-    const wasm::native::Layout layout = compiler_->layout();
-    static constexpr std::array<uint8_t, 64> zeros{};
-    bool is_stored = status == Status::done;
-    for (size_t bytes = layout.bytes; is_stored && bytes < padded_bytes(layout); bytes += zeros.size()) {
-        is_stored = !draft_->write(zeros);
+    if (status == Status::done && keep()) {
+        draft_.reset();
+        file_ = platform::KeptFile(path_); // this checks the CRC
+        platform::lend_file(file(), borrower_);
+        run();
+    } else if (is_flash_full_) {
+        give_up({State::no_flash, uint32_t(padded_bytes(compiler_->layout()))});
+    } else if (status == Status::unsupported) {
+        give_up({State::compiler_limit, compiler_->unsupported_function().value_or(Engine::whole_module)});
+    } else {
+        give_up({status == Status::no_memory ? State::no_memory : State::write_failed});
     }
-    if (!is_stored || draft_->keep(path_)) {
-        end(status == Status::no_memory ? Phase::interrupted : Phase::failed);
-        return;
-    }
-    draft_.reset();
-    file_ = platform::KeptFile(path_); // this checks the CRC
-    platform::lend_file(file(), borrower_);
-    run();
 }
 
 void StoredCode::run() {
     const wasm::native::Layout layout = compiler_->layout();
     const uintptr_t address = file().size() >= layout.bytes ? platform::make_executable(file()) : 0;
     if (address == 0) {
-        end(Phase::failed);
+        give_up({State::write_failed});
         return;
     }
     compiler_.reset();
     code_.emplace(module_, file(), address, layout);
+    engine_ = {State::native};
     phase_ = Phase::running;
 }
 

@@ -18,6 +18,7 @@ class Compiler::Work {
     Status adopt(Bytes file);
     Status write(CodeSink &sink);
     Layout layout() const;
+    std::optional<uint32_t> unsupported_function() const { return unsupported_function_; }
 
   private:
     enum class Part : uint8_t { entries, functions, routines, thunks, end };
@@ -41,6 +42,7 @@ class Compiler::Work {
     Part part_ = Part::entries;
     Array<uint8_t> buffer_;
     size_t passed_ = 0; // of the buffer's bytes
+    std::optional<uint32_t> unsupported_function_;
 };
 
 bool Compiler::Work::prepare() {
@@ -63,8 +65,11 @@ Compiler::Status Compiler::Work::lay_out() {
     if (outcome == Generator::Outcome::no_memory) {
         return Status::no_memory;
     }
-    const bool fits = address_ + generator_.bytes() <= most_file_bytes;
-    return outcome == Generator::Outcome::done && fits ? Status::working : Status::unsupported;
+    if (outcome != Generator::Outcome::done) {
+        unsupported_function_ = imports_ + function_;
+        return Status::unsupported;
+    }
+    return address_ + generator_.bytes() <= most_file_bytes ? Status::working : Status::unsupported;
 }
 
 // Places what follows the functions, and prepares for writing.
@@ -108,7 +113,7 @@ Compiler::Status Compiler::Work::adopt(Bytes file) {
 
 Layout Compiler::Work::layout() const {
     const Routines &routines = links_.routines;
-    const auto bytes = uint32_t(links_.first_thunk + links_.thunks.size() * thunk_bytes);
+    const auto bytes = uint32_t(links_.first_thunk + links_.thunks.size() * thunk_bytes + prefetch_bytes);
     return {bytes, links_.memory_bytes, routines.start, routines.enter, routines.entered};
 }
 
@@ -184,8 +189,9 @@ Compiler::Status Compiler::Work::emit_routines() {
     return out.has_failed() ? Status::unsupported : Status::working;
 }
 
+// With the padding.
 Compiler::Status Compiler::Work::emit_thunks() {
-    if (!clear_buffer(links_.thunks.size() * thunk_bytes)) {
+    if (!clear_buffer(links_.thunks.size() * thunk_bytes + prefetch_bytes)) {
         return Status::no_memory;
     }
     Assembler out;
@@ -218,6 +224,10 @@ Compiler::Status Compiler::write(CodeSink &sink) {
 
 Layout Compiler::layout() const {
     return work_->layout();
+}
+
+std::optional<uint32_t> Compiler::unsupported_function() const {
+    return work_ != nullptr ? work_->unsupported_function() : std::nullopt;
 }
 
 } // namespace kube32::wasm::native

@@ -73,7 +73,7 @@ enum Request : int8_t {
 // --- the file
 //
 // It holds an Entry for each function and one for the routines, then the functions, the routines, a stub for
-// each import, and the thunks. All of it is position-independent.
+// each import, the thunks, and padding. All of it is position-independent.
 struct Entry {
     uint32_t offset;
     uint32_t type;
@@ -89,6 +89,8 @@ inline constexpr uint32_t thunk_bytes = 8;
 inline constexpr uint32_t thunk_offsets = 2048;
 inline constexpr uint32_t most_thunks = 8192;
 inline constexpr uint32_t import_stub_bytes = 12;
+// The CPU may fetch this far beyond the last instruction, and the flash after a file may not be mapped.
+inline constexpr uint32_t prefetch_bytes = 16;
 
 // The reach of `j`, and that of `call0`.
 inline constexpr uint32_t most_function_bytes = 127 << 10;

@@ -296,8 +296,8 @@ void keep_activity_in(volatile uint32_t &word) {
     activity = &word;
 }
 
-Activity::Activity() : before_(*activity) {
-    *activity = activity_mark;
+Activity::Activity(bool is_active) : before_(*activity) {
+    *activity = is_active ? activity_mark : 0;
 }
 
 Activity::~Activity() {

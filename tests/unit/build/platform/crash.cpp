@@ -39,7 +39,7 @@ int main(int count, char **arguments) {
     g_panic_abort_details = arguments[2];
     const XtExcFrame registers{0, std::stol(arguments[1]), 0};
     for (const char *reason : {"InstrFetchProhibited", "a fault in the panic handler"}) {
-        panic_info_t panic{reason, &registers};
+        panic_info_t panic{0, reason, &registers};
         __wrap_esp_panic_handler(&panic);
     }
     std::puts(kube32::board::take_crash().c_str());
