@@ -79,7 +79,7 @@ def statements(dice, labels):
         return dice.choice([binary, binary, f"(i32.eqz {binary})", loaded, "(i32.const 0)"])
 
     def statement():
-        name, kept, kind = f"$l{len(labels)}", variable(), dice.randrange(8 if len(labels) < 5 else 5)
+        name, kept, kind = f"$l{len(labels)}", variable(), dice.randrange(10 if len(labels) < 5 else 5)
         inner = statements(dice, [*labels, name]) if kind >= 5 else ""
         turn = "(i32.gt_u (local.tee 3 (i32.add (local.get 3) (i32.const 1))) (i32.const 6))"
         return [
@@ -91,6 +91,8 @@ def statements(dice, labels):
             f"(block {name} (br_if {name} {value()}) {inner})",
             f"(block {name} (block (br_if 0 {value()}) {inner} (br {name})) (call $host {value()}))",
             f"(block {name} (loop (br_if {name} {turn}) {inner} (br 0)))",
+            f"(block {name} (if {value()} (then {inner} (br {dice.choice([*labels, name])}))) (call $host {value()}))",
+            f"(if {name} {value()} (then {inner} (local.set {kept} {value()})) (else (local.set {kept} {value()})))",
         ][kind]
 
     return " ".join(statement() for _ in range(4))

@@ -9,6 +9,7 @@ from kube32.python.builder.binary import Function, Instruction, Module
 from kube32.python.builder.roots import _ASSIGNMENTS, _JUMPS, _Analysis, _arity
 
 _EQZ = 0x45
+_INVERSES = {w.I32_ADD: w.I32_SUB, w.I32_SUB: w.I32_ADD}
 _OPPOSITES = {0x46: 0x47, 0x48: 0x4E, 0x49: 0x4F, 0x4A: 0x4C, 0x4B: 0x4D}
 _OPPOSITES |= {second: first for first, second in _OPPOSITES.items()}
 # No object lies below this address, so adding less to an address cannot wrap around.
@@ -30,8 +31,32 @@ def shrink(module: Module) -> None:
         _drop_initial_zeros(function)
         outermost = _nested(function)
         outermost.body = _simplified(module, outermost.body, Counter(_targets(outermost.body)))
+        uses = Counter(_targets(outermost.body))
+        outermost.body = _falling_through(module, outermost.body, outermost.result, {outermost}, uses)
+        outermost.body = _with_shorter_arms(function, outermost.body, uses)
+        outermost.body = _simplified(module, outermost.body, uses)
         function.code = [*_flat(outermost.body, [outermost]), (w.END, None)]
         _drop_unused_copies(module, function)
+        _negate_64(function)
+        _group_locals(function)
+
+
+def _negate_64(function: Function) -> None:
+    """It is a common size of frames, and takes one byte more than -64."""
+    code = function.code
+    for at, (op, _) in enumerate(code):
+        if op in _INVERSES and code[at - 1] == (w.I32_CONST, 64):
+            code[at - 1 : at + 1] = [(w.I32_CONST, -64), (_INVERSES[op], None)]
+
+
+def _group_locals(function: Function) -> None:
+    """Declares only the locals in use, with one run for each type."""
+    accesses, first = (w.LOCAL_GET, *_ASSIGNMENTS), len(function.signature[0])
+    used = {operand for op, operand in function.code if op in accesses and operand >= first}
+    order = [*range(first), *sorted(used, key=lambda index: (-function.variables[index], index))]
+    moved = {old: new for new, old in enumerate(order)}
+    function.variables = [function.variables[index] for index in order]
+    function.code = [(op, moved[operand] if op in accesses else operand) for op, operand in function.code]
 
 
 def _drop_unused_copies(module: Module, function: Function) -> None:
@@ -80,6 +105,8 @@ def _nested(function: Function) -> _Block:
             operand = blocks[-1 - operand]
         elif op == w.BR_TABLE:
             operand = tuple(blocks[-1 - depth] for depth in operand)
+        elif op == w.RETURN:
+            op, operand = w.BR, outermost
         if not current or current[-1][0] not in _JUMPS:
             current.append((op, operand))
     return outermost
@@ -167,6 +194,59 @@ def _without_block(module: Module, block: _Block, uses: Counter[_Block]) -> list
         block.body, block.otherwise = inner.body[:-1], after
         return [*before, (w.IF, block)]
     return [(w.BLOCK, block)]
+
+
+def _falling_through(
+    module: Module, code: list[Instruction], result: int, ends: set[_Block], uses: Counter[_Block]
+) -> list[Instruction]:
+    """Drops the branches to `ends`, which are the blocks that end where the code does, and have its `result`.
+
+    What follows an `if` that ends with such a branch becomes its `else`.
+    """
+
+    def jumps_to_end(arm: list[Instruction]) -> bool:
+        is_branch = bool(arm) and arm[-1][0] == w.BR and arm[-1][1] in ends
+        return is_branch and _leaves(module, arm[:-1], result != w.VOID)
+
+    if jumps_to_end(code):
+        uses[code.pop()[1]] -= 1
+    for at, (op, block) in enumerate(code):
+        if op not in w.OPENERS:
+            continue
+        is_lone_arm = op == w.IF and not block.otherwise and not uses[block]
+        if is_lone_arm and jumps_to_end(block.body) and _leaves(module, code[:at], 1):
+            block.result, block.otherwise = result, code[at + 1 :]
+            del code[at + 1 :]
+        is_last = at == len(code) - 1 and block.result == result
+        inner_ends = (ends if is_last else set()) | (set() if op == w.LOOP else {block})
+        block.body = _falling_through(module, block.body, block.result, inner_ends, uses)
+        block.otherwise = _falling_through(module, block.otherwise, block.result, inner_ends, uses)
+    return code
+
+
+def _with_shorter_arms(
+    function: Function, code: list[Instruction], uses: Counter[_Block]
+) -> list[Instruction]:
+    """Swaps the arms of an `if` instead of negating its condition, and moves an assignment that ends both after it."""
+    out: list[Instruction] = []
+    for op, block in code:
+        out.append((op, block))
+        if op not in w.OPENERS:
+            continue
+        block.body = _with_shorter_arms(function, block.body, uses)
+        block.otherwise = _with_shorter_arms(function, block.otherwise, uses)
+        if not (block.body and block.otherwise):
+            continue
+        if out[-2][0] == _EQZ:
+            del out[-2]
+            block.body, block.otherwise = block.otherwise, block.body
+        last = block.body[-1]
+        is_shared_assignment = last[0] == w.LOCAL_SET and last == block.otherwise[-1]
+        if is_shared_assignment and block.result == w.VOID and not uses[block]:
+            del block.body[-1], block.otherwise[-1]
+            block.result = function.variables[last[1]]
+            out.append(last)
+    return out
 
 
 def _negated(condition: list[Instruction]) -> list[Instruction]:
