@@ -174,6 +174,8 @@ class HttpCall:
     answered: bool = False
     # Where the body goes while the pod writes it; what is left at the end is in `response_body`. None: all of it.
     sink: BodySink | None = None
+    # Whether the node has ended a socket's response in the middle of its body.
+    is_cut_off: bool = False
 
 
 @dataclass(slots=True)

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 
 from kube32.conformance import containers, listeners, pods
 from kube32.conformance.scenario import scenario
@@ -11,6 +11,7 @@ from kube32.conformance.scenarios.ingress import _expose
 from kube32.conformance.session import Session
 
 _FREEZE = "?leave=frozen&timeoutMs=1000"
+_LAST_CHUNK = b"0\r\n\r\n"
 
 
 @asynccontextmanager
@@ -26,13 +27,14 @@ async def _open_stream(s: Session) -> AsyncIterator[asyncio.StreamReader]:
         yield reader
 
 
-async def _ends(stream: asyncio.StreamReader, within_s: float) -> bool:
+async def _fate(stream: asyncio.StreamReader, within_s: float) -> str:
     try:
-        with suppress(ConnectionError):
-            await asyncio.wait_for(stream.read(), within_s)
+        rest = await asyncio.wait_for(stream.read(), within_s)
     except TimeoutError:
-        return False
-    return True
+        return "open"
+    except ConnectionError:
+        return "cut off"
+    return "complete" if rest.endswith(_LAST_CHUNK) else "cut off"
 
 
 async def _thaw(s: Session) -> None:
@@ -42,12 +44,12 @@ async def _thaw(s: Session) -> None:
 
 @scenario("Ingress", "Service", on_node=True, pods=1, may_skip=True)
 async def stream(s: Session) -> None:
-    """A checkpoint leaves a stream open. The freeze of a migration ends it after its wait."""
+    """A checkpoint leaves a stream open. The freeze of a migration ends it after its wait, visibly for the client."""
     async with _open_stream(s) as reader:
         await pods.snapshot(s, "server", query="?timeoutMs=60000&periodic=true")
-        s.expect("a checkpoint ends the stream", await _ends(reader, 0.5), False)
+        s.expect("the stream after a checkpoint", await _fate(reader, 0.5), "open")
         await pods.snapshot(s, "server", query=_FREEZE)
-        s.expect("a migration's freeze ends the stream", await _ends(reader, s.settings.timeout_s))
+        s.expect("the stream after a freeze", await _fate(reader, s.settings.timeout_s), "cut off")
     await _thaw(s)
 
 

@@ -69,7 +69,8 @@ class Request(Connection):
         self._end(NotDelivered(why), RESET)
 
     def give_up(self, status: int, cause: str) -> None:
-        """The client gets this failure, or the end of a response that has begun."""
+        """The client gets this failure, or a response that has begun is cut off."""
+        self._call.is_cut_off |= self._is_streaming and not self._is_over
         self._end(self._call if self._is_streaming else NotDelivered("call_failed", status, cause), RESET)
 
     def is_readable(self) -> bool:

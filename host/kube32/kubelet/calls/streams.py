@@ -7,6 +7,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Callable
 from typing import Protocol
 
+from kube32.client.transport import TransportError
 from kube32.wasm import HttpCall
 
 
@@ -167,13 +168,15 @@ class RunningBody:
         self._lender: Callable[[], Awaitable[Send | None]] | None = None
 
     async def chunks(self) -> AsyncIterator[bytes]:
-        """Yields the body as the pod writes it. It ends with the call, however that ends."""
+        """Yields the body as the pod writes it. It ends with the call. Raises TransportError if it is cut off."""
         pieces, over = self._first, False
         if await self._lend(pieces):
             pieces = deque()
         while True:
             for piece in pieces:
                 yield piece
+            if over and self._call.is_cut_off:
+                raise TransportError("the pod's response was cut off")
             if over:
                 return
             if pieces:
@@ -216,7 +219,7 @@ async def answer_of(call: HttpCall, submit: Submit, most_bytes: int) -> RunningB
     else:
         done.add_done_callback(_forget)
     first, ended = stream.take()
-    if not (over or ended):
+    if not (over or ended) or call.is_cut_off:
         return RunningBody(first, stream, call, done)
     if first:
         call.response_body[:0] = b"".join(first)

@@ -8,6 +8,7 @@ from urllib.parse import unquote
 
 from aiohttp import web
 
+from kube32.client.transport import TransportError
 from kube32.contract import NAMES, Limits, text
 from kube32.formats.generation import Receiver
 from kube32.formats.headers import FRAMING, NO_BODY
@@ -119,7 +120,7 @@ async def _stream(
                 async with asyncio.timeout(stall_s):
                     await response.write(data)
         await response.write_eof()
-    except TimeoutError:
+    except (TimeoutError, TransportError):
         if request.transport is not None:
             request.transport.abort()
     finally:
