@@ -1,8 +1,10 @@
 """The archives of compiled modules that the runtime imports from (firmware/modules/python/port/modules.c).
 
-An archive has a header of 12 bytes: 9 bytes of a hash, a byte of flags, and 2 zeros. Each entry has the length of
-its name in one byte, the name, its packed and unpacked sizes in 16 bits, low byte first, and a raw DEFLATE stream.
-A zero ends the list. The first entry may have a project's data files, which are not compressed.
+An archive has a header of 12 bytes: 9 bytes of a hash, a byte of flags, and the numbers of routes and of subscriptions
+in the code. Each entry has the length of its name in one byte, the name, its packed and unpacked sizes in 16 bits, low
+byte first, and a raw DEFLATE stream. A zero ends the list. The first entry may have a project's data files, which are
+not compressed. The last ones have no content: each is named by the URL of a Device of the project, and has that
+Device's number as its unpacked size.
 """
 
 import base64
@@ -10,6 +12,7 @@ import hashlib
 import struct
 import zlib
 from collections.abc import Mapping
+from dataclasses import dataclass
 from functools import lru_cache
 
 EXITS_AT_END = 1
@@ -27,6 +30,20 @@ _HASH_BYTES = 9
 _HEADER_CHARS = 16
 _ID_CHARS = 8
 _CHUNK_BYTES = 48  # the runtime reads whole chunks
+_MOST_DECLARATIONS = 0xFF
+_MOST_DEVICES = 32  # the runtime has a bit for each
+
+
+@dataclass(frozen=True, slots=True)
+class _Start:
+    """What the runtime needs while a program starts (starts.c). `devices` are those for which a first call waits."""
+
+    routes: int = 0
+    subscriptions: int = 0
+    devices: tuple[str, ...] = ()
+
+
+_NO_START = _Start()
 
 
 @lru_cache(128)
@@ -34,13 +51,17 @@ def _deflated(code: bytes) -> bytes:
     return zlib.compress(code, 9, wbits=-15)
 
 
-def _packed(modules: Mapping[str, bytes], flags: int) -> bytes:
+def _packed(modules: Mapping[str, bytes], flags: int, start: _Start = _NO_START) -> bytes:
     entries = b""
     for path, code in sorted(modules.items(), key=lambda item: item[0] != _DATA):
         name = (path if path == _DATA else path.removesuffix(".py") + ".mpy").encode()
         data = code if path == _DATA else _deflated(code)
         entries += bytes([len(name)]) + name + struct.pack("<HH", len(data), len(code)) + data
-    return hashlib.sha256(entries).digest()[:_HASH_BYTES] + bytes([flags, 0, 0]) + entries + b"\0"
+    for number, device in enumerate(start.devices[:_MOST_DEVICES]):
+        url = f"http://{device}/".encode()
+        entries += bytes([len(url)]) + url + struct.pack("<HH", 0, number)
+    counts = (min(count, _MOST_DECLARATIONS) for count in (start.routes, start.subscriptions))
+    return hashlib.sha256(entries).digest()[:_HASH_BYTES] + bytes([flags, *counts]) + entries + b"\0"
 
 
 def library(modules: Mapping[str, bytes]) -> bytes:
@@ -48,9 +69,9 @@ def library(modules: Mapping[str, bytes]) -> bytes:
     return _packed(modules, 0) + bytes(_CHUNK_BYTES)
 
 
-def program(modules: Mapping[str, bytes], flags: int = 0) -> str:
+def program(modules: Mapping[str, bytes], flags: int = 0, start: _Start = _NO_START) -> str:
     """The value of a pod's annotation. A pod restarts its program when the header changes."""
-    packed = _packed(modules, flags)
+    packed = _packed(modules, flags, start)
     return base64.b64encode(packed + bytes(-len(packed) % 3)).decode()
 
 
@@ -101,7 +122,8 @@ def for_reload(annotation: str, salt: bytes) -> str:
     flags = flags_of(annotation) & ~EXITS_AT_END | SURVIVES_ERRORS
     if flags & _HAS_SCREEN:
         flags |= _OWNS_SCREEN
-    header = hashlib.sha256(salt).digest()[:_HASH_BYTES] + bytes([flags, 0, 0])
+    counts = base64.b64decode(annotation[:_HEADER_CHARS])[_HASH_BYTES + 1 :]
+    header = hashlib.sha256(salt).digest()[:_HASH_BYTES] + bytes([flags]) + counts
     return base64.b64encode(header).decode() + annotation[_HEADER_CHARS:]
 
 

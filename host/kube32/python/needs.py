@@ -34,6 +34,7 @@ _GRANTS = {
 }
 _MQTT = "mqtt."
 _CLIENTS = uses.CLIENTS
+_SUBSCRIBERS = ("kube32.on", "kube32.mqtt.subscribe", "<on_reading>")
 
 
 @dataclass(slots=True)
@@ -89,6 +90,10 @@ class Needs:
     """Where it first depends on a row of the release defaults, by that row."""
     reads_responses: bool = False
     """Whether its `requests` goes over a socket, because it needs more of a response than the node passes."""
+    routes: int = 0
+    """The number of places where live code declares a route."""
+    subscriptions: int = 0
+    """The same for the handlers of events."""
 
 
 def needs_of(
@@ -156,9 +161,17 @@ def needs_of(
         needs.reads_responses = True
         clients.add_servers(needs.sockets, needs.requests)
         needs.requests = []
+    needs.routes = _count_places(flow, ("kube32.route",))
+    needs.subscriptions = _count_places(flow, _SUBSCRIBERS)
     needs.pwm = _pwm.outputs_of(flow.calls)
     needs.variables = variables_of(trees.values())
     return needs
+
+
+def _count_places(flow: Flow, functions: Collection[str]) -> int:
+    return len(
+        {call.node for name, call in flow.calls if name in functions and call.is_live and call.is_possible}
+    )
 
 
 def _reads_local_time(name: str, call: Call) -> bool:

@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Set
+from collections.abc import Collection, Set
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
@@ -116,8 +116,8 @@ class Program:
         """About what it takes of the pod's heap."""
         return sum(map(len, self.modules.values()))
 
-    def packed(self, flags: int = 0) -> str:
-        """As archive.program."""
+    def packed(self, flags: int = 0, devices: Collection[str] = ()) -> str:
+        """As archive.program. `devices` are those of its project."""
         modules, library = self.modules, _linked_os.linked(self.library, self.words)
         if self.is_compact:
             modules = _interned(modules)
@@ -128,7 +128,15 @@ class Program:
         if "display" in self.needs.grants:
             is_exclusive = "keyboard" in self.needs.grants or "kube32.screen.clear" in self.needs.names
             flags |= archive._HAS_SCREEN | archive._OWNS_SCREEN * is_exclusive
-        return archive.program(modules, flags)
+        return archive.program(modules, flags, self._start(devices))
+
+    def _start(self, devices: Collection[str]) -> archive._Start:
+        """It lists only the Devices that the code may call, so that adding another does not restart the program."""
+        if _compaction.DRIVER in self.library:
+            return archive._Start()
+        named = {name.partition(".")[0] for name in self.needs.devices}
+        called = [name for name in sorted(devices) if name in named or self.needs.unknown_devices]
+        return archive._Start(self.needs.routes, self.needs.subscriptions, tuple(called))
 
 
 def _interned(modules: dict[str, bytes], excepted: Set[str] = frozenset()) -> dict[str, bytes]:

@@ -185,11 +185,15 @@ static mp_obj_t sleep_ms(mp_obj_t ms, mp_obj_t is_wakeable) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_2(sleep_ms_obj, sleep_ms);
 
-// hook() tells whether there is any. hook(number, function) sets one.
+// hook() tells whether there is any. hook(number, function) sets one, once for each route or subscription.
 static mp_obj_t hook(size_t count, const mp_obj_t *arguments) {
     mp_obj_t *hooks = MP_STATE_VM(hooks);
     if (count) {
-        hooks[(mp_uint_t)mp_obj_get_int(arguments[0]) % HOOK_COUNT] = arguments[count - 1];
+        const mp_uint_t number = (mp_uint_t)mp_obj_get_int(arguments[0]) % HOOK_COUNT;
+        hooks[number] = arguments[count - 1];
+        if (number < DECLARED_HOOKS && undeclared[number]) {
+            undeclared[number]--;
+        }
     }
     return mp_obj_new_bool(hooks[HOOK_REQUEST] || hooks[HOOK_EVENT] || has_callbacks());
 }
@@ -294,6 +298,8 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_cancel), MP_ROM_PTR(&job_cancel_obj)},
     {MP_ROM_QSTR(MP_QSTR_has_directories), MP_ROM_PTR(&has_directories_obj)},
     {MP_ROM_QSTR(MP_QSTR_net), MP_ROM_PTR(&net_obj)},
+    {MP_ROM_QSTR(MP_QSTR_wait_ms), MP_ROM_PTR(&wait_for_device_obj)},
+    {MP_ROM_QSTR(MP_QSTR_error), MP_ROM_PTR(&device_error_obj)},
     HOST_FUNCTIONS(ENTRY)};
 static MP_DEFINE_CONST_DICT(members_dict, members);
 

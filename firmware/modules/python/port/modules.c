@@ -170,9 +170,21 @@ unsigned program_flags(void) {
     Archive archive;
     open_archive(&archive, 0);
     archive.at = PROGRAM_FLAGS_AT;
-    const unsigned flags = next_byte(&archive);
+    const unsigned low = next_size(&archive);
+    const unsigned flags = low | next_byte(&archive) << 16;
     close_archive(&archive);
     return flags;
+}
+
+uint32_t device_bit(const char *url) {
+    Archive archive;
+    if (!read_file_start(PROGRAM_FILE, (char *)archive.chunk, 1)) {
+        return 0;
+    }
+    const bool is_listed = find_in(&archive, 0, url) == MP_IMPORT_STAT_FILE;
+    const uint32_t bit = (uint32_t)is_listed << next_size(&archive) % 32;
+    close_archive(&archive);
+    return bit;
 }
 
 bool read_file_start(const char *path, char *out, size_t size) {

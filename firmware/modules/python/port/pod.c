@@ -15,8 +15,11 @@ extern char __heap_base, __stack_high;
 
 enum {
     PAGE_BYTES = 65536,
-    // Long enough that a program registers its handlers before it gets its first request.
+    // Long enough that most programs register their handlers before they get their first request.
     FIRST_SLICE_MS = 2000,
+    // An event waits so long for a subscription that the program has yet to register.
+    EVENT_WAIT_MS = 2000,
+    EVENT_POLL_MS = 10,
     REPL_ID_CHARS = 8,
 };
 
@@ -25,10 +28,10 @@ enum {
 
 MP_REGISTER_ROOT_POINTER(char *inbox);
 
-uint32_t running_flags;
+uint8_t running_flags;
 static uint32_t memory_end;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
-static int64_t files_due_ms;
+static uint16_t files_checked_ms = -TICK_MS; // the clock's low bits
 static bool is_booting;
 
 // What an uncaught exception does, unless it is SystemExit.
@@ -81,10 +84,16 @@ static void start_vm(char *stack_top, size_t stack_bytes, char *heap, char *heap
     mp_init();
 }
 
+void log_text(mp_rom_error_text_t format, uintptr_t value) {
+    char text[MP_MAX_UNCOMPRESSED_TEXT_LEN];
+    mp_decompress_rom_string((byte *)text, format);
+    mp_printf(&mp_plat_print, text, value);
+}
+
 static void exit_pod(int32_t code) {
     flush_log();
     if (running_flags & PROGRAM_SURVIVES_ERRORS) {
-        mp_printf(&mp_plat_print, "[python] the program has exited with code %d\n", (int)code);
+        log_text(MP_ERROR_TEXT("[python] the program has exited with code %d\n"), code);
         memset(MP_STATE_VM(hooks), 0, sizeof MP_STATE_VM(hooks));
         reset_schedule();
         mp_globals_set(&MP_STATE_VM(dict_main));
@@ -110,9 +119,8 @@ static uint32_t advised_kib(mp_obj_t error) {
 void log_exception(mp_obj_t exception) {
     mp_obj_print_exception(&mp_plat_print, exception);
     if (mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_MemoryError))) {
-        mp_printf(&mp_plat_print,
-                  "[python] the pod's memory limit is %dKi: raise --memory, or a Device's memory, to %dKi\n",
-                  (int)(memory_end / 1024), (int)advised_kib(exception));
+        log_text(MP_ERROR_TEXT("[python] the pod's memory limit is %dKi: "), memory_end / 1024);
+        log_text(MP_ERROR_TEXT("raise --memory, or a Device's memory, to %dKi\n"), advised_kib(exception));
     }
 }
 
@@ -202,7 +210,9 @@ static void start_main(const void *unused) {
     char first = 0;
     k32_env_get(setting, sizeof setting - 1, &first, 1);
     do_callbacks_wait = first == 't';
-    running_flags = program_flags();
+    const unsigned header = program_flags();
+    running_flags = header;
+    begin_start(header);
     erase_crash();
     repl_archive_at = 0;
     is_booting = mp_import_stat(BOOT_PATH) == MP_IMPORT_STAT_FILE;
@@ -229,11 +239,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     read_file_start(REPL_FILE, repl_id, sizeof repl_id); // input for an earlier run is not repeated
     read_file_start(PROGRAM_FILE, program_id, sizeof program_id);
     if (!program_id[0]) {
-        char message[MP_MAX_UNCOMPRESSED_TEXT_LEN]; // a compressed text takes no heap
-        mp_decompress_rom_string(
-            (byte *)message,
-            MP_ERROR_TEXT("[python] this pod has no program: deploy one with kube32-cli deploy"));
-        k32_log(message, strlen(message));
+        log_text(MP_ERROR_TEXT("[python] this pod has no program: deploy one with kube32-cli deploy\n"), 0);
         return 1;
     }
     start_program();
@@ -244,8 +250,7 @@ K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
     MP_STATE_VM(inbox) = NULL;
     MP_STATE_VM(inbox) = gc_alloc(size + 1, 0);
     if (!MP_STATE_VM(inbox)) {
-        mp_printf(&mp_plat_print, "MemoryError: no memory for a request or event of %u bytes\n",
-                  (unsigned)size);
+        log_text(MP_ERROR_TEXT("MemoryError: no memory for a request or event of %u bytes\n"), size);
     }
     return MP_STATE_VM(inbox);
 }
@@ -256,7 +261,43 @@ typedef struct {
     size_t head_length, body_length;
 } Message;
 
-// The body reuses the buffer, because a large request would not fit twice.
+static int32_t run_due(void);
+
+static void respond(int32_t status, mp_rom_error_text_t line) {
+    static const char type[] = "text/plain; charset=utf-8";
+    char text[MP_MAX_UNCOMPRESSED_TEXT_LEN]; // a compressed text takes no heap
+    mp_decompress_rom_string((byte *)text, line);
+    k32_resp_begin(status, type, sizeof type - 1);
+    k32_resp_write(text, strlen(text));
+}
+
+// For a request that no route takes. A client would take 404 or 405 as final.
+static void refuse(int32_t status, mp_rom_error_text_t line) {
+    static const char header[] = "Retry-After";
+    if (is_declaring(HOOK_REQUEST)) {
+        k32_resp_header(header, sizeof header - 1, "1", 1);
+        status = 503;
+        line = MP_ERROR_TEXT("The program is starting\n");
+    }
+    respond(status, line);
+}
+
+// Lets a starting program run until the deadline. Returns whether it has registered another subscription.
+static bool await_subscription(int64_t deadline_ms) {
+    const uint8_t before = undeclared[HOOK_EVENT];
+    while (is_declaring(HOOK_EVENT) && MAX(k32_time_ms(), due_ms(THREAD_MAIN)) < deadline_ms) {
+        run_due();
+        if (undeclared[HOOK_EVENT] != before) {
+            begin_call(SLICE_MS);
+            return true;
+        }
+        esp32_delay_ms(EVENT_POLL_MS);
+    }
+    return false;
+}
+
+// The body reuses the buffer, because a large request would not fit twice. A hook returns 404 if no handler
+// takes the message, and 405 if a route has its path but not its method.
 static void deliver(const void *argument) {
     const Message *message = argument;
     const mp_obj_t head = mp_obj_new_bytes((const byte *)message->head, message->head_length);
@@ -264,7 +305,19 @@ static void deliver(const void *argument) {
         .alloc = gc_nbytes(MP_STATE_VM(inbox)), .len = message->body_length, .buf = MP_STATE_VM(inbox)};
     memmove(body.buf, message->body, body.len);
     MP_STATE_VM(inbox) = NULL;
-    mp_call_function_2(MP_STATE_VM(hooks)[message->hook], head, mp_obj_new_bytes_from_vstr(&body));
+    const mp_obj_t content = mp_obj_new_bytes_from_vstr(&body), not_found = MP_OBJ_NEW_SMALL_INT(404);
+    const int64_t deadline_ms = k32_time_ms() + EVENT_WAIT_MS;
+    const bool is_event = message->hook == HOOK_EVENT;
+    mp_obj_t result;
+    do {
+        const mp_obj_t hook = MP_STATE_VM(hooks)[message->hook];
+        result = hook ? mp_call_function_2(hook, head, content) : not_found;
+    } while (is_event && result == not_found && await_subscription(deadline_ms));
+    if (!is_event && result == not_found) {
+        refuse(404, MP_ERROR_TEXT("Not Found\n"));
+    } else if (result == MP_OBJ_NEW_SMALL_INT(405)) {
+        refuse(405, MP_ERROR_TEXT("Method Not Allowed\n"));
+    }
 }
 
 static void call_hook(const void *hook) {
@@ -278,12 +331,6 @@ static bool run_handler(void (*work)(const void *), const void *argument) {
     return is_ok;
 }
 
-static void respond(int32_t status, const char *text) {
-    static const char type[] = "text/plain";
-    k32_resp_begin(status, type, sizeof type - 1);
-    k32_resp_write(text, strlen(text));
-}
-
 K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length) {
     size_t at = 0;
     while (at < length && !(request[at] == '\n' && request[at + 1] == '\n')) {
@@ -292,9 +339,9 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     const size_t body_at = MIN(at + 2, length);
     const Message message = {HOOK_REQUEST, request, request + body_at, at, length - body_at};
     if (!MP_STATE_VM(hooks)[HOOK_REQUEST]) {
-        respond(404, "The program has no @route\n");
+        refuse(404, MP_ERROR_TEXT("The program has no @route\n"));
     } else if (!run_handler(deliver, &message)) {
-        respond(500, "Internal Server Error\n");
+        respond(500, MP_ERROR_TEXT("Internal Server Error\n"));
     }
     k32_resp_end();
     return 0;
@@ -302,7 +349,7 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
 
 K32_EXPORT("k32_event")
 int32_t k32_event(const char *topic, uint32_t topic_length, const char *payload, uint32_t length) {
-    if (MP_STATE_VM(hooks)[HOOK_EVENT]) {
+    if (MP_STATE_VM(hooks)[HOOK_EVENT] || is_declaring(HOOK_EVENT)) {
         run_handler(deliver, &(Message){HOOK_EVENT, topic, payload, topic_length, length});
     }
     return 0;
@@ -335,7 +382,7 @@ static bool has_changed(const char *path, char *known, size_t size) {
 static void check_files(void) {
     if (has_changed(PROGRAM_FILE, program_id, sizeof program_id)) {
         flush_log();
-        mp_printf(&mp_plat_print, "[python] starting program %.8s\n", program_id);
+        log_text(MP_ERROR_TEXT("[python] starting program %.8s\n"), (uintptr_t)program_id);
         start_program();
     }
     if (has_changed(REPL_FILE, repl_id, sizeof repl_id)) {
@@ -343,7 +390,7 @@ static void check_files(void) {
         guarded(evaluate_input, NULL, IS_LOGGED);
         wake_threads();
         flush_log();
-        mp_printf(&mp_plat_print, "[python] end of input %.8s\n", repl_id);
+        log_text(MP_ERROR_TEXT("[python] end of input %.8s\n"), (uintptr_t)repl_id);
     }
 }
 
@@ -373,14 +420,10 @@ static void tick_callbacks(void) {
     }
 }
 
-K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
-    (void)unused;
+// Runs the threads, timers and callbacks that are due. Returns whether more is due before the next regular
+// tick.
+static int32_t run_due(void) {
     const int64_t now = k32_time_ms();
-    if (now >= files_due_ms) {
-        files_due_ms = now + TICK_MS / 2;
-        check_files();
-        guarded(summarize, NULL, IS_LOGGED);
-    }
     if (uses_sockets()) { // the node does not say which socket has caused an early tick
         wake_threads();
     }
@@ -404,6 +447,17 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     const int64_t own_due_ms = MIN(driver_due_ms(), due_ms(THREAD_JOB));
     const int64_t others_due_ms = is_job_holding() ? NEVER : MIN(due_ms(THREAD_MAIN), timers_due_ms);
     return MIN(others_due_ms, own_due_ms) - k32_time_ms() < TICK_MS;
+}
+
+K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
+    (void)unused;
+    const uint16_t now = k32_time_ms();
+    if ((uint16_t)(now - files_checked_ms) >= TICK_MS / 2) {
+        files_checked_ms = now;
+        check_files();
+        guarded(summarize, NULL, IS_LOGGED);
+    }
+    return run_due();
 }
 
 // The build replaces this body with one that sets the stack pointer.

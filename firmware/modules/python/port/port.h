@@ -20,6 +20,7 @@ enum {
 };
 
 // A program starts with its identity, in base64. The byte at PROGRAM_FLAGS_AT, decoded, has the flags.
+// The next two count the routes and the subscriptions in its code.
 enum { PROGRAM_ID_CHARS = 16, PROGRAM_HEADER_BYTES = 12, PROGRAM_FLAGS_AT = 9 };
 enum {
     PROGRAM_EXITS_AT_END = 1,
@@ -46,7 +47,10 @@ static inline __attribute__((always_inline)) uint32_t take_byte(ByteSource *sour
 
 // Reads the start of a file, zero-padded. Returns whether the file could be opened.
 bool read_file_start(const char *path, char *out, size_t size);
+// The three bytes from PROGRAM_FLAGS_AT on, the first one lowest.
 unsigned program_flags(void);
+// For the URL of a Device of the program's project, a bit of its own. 0 for any other, or if no file is free.
+uint32_t device_bit(const char *url);
 #define PROGRAM_FILE "/python/code"
 #define REPL_FILE "/python/repl"
 // Where the REPL's input has an archive of further modules, or 0.
@@ -65,8 +69,21 @@ void forget_interned(void);
 
 // --- pod.c
 
-extern uint32_t running_flags;
+extern uint8_t running_flags;
+// Prints a format with at most one value. Unlike a literal, it takes no heap in the flat runtime.
+void log_text(mp_rom_error_text_t format, uintptr_t value);
 void log_exception(mp_obj_t exception);
+
+// --- starts.c
+
+// The routes and the subscriptions that the program has yet to register, by their hook.
+enum { DECLARED_HOOKS = HOOK_EVENT + 1 };
+extern uint8_t undeclared[DECLARED_HOOKS];
+// `header` is from program_flags.
+void begin_start(uint32_t header);
+// Whether the program may still register something that its code declares for this hook.
+bool is_declaring(uint32_t hook);
+extern const mp_obj_fun_builtin_fixed_t wait_for_device_obj, device_error_obj;
 
 // --- crash_screen.c
 

@@ -54,7 +54,8 @@ bool is_slice_over, may_have_blocked;
 
 static Thread threads[THREAD_COUNT], *running;
 static int64_t slice_end_ms, checked_ms;
-static uint32_t computed_ms, reported_block_ms, full_fuel, extensions, overrun_ms;
+static uint32_t computed_ms, reported_block_ms, extensions, overrun_ms;
+static uint16_t full_fuel;
 static bool has_wake_up, is_job_exclusive;
 
 void reset_schedule(void) {
@@ -375,10 +376,8 @@ void cancel_job(void) {
 static void block(mp_int_t ms, bool wakeable) {
     if (ms >= SHORTEST_SUSPENSION_MS && (uint32_t)ms / 4 >= reported_block_ms) {
         reported_block_ms = ms;
-        mp_printf(&mp_plat_print,
-                  "[python] a sleep of %d ms cannot suspend inside a handler, property or built-in function, "
-                  "so requests and migration wait for it\n",
-                  (int)ms);
+        log_text(MP_ERROR_TEXT("[python] a sleep of %d ms cannot suspend inside a handler, "), ms);
+        log_text(MP_ERROR_TEXT("property or built-in function, so requests and migration wait for it\n"), 0);
     }
     block_with_callbacks(ms, wakeable);
 }

@@ -107,7 +107,8 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
     if files.program:
         from kube32.cli.python import pods  # slow to import
 
-        program = pods._read(files.folder, name, flags, defaults=wanted.defaults)
+        devices = tuple(entry.device["metadata"]["name"] for entry in wanted.entries)
+        program = pods._read(files.folder, name, flags, defaults=wanted.defaults, device_names=devices)
     else:
         program = _program.read_compiled(files.folder, name, flags)
     wanted.program = program

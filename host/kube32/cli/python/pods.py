@@ -36,6 +36,8 @@ class Script:
     defaults: str = ""
     own_lists: frozenset[str] = frozenset()
     """As _topics.lists_in, for the manifest as it is written."""
+    device_names: tuple[str, ...] = ()
+    """Those of the project's Devices."""
     has_default_memory: bool = field(default=False, init=False)
     _wired: ExitStack = field(default_factory=ExitStack, init=False, repr=False, compare=False)
 
@@ -58,7 +60,7 @@ class Script:
             devices.run_program(plan.main, self.program)
             return
         self._wired.close()  # the earlier options may change the wiring
-        _run_program(pod, plan.name, self.program, plan.flags)
+        _run_program(pod, plan.name, self.program, plan.flags, self.device_names)
         _wiring.wire_pod(pod, plan.name, self.program.needs, self._wired)
         _program.grant_sockets(plan, pod)
         manifests.avoid_rolling_update(plan.main)
@@ -96,7 +98,8 @@ class Script:
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
     """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
-    return _read(folder, name, flags, devices, _release_defaults.chosen_in(folder))
+    device_names = tuple(map(name_of, devices.devices)) if devices else ()
+    return _read(folder, name, flags, devices, _release_defaults.chosen_in(folder), device_names)
 
 
 def _read(
@@ -105,6 +108,7 @@ def _read(
     flags: manifests.PodFlags,
     beside: device_project.DeviceProject | None = None,
     defaults: str = "",
+    device_names: tuple[str, ...] = (),
 ) -> _program.Program:
     project = Project(folder)
     program = installing.read(files_of(folder).program or folder / MAIN, defaults)
@@ -122,7 +126,9 @@ def _read(
     file = runtime.runtime().file
     minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
     own_lists = _topics.lists_in(main) if main else frozenset()
-    script = Script(program, beside, minimum=minimum, defaults=defaults, own_lists=own_lists)
+    script = Script(
+        program, beside, minimum=minimum, defaults=defaults, own_lists=own_lists, device_names=device_names
+    )
     plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
     plan.name = check_name(name_of(main)) if objects else ""
     if program.has_sockets and main.get("kind") != "Device":
@@ -148,7 +154,9 @@ def _read(
     return plan
 
 
-def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlags) -> None:
+def _run_program(
+    pod: Obj, name: str, program: Program, flags: manifests.PodFlags, devices: tuple[str, ...]
+) -> None:
     container, needs = manifests.container_of(pod, name), program.needs
     annotations = pod.setdefault("metadata", {}).setdefault("annotations", {})
     exits = pod["spec"].get("restartPolicy", "Always") != "Always"
@@ -156,7 +164,7 @@ def _run_program(pod: Obj, name: str, program: Program, flags: manifests.PodFlag
     annotations.pop(NAMES.ann_wasm_base64, None)
     mount_program(pod["spec"], container)
     annotations[NAMES.ann_python_code] = _volumes.attach(pod, name, program).packed(
-        archive.EXITS_AT_END * exits
+        archive.EXITS_AT_END * exits, devices
     )
     manifests.apply_flags(
         pod, name, flags, Needs(tuple(ABI.grants[g] for g in sorted(needs.grants)), files=False)

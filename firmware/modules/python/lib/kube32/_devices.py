@@ -2,6 +2,8 @@
 
 import json
 
+import _k32
+
 import requests
 
 if False:  # for editors
@@ -16,6 +18,8 @@ class Device:
         self.name = name
 
     def _send(self, action: dict | None) -> dict[str, object]:
+        while _k32.wait_ms(self.name, action):  # it sleeps, and the program is suspended here
+            pass
         try:
             if "." not in self.name:
                 return self._call(f"http://{self.name}/", action)
@@ -23,7 +27,7 @@ class Device:
 
             return send(self, action)
         except (OSError, ValueError) as error:
-            raise OSError(f"device {self.name}: {error}")
+            _k32.error(self.name, error)
 
     def _call(self, url: str, action: dict | None) -> dict[str, object]:
         # deploy may enable: from kube32._fades import adapted; action = adapted(self.name, url, action)

@@ -24,11 +24,14 @@ def _matches(pattern: str, topic: str) -> bool:
     return not levels
 
 
-def _deliver(name: bytes, payload: bytes) -> None:
-    topic = name.decode()
+def _deliver(name: bytes, payload: bytes) -> int:
+    """After 404, the runtime waits for a program that is still starting."""
+    topic, status = name.decode(), 404
     for pattern, handler in _handlers:
         if _matches(pattern, topic):
             _call(handler, topic, payload)
+            status = 0
+    return status
 
 
 def on(topic: str) -> Callable:

@@ -108,19 +108,24 @@ def _match(pattern: list[str], segments: list[str]) -> dict[str, str] | None:
     return values if len(pattern) == len(segments) else None
 
 
-def _result(request: Request) -> object:
-    segments, refusal = request.path.split("/"), ("Not Found\n", 404)
+def _result(request: Request) -> tuple[object] | int:
+    """What the route's handler returns, in a tuple, or the status of a refusal."""
+    segments, status = request.path.split("/"), 404
     for pattern, methods, handler in _routes:
         if (values := _match(pattern, segments)) is not None:
             if request.method in methods or (request.method == "HEAD" and "GET" in methods):
-                return handler(request, **values)
-            refusal = ("Method Not Allowed\n", 405)
-    return refusal
+                return (handler(request, **values),)
+            status = 405
+    return status
 
 
-def _handle(head: bytes, body: bytes) -> None:
+def _handle(head: bytes, body: bytes) -> int | None:
+    """The runtime sends a refusal, because it knows whether the program is still starting."""
     try:
         result = _result(Request(head, body))
+        if isinstance(result, int):
+            return result
+        (result,) = result
     except _BadRequest as error:
         result = (f"{error}\n", 400)
     if not isinstance(result, Response):
@@ -128,6 +133,7 @@ def _handle(head: bytes, body: bytes) -> None:
             *(("", 204) if result is None else result if isinstance(result, tuple) else (result,))
         )
     result._send()
+    return None
 
 
 def route(path: str, methods: tuple[str, ...] | list[str] = ("GET",)) -> Callable:
