@@ -17,6 +17,7 @@ from serial.urlhandler import protocol_socket
 
 from kube32.formats import _local_kubelets
 from kube32.formats._link_frames import NAMES
+from kube32.formats._linked_boards import is_running
 from kube32.system import files, processes
 from kube32_build.device import _ports
 from kube32_build.device._ports import PortGone
@@ -24,7 +25,7 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, canonical
 from kube32_build.link._records import Record, folder_of, folders, readable
 
-LOCK, RUNNING, LOG = "lock", "running.json", "log.txt"
+RUNNING, LOG = "running.json", "log.txt"
 _ERRORS = "errors.txt"
 _TIMEOUT_S = 60
 _POLL_S = 0.05
@@ -53,23 +54,9 @@ class _SharedConsole(protocol_socket.Serial):
         self._socket.close()
 
 
-def _is_locked(folder: Path) -> bool:
-    try:
-        lock = files.open_fd(folder / LOCK, os.O_RDWR)
-    except OSError:
-        return False
-    try:
-        files.lock(lock, shared=True)
-    except BlockingIOError:
-        return True
-    finally:
-        os.close(lock)
-    return False
-
-
 def _running(folder: Path) -> dict[str, Any] | None:
     """While the lock is held, the file names a port of our own process, and the serial port that it holds."""
-    if _is_locked(folder):
+    if is_running(folder):
         with suppress(OSError, ValueError):
             return cast(dict[str, Any], json.loads(files.read_shared(folder / RUNNING)))
     return None
@@ -218,7 +205,7 @@ def stop(record: Record) -> None:
     pid = (_running(record.folder) or {}).get("pid", 0)
     status(record, "stop")
     deadline = time.monotonic() + _TIMEOUT_S
-    while _is_locked(record.folder) or (pid and processes.blocks_its_files(pid)):
+    while is_running(record.folder) or (pid and processes.blocks_its_files(pid)):
         if time.monotonic() > deadline:
             raise DeviceError(f"the link of {record.port.path} did not stop", Exit.PORT)
         time.sleep(_POLL_S)

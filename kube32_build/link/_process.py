@@ -19,6 +19,7 @@ from typing import Any
 import serial
 
 from kube32.formats._link_frames import LINK_LIMITS, NAMES
+from kube32.formats._linked_boards import LOCK
 from kube32.formats.disk import write_atomic
 from kube32.system import files, loop
 from kube32_build.device._ports import has_unique_serial, is_url, mac_of, real_path
@@ -26,7 +27,7 @@ from kube32_build.device.console import shown
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import _records
-from kube32_build.link._control import LOCK, LOG, RUNNING
+from kube32_build.link._control import LOG, RUNNING
 from kube32_build.link._line import Line
 from kube32_build.link._recognition import Recognition
 from kube32_build.link._records import Record

@@ -10,6 +10,7 @@ from kube32.formats._home import home
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.system import files
 
+LOCK = "lock"
 _MOST_BYTES = 1 << 16
 
 
@@ -27,13 +28,14 @@ def control_plane_at(port: int | None) -> Link | None:
         with suppress(OSError, TextError, ValueError, LookupError, TypeError, RecursionError):
             record = json.loads(read_bounded(file, _MOST_BYTES))
             if not record["server"] and record["numbers"][1] == port:
-                return Link(str(record["port"]["path"]), _is_locked(file.with_name("lock")))
+                return Link(str(record["port"]["path"]), is_running(file.parent))
     return None
 
 
-def _is_locked(file: Path) -> bool:
+def is_running(folder: Path) -> bool:
+    """Whether a process serves the link of this folder."""
     try:
-        lock = files.open_fd(file, os.O_RDWR)
+        lock = files.open_fd(folder / LOCK, os.O_RDWR)
     except OSError:
         return False
     try:
