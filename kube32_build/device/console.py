@@ -45,6 +45,8 @@ class Answer:
     refused: bool = False
     is_upstream: bool = False
     """It was one line, as the public Kube32 sends it."""
+    is_damaged: bool = False
+    """Another line lay between its lines, or two of them were joined."""
 
     @property
     def restarts(self) -> bool:
@@ -70,6 +72,7 @@ class Console:
         self._last_status: _status.Summary | None = None
         # By verb. An answer can begin during one `ask` and end during the next.
         self._partial: dict[str, dict[str, str]] = {}
+        self._is_damaged = False
 
     def _resume(self, device: serial.Serial) -> None:
         """Continues on a port that was opened anew."""
@@ -124,7 +127,8 @@ class Console:
             if (answer := self.ask("STATUS", patience_s, others)) is None:
                 break
             self.refusal = answer.text if answer.refused else ""
-            if not answer.refused and (answer.is_upstream or _status.is_complete(answer.facts)):
+            is_intact = not answer.refused and not answer.is_damaged and _status.is_complete(answer.facts)
+            if is_intact or answer.is_upstream:
                 previous, self._last_status = self._last_status, _status.summary(answer.facts)
                 if previous == self._last_status:
                     return answer.facts
@@ -138,6 +142,8 @@ class Console:
             facts = self._partial.setdefault(verb, {})
             if name == next(iter(facts), None):  # a reset cut the previous answer off
                 facts.clear()
+            is_joined = bool(_KUBE32.search(f"{name}={value}"))
+            self._is_damaged = is_joined or (self._is_damaged and bool(facts))
             facts[name] = value
         elif line.startswith(f"K32_{verb} "):
             return Answer({name: value.strip('"') for name, value in _PAIR.findall(line)}, is_upstream=True)
@@ -146,9 +152,12 @@ class Console:
         elif _refuses_another_line(line, command):
             pass
         elif match := _END.match(line):
-            return Answer(self._partial.pop(verb, {}), match[2], refused=match[1] == "ERR")
-        elif others is not None:
-            others.append(line)
+            facts = self._partial.pop(verb, {})
+            return Answer(facts, match[2], match[1] == "ERR", is_damaged=self._is_damaged and bool(facts))
+        else:
+            self._is_damaged = True
+            if others is not None:
+                others.append(line)
         return None
 
     def _gone(self) -> DeviceError:

@@ -94,7 +94,7 @@ def summary(access: Access, target: Path) -> str:
 
 def read(console: Console) -> Access:
     """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises DeviceError."""
-    problem = "the board is not responding on its console"
+    problem = "the board is not responding on its console; check the cable"
     for _ in range(_ATTEMPTS):
         answer = console.ask("KUBECONFIG", provisioning.ANSWER_S)
         if answer is None:

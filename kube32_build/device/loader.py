@@ -4,6 +4,7 @@ The flash is written and checked in regions. One that holds the right bytes alre
 again, by hand or after a lost connection, goes on where it stopped.
 """
 
+import struct
 import time
 import zlib
 from collections.abc import Callable, Iterator
@@ -36,7 +37,9 @@ _SMALL_BLOCK, _TINY_BLOCK, _PAUSE_S = 256, 120, 0.0015
 _PSRAM_BYTES = {0: 0, 1: 8 << 20, 2: 2 << 20, 3: 16 << 20, 4: 4 << 20}
 _TRIES = 3
 _CONNECT_ATTEMPTS = 4
-_LOST: tuple[type[Exception], ...] = (FatalError, StopIteration, PortGone, *_FAILURES)
+# esptool raises IndexError or struct.error for a response that has lost bytes.
+_ESPTOOL_FAILURES = (FatalError, StopIteration, IndexError, struct.error)
+_LOST: tuple[type[Exception], ...] = (*_ESPTOOL_FAILURES, PortGone, *_FAILURES)
 # A blank chip on its own USB port is reset by its watchdog every few seconds, and its port vanishes each time.
 _VANISHING_S = 20
 _CHECK_S = 5

@@ -363,7 +363,8 @@ def _store(console: Console, commands: list[str]) -> None:
             verb = command.partition(":")[0]
             answer = _ask(console, command, ANSWER_S)
             if answer is None:
-                raise DeviceError(f"the board did not respond to {verb} in {_ATTEMPTS} attempts", Exit.BOARD)
+                problem = f"the board did not respond to {verb} in {_ATTEMPTS} attempts; check its USB cable"
+                raise DeviceError(problem, Exit.BOARD)
             if answer.refused:
                 raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
             stored.append(verb)

@@ -100,6 +100,19 @@ def test_a_damaged_status_is_asked_for_again(desk, pattern, replacement):
     assert_keeps_pods(desk, board)
 
 
+def test_a_status_that_is_damaged_twice_in_the_same_way_is_not_believed(desk):
+    board = ready(desk, "tiny", CH340, PLANE, pods=1)
+    desk.types("link", "stop")
+    responses = []
+
+    def damage(data):
+        responses.extend(re.findall(rb"K32_OK:STATUS", data))
+        return re.sub(rb"K32_STATUS:(uptimeMs|pods|tls)", b"K3", data) if len(responses) < 2 else data
+
+    board.cable.to_host = damage
+    assert_keeps_pods(desk, board)
+
+
 def test_a_status_that_stays_incomplete_is_an_error_that_names_flash(desk):
     board = ready(desk, "tiny", CH340, PLANE, pods=1)
     board.cable.to_host = lambda data: re.sub(rb"K32_STATUS:pods.*\n", b"", data)
