@@ -8,6 +8,7 @@ import asyncio
 import logging
 import math
 import os
+import random
 import select
 import selectors
 import socket
@@ -95,6 +96,8 @@ class Clock:
 
     def _install(self, patch):
         patch(time, "monotonic", lambda: self.now)
+        patch(_line, "time", SimpleNamespace(time=lambda: 1.8e9 + self.now))
+        patch(_line, "secrets", SimpleNamespace(randbits=random.Random(0).getrandbits))
         patch(time, "sleep", self.sleep)
         patch("esptool.targets.esp32s3.sleep", self.sleep)
         patch(select, "select", self.select)
@@ -145,6 +148,7 @@ class Socket(socket.socket):
 
     def __init__(self, clock):
         super().__init__()
+        self.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)  # the kernel's timers run in real time
         self._clock = clock
 
     def recv(self, *arguments):

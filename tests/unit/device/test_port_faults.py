@@ -65,12 +65,13 @@ class User:
 
     def lossy(self, board, share, *, whole=False):
         """A setting has no checksum, so on the way to the board a write is lost whole or not at all."""
+        noise = random.Random(self.chance.random())
 
         def lose(data):
-            if self.chance.random() > share * (1 if board.running else 0.05):
+            if noise.random() > share * (1 if board.running else 0.05):
                 return data
-            at = self.chance.randrange(len(data) + 1)
-            return b"" if whole else data[:at] + data[at + self.chance.randint(1, 40) :]
+            at, count = int(noise.random() * len(data)), noise.randint(1, 40)
+            return b"" if whole else data[:at] + data[at + count :]
 
         return lose
 
