@@ -64,15 +64,19 @@ class Console:
         self._pending = b""
         self.shows_kube32 = False
         """Whether any line has come from Kube32, even a damaged one."""
-        self.unreadable = 0
-        """The number of bytes that were not text, as at a wrong baud rate."""
         self.refusal = ""
         """With which the board has last refused STATUS."""
+        self._binary_bytes = 0
         self._has_beacon = False
         self._last_status: _status.Summary | None = None
         # By verb. An answer can begin during one `ask` and end during the next.
         self._partial: dict[str, dict[str, str]] = {}
         self._is_damaged = False
+
+    @property
+    def unreadable(self) -> int:
+        """The number of bytes that were not text, or have not become a line. It grows at a wrong baud rate."""
+        return self._binary_bytes + len(self._pending)
 
     def _resume(self, device: serial.Serial) -> None:
         """Continues on a port that was opened anew."""
@@ -93,7 +97,7 @@ class Console:
             data = self._device.read(max(1, self._device.in_waiting))
         except (serial.SerialException, OSError):
             raise self._gone() from None
-        self.unreadable += len(_UNREADABLE.findall(data))
+        self._binary_bytes += len(_UNREADABLE.findall(data))
         *lines, self._pending = (self._pending + data).replace(b"\r", b"\n").split(b"\n")
         if len(self._pending) > _LONGEST:
             lines, self._pending = [*lines, self._pending], b""

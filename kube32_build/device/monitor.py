@@ -58,7 +58,7 @@ def _silence(console: _identity.Connection, command: str) -> str:
         return f"the board was disconnected before it responded to {verb}; check its USB cable"
     if console.shows_kube32 or console.unreadable:
         return f"the board gave no intact response to {verb}; check its USB cable, and run this again"
-    return f"the board did not respond to {verb} within {ANSWER_S} s"
+    return f"the board did not respond to {verb} within {ANSWER_S} s; check its USB cable, and that it runs Kube32"
 
 
 class Follower:

@@ -5,6 +5,7 @@ No frame is sent before the board has shown that it is on the link, so any other
 
 import asyncio
 import logging
+import math
 import secrets
 import struct
 import time
@@ -81,6 +82,7 @@ class Line:
         self._rates = list(_BAUD_RATES[self.is_careful :])
         self._greetings_left = 0
         self._opened_at = self._tried_at = clock()
+        self._unread_since = math.inf  # bytes have arrived since then, but no line of text
         self._untried: list[int] = []  # rates at which an earlier process's session may still run
         self._has_new_rate = False  # no frame has been read at it yet
         self._rate: int = LINK_LIMITS.console_baud
@@ -92,8 +94,7 @@ class Line:
 
     def receive(self, data: bytes) -> None:
         """Takes what the port has read."""
-        if self.session is None and not data.isascii():
-            self._suspect_old_session()
+        self._unread_since = min(self._unread_since, self._clock())
         for item in self._decoder.feed(data):
             if isinstance(item, Frame):
                 self._take_frame(item)
@@ -107,9 +108,8 @@ class Line:
         if (session := self.session) is None:
             if self._greetings_left and now - self._greeted_at >= _GREET_S:
                 self._greet_again()
-            elif self._untried and not self._greetings_left and now - self._tried_at >= _LISTEN_S:
-                self._tried_at = now
-                self._set_rate(self._untried.pop(0))
+            elif not self._greetings_left and now - self._tried_at >= _LISTEN_S:
+                self._seek_old_session(now)
             return
         silent_s = now - self._heard_at
         if not session.is_confirmed and now - self._began_at > _UNCONFIRMED_S and self._lower_rate():
@@ -140,6 +140,7 @@ class Line:
             self.session.say_bye()
         self.streams.close()
         self.session = self.streams = None
+        self._unread_since = math.inf
         if self._gate is not None:
             self._gate.expire()
         self._number = (self._number + 1) % (1 << 16)
@@ -150,6 +151,8 @@ class Line:
         log.info("the link is down: %s", cause)
 
     def _take_text(self, line: bytes) -> None:
+        if line.isascii():
+            self._unread_since = math.inf
         is_hunting = self.baud not in (0, self._rate)
         if line == _BEACON or line.startswith(b"K32_BOOT") or (is_hunting and line.startswith(b"K32_")):
             self.end("the board has restarted or ended the session")
@@ -186,12 +189,14 @@ class Line:
             self._greetings_left = _GREETINGS
             self._send_hello()
 
-    def _suspect_old_session(self) -> None:
+    def _seek_old_session(self, now: float) -> None:
         """A board whose link was killed keeps that session's rate, at which its frames are unreadable here."""
-        now = self._clock()
-        is_possible = (now - self._opened_at) * 1000 < LINK_LIMITS.silence_ms
-        is_first_or_due = self._tried_at == self._opened_at or now - self._tried_at >= _HUNT_AFTER_S
-        if is_possible and is_first_or_due and not self._untried:
+        if self._untried:
+            self._tried_at, self._unread_since = now, math.inf
+            self._set_rate(self._untried.pop(0))
+        elif (
+            now - self._unread_since >= _LISTEN_S and (now - self._opened_at) * 1000 < LINK_LIMITS.silence_ms
+        ):
             self._untried = list(_BAUD_RATES)
 
     def _greet_again(self) -> None:

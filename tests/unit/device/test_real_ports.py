@@ -120,7 +120,9 @@ def test_a_status_that_stays_incomplete_is_an_error_that_names_flash(desk):
     assert (ended.code, board.downloads) == (4, 0) and "kube32-build flash" in ended.err
 
 
-def test_a_board_that_is_left_at_the_rate_of_a_killed_link_is_not_blank(desk):
+@pytest.mark.parametrize("garbage", [b"\xfe", b"x"])
+def test_a_board_that_is_left_at_the_rate_of_a_killed_link_is_not_blank(desk, monkeypatch, garbage):
+    monkeypatch.setattr("tests.support.ports.bus.misread", lambda *_: garbage)
     board = ready(desk, "tiny", CP2102, PLANE, pods=1)
     board.cable.to_device = without_frames(TYPE.bye)
     desk.types("link", "stop")
@@ -183,7 +185,9 @@ def test_a_lost_frame_of_the_greeting_costs_under_3_s(desk, direction, kind):
     assert desk.clock.now - began < 3
 
 
-def test_a_new_link_finds_a_board_at_the_rate_of_a_killed_one(desk):
+@pytest.mark.parametrize("garbage", [b"\xfe", b"x"])
+def test_a_new_link_finds_a_board_at_the_rate_of_a_killed_one(desk, monkeypatch, garbage):
+    monkeypatch.setattr("tests.support.ports.bus.misread", lambda *_: garbage)
     board = ready(desk, "tiny", CH340, PLANE)
     board.cable.to_device = without_frames(TYPE.bye)
     desk.types("link", "stop")
