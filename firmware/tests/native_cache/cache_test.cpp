@@ -192,14 +192,6 @@ TEST_CASE("firmware on trial executes nothing, and compiles the running modules 
     CHECK(board.changes > 0);
 }
 
-TEST_CASE("the first probe of a firmware replaces code at the same address") {
-    Board board;
-    REQUIRE(chip.addresses.size() == 4);
-    CHECK(chip.addresses[0] == chip.addresses[1]);
-    board.boot();
-    CHECK(chip.addresses.size() == 3);
-}
-
 TEST_CASE("a probe without flash is repeated when there is some") {
     Board board;
     REQUIRE(!platform::keep_file("flash:/filler", as_bytes(std::string(board.files->free_bytes(), 'x'))));

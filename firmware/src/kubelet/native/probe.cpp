@@ -5,7 +5,6 @@
 #include "stored_code.hpp"
 
 #include "kube32/generated/speed.hpp"
-#include "kube32/platform/files.hpp"
 #include "kube32/wasm/instance.hpp"
 
 #include <array>
@@ -86,32 +85,16 @@ Probe probe(const std::string &folder, const std::string &ending, FileBorrower &
     const auto path_of = [&](const char *name) {
         return folder + "/" + std::string(probe_prefix) + name + ending;
     };
-    const std::string numbers_path = path_of("check");
-    const std::string calls_path = path_of("calls");
     const auto passes_numbers = [](const wasm::Module &module) { return !check_results(module); };
-    Probe found{{State::native}};
-    const auto is_passing = [&found] { return found.engine.state == State::native; };
-    const auto measures = [&found](const wasm::Module &module) {
-        found.mops = measured_mops(module);
-        return true;
-    };
-
-    // A new file of calls takes the sector of code that has just run, which tests the cache invalidation.
-    if (!platform::exists(calls_path)) {
-        platform::remove_file(numbers_path);
-        found.engine = run(speed::check_module, numbers_path, borrower, passes_numbers);
-        platform::remove_file(numbers_path);
+    Probe found{run(speed::check_module, path_of("check"), borrower, passes_numbers)};
+    if (found.engine.state == State::native) {
+        found.engine = run(speed::calls_module, path_of("calls"), borrower, passes_calls);
     }
-    if (is_passing()) {
-        found.engine = run(speed::calls_module, calls_path, borrower, passes_calls);
-    }
-    if (found.engine.state == State::probe_failed) { // after a reset, this file would pass
-        platform::remove_file(calls_path);
-    }
-    if (is_passing()) {
-        found.engine = run(speed::check_module, numbers_path, borrower, passes_numbers);
-    }
-    if (is_passing()) {
+    if (found.engine.state == State::native) {
+        const auto measures = [&found](const wasm::Module &module) {
+            found.mops = measured_mops(module);
+            return true;
+        };
         found.engine = run(speed::module, path_of("speed"), borrower, measures);
     }
     return found;

@@ -15,7 +15,7 @@ struct Probe {
     double mops = 0;
 };
 
-// Its files are in `folder`, and have the `ending`. It takes about 0.1 s, or 0.4 s if it writes them.
+// Its files are in `folder`, and have the `ending`.
 Probe probe(const std::string &folder, const std::string &ending, FileBorrower &borrower);
 
 } // namespace kube32::kubelet::native_code
