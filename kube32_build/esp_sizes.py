@@ -50,7 +50,10 @@ _REGIONS: dict[str, dict[str, tuple[int, int]]] = {
 }
 _INTERNAL = ("iram", "dram")
 # ` .text.name  0x42001234  0x56  esp-idf/lwip/liblwip.a(tcp.c.obj)`; a long name has a line of its own.
-_PLACED = re.compile(r"^ \.\S+\s+0x([0-9a-f]+)\s+0x([0-9a-f]+) (\S.*)$", re.M)
+_PLACED = re.compile(r"^ (\.\S+)\s+0x([0-9a-f]+)\s+0x([0-9a-f]+) (\S.*)$", re.M)
+# The linker merges these sections of all libraries, and may list the result under the first one's name.
+_STRING_SECTION = re.compile(r"\.str1\.\d+$")
+_STRINGS = "strings of all libraries"
 _LIBRARY = re.compile(r"([^/\\]+)\.a\(")
 
 
@@ -204,9 +207,17 @@ def _libraries(file: Path, regions: dict[str, tuple[int, int]]) -> dict[str, int
     found: Counter[str] = Counter()
     text = file.read_text(encoding="utf-8", errors="replace")
     text = re.sub(rf"^{re.escape(_NOT_LOADED)}\s.*?(?=^\S|\Z)", "", text, flags=re.M | re.S)
-    for address, size, source in _PLACED.findall(text[text.find("Linker script and memory map") :]):
-        if _region(int(address, 16), regions) and (library := _LIBRARY.search(source)):
-            found[library[1].removeprefix("lib")] += int(size, 16)
+    # A section that was merged away keeps a size in the map, at the address of the next one.
+    placed = {
+        int(address, 16): (section, int(size, 16), source)
+        for section, address, size, source in _PLACED.findall(
+            text[text.find("Linker script and memory map") :]
+        )
+        if int(size, 16)
+    }
+    for address, (section, size, source) in placed.items():
+        if _region(address, regions) and (library := _LIBRARY.search(source)):
+            found[_STRINGS if _STRING_SECTION.search(section) else library[1].removeprefix("lib")] += size
     return dict(found.most_common())
 
 

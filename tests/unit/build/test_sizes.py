@@ -119,6 +119,19 @@ def test_what_is_no_program_is_named(tmp_path: Path) -> None:
     assert done.exit_code == 2 and "kube32.elf cannot be read as an ELF file" in done.output
 
 
+def test_merged_strings_belong_to_no_library(built: Path, tmp_path: Path) -> None:
+    for name in ("kube32.elf", "kube32.bin"):
+        shutil.copy(built / name, tmp_path)
+    (tmp_path / "kube32.map").write_text(
+        "Linker script and memory map\n"
+        " .rodata.esp_timer_init.str1.4\n    0x3c100020 0x1000 libesp_timer.a(timer.o)\n"
+        " .rodata.str1.1 0x3c101020 0x30 liblwip.a(udp.o)\n"
+        " .rodata.table 0x3c101020 0x10 liblwip.a(tcp.o)\n"
+    )
+    found = json.loads(size("--from", tmp_path, "--json").output)
+    assert found["libraries"] == {"strings of all libraries": 4096, "lwip": 16}
+
+
 def test_platformios_build_has_libraries_without_what_is_not_loaded(built: Path, tmp_path: Path) -> None:
     rename = "--rename-section=.flash.rodata=.flash.rodata_noload"
     subprocess.run(["objcopy", rename, built / "kube32.elf", tmp_path / "firmware.elf"], check=True)
