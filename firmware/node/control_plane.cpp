@@ -1,6 +1,7 @@
 // Starts the parts in the order in which they depend on each other, and stops them in reverse.
 #include "control_plane.hpp"
 
+#include "control_plane_early.hpp"
 #include "worker.hpp"
 
 #include "kube32/api/data/module_store.hpp"
@@ -235,6 +236,11 @@ async::Task<Error> ControlPlane::run(Options options, ServerOptions server) {
     options.cluster_pods = uint32_t(api::Capacity(server.psram_bytes).pods);
     Life life{*this, std::move(server), api::Credentials(loop_, options.data_dir, options.name)};
     life.connect_own_node(options);
+    std::vector<kubelet::EarlyPod> early;
+    if (machine_.claim_early_start()) {
+        early = early_pods(storage_.store(), options.name);
+    }
+    options.early_pods = early.empty() ? nullptr : &early;
     Error error = co_await work(loop_, std::move(options), machine_, commands_);
     life.serving.reset();
     Error unflushed = storage_.journal().flush();

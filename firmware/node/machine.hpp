@@ -26,6 +26,8 @@ class Machine {
     virtual bool has_psram() const { return true; }
     // Whether its firmware has the control plane.
     virtual bool can_be_control_plane() const { return false; }
+    // Whether a control plane may start its outputs before its network. True at most once in a boot.
+    virtual bool claim_early_start() { return false; }
     // The time, in seconds since 1970, for a machine that does not know it.
     virtual void set_clock(uint64_t) {}
     // When its control plane last answered, on the clock of `platform::boot_ms`; 0: not yet.

@@ -179,7 +179,9 @@ void Network::tick(uint64_t now_ms) {
     }
     if (locked([this] { return std::exchange(progress_.needs_connect, false); })) {
         dhcp_since_ms_ = 0;
-        if (!driver_.connect()) {
+        const std::string first = std::exchange(first_access_point_, {});
+        const bool must_scan = first.empty() || was_reconfigured();
+        if (!(must_scan ? driver_.connect() : driver_.connect_to(first))) {
             locked([this] { progress_.needs_connect = !progress_.is_connected; });
         }
         return;

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace kube32::node {
 
@@ -35,6 +36,10 @@ class NetworkDriver {
     virtual void stop() = 0;
     // Begins one attempt, which ends in `on_connected` or `on_disconnected`. False: it did not begin.
     virtual bool connect() = 0;
+    // The same for one access point, without a scan of all channels.
+    virtual bool connect_to(std::string_view /*access_point*/) { return connect(); }
+    // The address and channel of the one that it is connected to, as `connect_to` takes them; else empty.
+    virtual std::string access_point() const { return {}; }
     virtual bool has_address() const = 0;
     // Sends a probe to the gateway. Returns whether the previous one was answered.
     virtual bool probe_gateway() { return has_address(); }
@@ -88,6 +93,9 @@ class Network {
 
     // --- the supervisor's task
 
+    // The first attempt after the boot goes to this access point. All later ones scan for the strongest.
+    void try_first(std::string access_point) { first_access_point_ = std::move(access_point); }
+    std::string access_point() const { return state() == State::up ? driver_.access_point() : std::string(); }
     void tick(uint64_t now_ms);
     void restart();
     bool probe_gateway() { return state() == State::up && driver_.probe_gateway(); }
@@ -111,6 +119,7 @@ class Network {
     bool is_open_ = false;
     uint64_t dhcp_since_ms_ = 0;
     Roaming roaming_;
+    std::string first_access_point_;
 
     mutable Mutex mutex_; // for all below
     WifiCredentials credentials_;

@@ -3,6 +3,7 @@
 
 #include "kube32/generated/limits.hpp"
 #include "kube32/hardware/fwd.hpp"
+#include "kube32/kubelet/early_pod.hpp"
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/client.hpp"
 
@@ -50,7 +51,8 @@ struct Options {
 
     // Only on the control plane's own node, which does not join: `secret` is its token.
     net::PipePort *kubelet_pipe = nullptr;
-    std::array<uint16_t, 2> api_ports = {}; // see kubelet::Options
+    std::array<uint16_t, 2> api_ports = {};               // see kubelet::Options
+    std::vector<kubelet::EarlyPod> *early_pods = nullptr; // the start takes them
     // Starts the API server once `node_ip` is set, and sets `server` and `secret`.
     std::function<async::Task<Error>(Options &)> open_cluster;
     std::function<async::Task<void>()> before_stop;

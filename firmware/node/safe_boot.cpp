@@ -22,8 +22,8 @@ bool needs_usb_reconnect(Reset reset) {
 bool SafeBoot::begin(bool has_crashed) {
     const bool is_known = mark_ == known && crashes_ <= limits::board_crashes;
     crashes_ = has_crashed ? (is_known ? crashes_ : 0) + 1 : 0;
-    mark_ = known;
     const bool is_safe = crashes_ >= limits::board_crashes;
+    mark_ = is_safe ? known_safe : known;
     crashes_ = is_safe ? 0 : crashes_; // the next start is one as usual
     return is_safe;
 }

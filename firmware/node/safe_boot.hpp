@@ -24,9 +24,12 @@ class SafeBoot {
     // It has run for a while: crashes from before count no more.
     void settle() { crashes_ = 0; }
     uint32_t crashes() const { return crashes_; }
+    // Before `begin`: whether the previous boot was a safe one.
+    bool was_safe() const { return mark_ == known_safe; }
 
   private:
     static constexpr uint32_t known = 0x4B333253; // "K32S"
+    static constexpr uint32_t known_safe = known + 1;
     uint32_t mark_;
     uint32_t crashes_;
 };

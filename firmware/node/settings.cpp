@@ -103,18 +103,6 @@ Error check(std::string_view command, std::string_view value) {
     return {};
 }
 
-std::optional<std::string> decode_hex(std::string_view digits) {
-    std::string bytes;
-    for (; digits.size() >= 2; digits.remove_prefix(2)) {
-        uint8_t value = 0;
-        if (std::from_chars(digits.data(), digits.data() + 2, value, 16).ptr != digits.data() + 2) {
-            break;
-        }
-        bytes += char(value);
-    }
-    return digits.empty() ? std::optional(bytes) : std::nullopt;
-}
-
 Error keep_wifi(Machine &machine, std::string_view value, bool is_hex) {
     const auto decode = [is_hex](std::string_view part) {
         return is_hex ? decode_hex(part) : std::string(part);
@@ -126,6 +114,18 @@ Error keep_wifi(Machine &machine, std::string_view value, bool is_hex) {
 }
 
 } // namespace
+
+std::optional<std::string> decode_hex(std::string_view digits) {
+    std::string bytes;
+    for (; digits.size() >= 2; digits.remove_prefix(2)) {
+        uint8_t value = 0;
+        if (std::from_chars(digits.data(), digits.data() + 2, value, 16).ptr != digits.data() + 2) {
+            break;
+        }
+        bytes += char(value);
+    }
+    return digits.empty() ? std::optional(bytes) : std::nullopt;
+}
 
 WifiCredentials stored_wifi(const Machine &machine) {
     return {machine.setting("wifi_ssid"), machine.setting(wifi_password)};

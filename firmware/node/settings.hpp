@@ -36,6 +36,9 @@ Error keep_setting(Machine &machine, std::string_view command, std::string_view 
 // The node's name: the one that was set, or that of `options`.
 std::string name_of(const Machine &machine, const Options &options);
 
+// Nothing unless the text is pairs of hex digits.
+std::optional<std::string> decode_hex(std::string_view digits);
+
 WifiCredentials stored_wifi(const Machine &machine);
 bool is_valid(const WifiCredentials &wifi);
 // Stores both values or neither, and connects with them. An open network has no password. A node on the USB

@@ -52,8 +52,12 @@ void Supervisor::tick() {
     // Starting the radio may be what crashes the board, or what browns out its supply.
     const bool is_prepared = has_console_ && !is_network_held_;
     if (is_prepared && (!is_safe_ || is_settled || network_.was_reconfigured())) {
+        if (!has_started_network_) {
+            network_.try_first(system_.last_access_point());
+        }
         network_.tick(now_ms);
         has_started_network_ = true;
+        note_access_point();
         if (!is_safe_) { // a safe boot renews no Lease, and ends with a restart
             recover_link();
             roam();
@@ -61,6 +65,22 @@ void Supervisor::tick() {
     }
     if (time_between(uint64_t(heartbeat_s_) * 1000, now_ms) >= limits::board_stuck_ms) {
         system_.abort();
+    }
+}
+
+void Supervisor::note_access_point() {
+    // A board that alternates between two access points must not wear its flash.
+    constexpr uint8_t most_writes = 8;
+    const bool is_up = network_.state() == Network::State::up;
+    const bool has_connected = is_up && !was_up_;
+    was_up_ = is_up;
+    if (!has_connected || stored_access_points_ == most_writes) {
+        return;
+    }
+    const std::string current = network_.access_point();
+    if (!current.empty() && current != system_.last_access_point()) {
+        system_.store_access_point(current);
+        stored_access_points_++;
     }
 }
 

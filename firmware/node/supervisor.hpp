@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <optional>
+#include <utility>
 
 namespace kube32::node {
 
@@ -17,15 +18,21 @@ class Supervisor {
         virtual ~System() = default;
         virtual uint64_t uptime_ms() const = 0;
         virtual void log(std::string_view line) = 0;
+        // The stored result of `NetworkDriver::access_point`, or empty.
+        virtual std::string last_access_point() const { return {}; }
+        virtual void store_access_point(std::string_view /*access_point*/) {}
         // The node's task does not respond. On a chip this does not return.
         virtual void abort() = 0;
     };
 
     Supervisor(System &system, Network &network, SafeBoot &boot, Reset reset)
-        : system_(system), network_(network), boot_(boot), is_safe_(boot.begin(is_crash(reset))) {}
+        : system_(system), network_(network), boot_(boot),
+          may_start_early_(!is_crash(reset) && !boot.was_safe()), is_safe_(boot.begin(is_crash(reset))) {}
 
-    // Called about once a second. It blocks while the network driver does.
+    // Called after each `pause_ms`. It blocks while the network driver does.
     void tick();
+    // Short until the network has started, because the boot waits for that.
+    uint32_t pause_ms() const { return has_started_network_ || is_safe_ ? 1000 : 20; }
 
     // --- the node's task
 
@@ -42,6 +49,10 @@ class Supervisor {
     // Its current address, if any. The cluster knows the first one, so a change needs a restart.
     void note_address(const std::string &address);
 
+    // See Machine::claim_early_start. After a crash or a safe boot the radio starts first, because it may be
+    // the cause, and each further reset would switch the outputs again.
+    bool claim_early_start() { return std::exchange(may_start_early_, false); }
+
     // This boot follows repeated crashes: no pods run, and the radio starts late.
     bool is_safe_boot() const { return is_safe_; }
     // The network driver has taken its memory, so pods may take theirs.
@@ -54,17 +65,21 @@ class Supervisor {
     uint64_t last_traffic_ms(uint64_t now_ms);
     void recover_link();
     void roam();
+    void note_access_point();
 
     System &system_;
     Network &network_;
     SafeBoot &boot_;
+    bool may_start_early_; // used by the node's task
     const bool is_safe_;
 
     // Of the node's task.
     std::string address_;
 
     Link link_;
-    uint64_t down_ms_ = 0; // when the network last had no address
+    bool was_up_ = false;
+    uint8_t stored_access_points_ = 0; // in this boot
+    uint64_t down_ms_ = 0;             // when the network last had no address
     uint64_t probed_ms_ = 0;
     uint64_t gateway_heard_ms_ = 0;
     std::optional<uint64_t> driver_restarted_ms_;

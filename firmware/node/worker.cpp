@@ -10,6 +10,7 @@
 #include "kube32/async/signal.hpp"
 #include "kube32/async/tasks.hpp"
 #include "kube32/base/words.hpp"
+#include "kube32/generated/board.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_backup.hpp"
@@ -199,18 +200,24 @@ class Agent {
 
     // Starts the pods that may run without the control plane, if there are any and they have not started.
     void resume(async::Loop &loop, const Options &options, Machine &machine, Commands &commands) {
-        const auto credentials = kubelet_ == nullptr ? offline_credentials(options) : std::nullopt;
-        if (!credentials) {
+        const auto credentials = has_resumed_ ? std::nullopt : offline_credentials(options);
+        if (credentials && start_offline(loop, options, *credentials, machine, commands)) {
+            has_resumed_ = true;
+            kubelet_->resume();
+            machine.report(words(text::statuses::resumed_offline, options.name));
+        }
+    }
+
+    // Starts a control plane's own Devices and rules.
+    void start_early(async::Loop &loop, const Options &options, Machine &machine, Commands &commands) {
+        if (options.early_pods == nullptr) {
             return;
         }
-        if (const Error error = start(loop, options, *credentials)) { // the join starts it again
-            machine.report(error.text());
-            kubelet_.reset();
-            return;
+        std::vector<kubelet::EarlyPod> pods = std::move(*options.early_pods);
+        if (start_offline(loop, options, Credentials(), machine, commands)) {
+            kubelet_->start_early(std::move(pods));
+            machine.report("starting Devices and rules before the network");
         }
-        kubelet_->resume();
-        commands.ask(kubelet_.get());
-        machine.report(words(text::statuses::resumed_offline, options.name));
     }
 
     async::Task<Error> try_join(async::Loop &loop, Options &options, Machine &machine, Credentials &into) {
@@ -244,6 +251,22 @@ class Agent {
     }
 
   private:
+    // Whether the kubelet runs afterwards.
+    bool start_offline(async::Loop &loop, const Options &options, const Credentials &credentials,
+                       Machine &machine, Commands &commands) {
+        if (kubelet_ != nullptr) {
+            return true;
+        }
+        if (const Error error = start(loop, options, credentials)) { // the join starts it again
+            machine.report(error.text());
+            kubelet_.reset();
+            return false;
+        }
+        commands.ask(kubelet_.get());
+        return true;
+    }
+
+    bool has_resumed_ = false;
     Uplink uplink_;
     std::unique_ptr<net::Tls> server_;
     std::optional<client::Api> api_;
@@ -254,6 +277,15 @@ async::Task<void> resume_later(async::Loop &loop, const Options &options, Machin
                                Commands &commands, Agent &agent) {
     co_await loop.sleep(uint32_t(limits::node_offline_start_ms));
     agent.resume(loop, options, machine, commands);
+}
+
+// The API server's first writes erase many sectors of the journal, and each erase stops both cores.
+async::Task<void> wait_for_early_drivers(async::Loop &loop, const kubelet::Kubelet &kubelet,
+                                         uint64_t until_ms, const Machine &machine,
+                                         const Commands &commands) {
+    while (kubelet.is_starting_early() && loop.now_ms() < until_ms && !is_over(machine, commands)) {
+        co_await loop.sleep(worker_look_ms);
+    }
 }
 
 // Sets `options.node_ip`. A worker waits here for its network only if it has pods that need none.
@@ -291,6 +323,10 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
                                  Agent &agent) {
     async::Tasks timer(loop);
     timer.spawn(resume_later(loop, options, machine, commands, agent));
+    const uint64_t offline_at_ms = loop.now_ms() + limits::node_offline_start_ms;
+    if constexpr (board::has_control_plane) {
+        agent.start_early(loop, options, machine, commands);
+    }
     Error error = co_await find_address(loop, options, machine, commands, agent);
     if (error) {
         co_return is_over(machine, commands) ? Error() : std::move(error);
@@ -299,6 +335,9 @@ async::Task<Error> enter_cluster(async::Loop &loop, Options &options, Machine &m
     if (is_own_node) {
         timer.close(); // its pods start with the API server
         commands.note_state(words(text::roles::starting));
+        if (board::has_control_plane && agent.running() != nullptr) {
+            co_await wait_for_early_drivers(loop, *agent.running(), offline_at_ms, machine, commands);
+        }
     } else if (!commands.is_wrong_cluster()) { // programs poll for that reason until a retry has ended
         commands.note_state(words(text::board::joins, options.server));
     }

@@ -57,6 +57,7 @@ namespace {
 constexpr uint16_t kubelet_port = 7000;
 constexpr uint32_t beat_ms = 500;
 constexpr const char *node_task = "k32_node";
+constexpr std::string_view access_point_setting = "wifi_last_ap";
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
@@ -127,6 +128,7 @@ class Chip final : public node::Machine, node::Supervisor::System {
     }
     bool has_psram() const override { return platform::has_external_ram(); }
     bool can_be_control_plane() const override { return has_control_plane; }
+    bool claim_early_start() override { return supervisor_.claim_early_start(); }
     void set_clock(uint64_t seconds) override {
         const timeval now{time_t(seconds), 0};
         settimeofday(&now, nullptr);
@@ -141,6 +143,12 @@ class Chip final : public node::Machine, node::Supervisor::System {
   private:
     uint64_t uptime_ms() const override { return platform::boot_ms(); }
     void log(std::string_view line) override { tell(line); }
+    std::string last_access_point() const override { return setting(access_point_setting); }
+    void store_access_point(std::string_view access_point) override {
+        if (const Error error = set(access_point_setting, access_point)) {
+            tell(error.text()); // the next boot scans
+        }
+    }
     void abort() override {
         // The other core's backtrace is taken at this task's priority, which must exceed a spinning task's.
         vTaskPrioritySet(nullptr, configMAX_PRIORITIES - 1);
@@ -165,7 +173,9 @@ async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Co
         if (const node::ControlPlaneStatus *plane = commands.control_plane()) {
             supervisor.served(plane->last_request_ms());
         }
-        work_ahead();
+        if (platform::boot_ms() >= limits::node_offline_start_ms) { // an erase would delay the first pods
+            work_ahead();
+        }
         write_console(commands.improv().poll(loop.now_ms()));
         if (!commands.improv().is_trying()) { // a restart would lose the new credentials
             supervisor.note_address(own_address());
@@ -251,7 +261,7 @@ void live(void *argument) {
     while (true) {
         const bool had_network = supervisor.has_started_network();
         esp_task_wdt_reset();
-        vTaskDelay(pdMS_TO_TICKS(1000));
+        vTaskDelay(pdMS_TO_TICKS(supervisor.pause_ms()));
         supervisor.tick();
         if (!had_network && supervisor.has_started_network()) {
             tell_heap("network");

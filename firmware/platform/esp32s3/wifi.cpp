@@ -8,7 +8,10 @@
 #include "settings.hpp"
 #include "switches.hpp"
 
+#include "node/settings.hpp"
+
 #include "kube32/base/memory.hpp"
+#include "kube32/formats/sha256.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/platform/external_ram.hpp"
 
@@ -25,6 +28,7 @@
 #include <lwip/tcpip.h>
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 
 namespace kube32::board {
@@ -123,6 +127,28 @@ bool configure(const node::WifiCredentials &credentials) {
     return code == ESP_OK;
 }
 
+// An access point's address, followed by its channel.
+using AccessPoint = std::array<uint8_t, 7>;
+
+// Without an access point, the driver scans all channels and takes the strongest.
+bool begin_attempt(const AccessPoint *known) {
+    wifi_config_t config{};
+    if (esp_wifi_get_config(WIFI_IF_STA, &config) != ESP_OK) {
+        return false;
+    }
+    if (known != nullptr || config.sta.bssid_set) {
+        const AccessPoint target = known != nullptr ? *known : AccessPoint{};
+        config.sta.scan_method = known != nullptr ? WIFI_FAST_SCAN : WIFI_ALL_CHANNEL_SCAN;
+        config.sta.bssid_set = known != nullptr;
+        std::copy_n(target.begin(), sizeof config.sta.bssid, config.sta.bssid);
+        config.sta.channel = target.back();
+        if (esp_wifi_set_config(WIFI_IF_STA, &config) != ESP_OK) {
+            return false;
+        }
+    }
+    return esp_wifi_connect() == ESP_OK;
+}
+
 // On the TCP/IP task. It uses ARP, because gateways may ignore pings. Only an answer refills the emptied
 // cache.
 esp_err_t ask_gateway(void *) {
@@ -192,7 +218,26 @@ class Wifi final : public node::NetworkDriver {
         esp_wifi_disconnect();
         esp_wifi_stop();
     }
-    bool connect() override { return esp_wifi_connect() == ESP_OK; }
+    bool connect() override { return begin_attempt(nullptr); }
+    bool connect_to(std::string_view access_point) override {
+        const auto bytes = node::decode_hex(access_point);
+        AccessPoint known{};
+        if (!bytes || bytes->size() != known.size()) {
+            return connect();
+        }
+        std::ranges::copy(*bytes, known.begin());
+        return begin_attempt(&known);
+    }
+    std::string access_point() const override {
+        wifi_ap_record_t own{};
+        if (esp_wifi_sta_get_ap_info(&own) != ESP_OK) {
+            return {};
+        }
+        AccessPoint known{};
+        std::ranges::copy(own.bssid, known.begin());
+        known.back() = own.primary;
+        return hex(known);
+    }
     bool has_address() const override { return !own_address().empty(); }
     bool probe_gateway() override { return esp_netif_tcpip_exec(ask_gateway, nullptr) == ESP_OK; }
     bool can_probe_gateway() const override {

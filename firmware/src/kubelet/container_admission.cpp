@@ -18,11 +18,12 @@
 namespace kube32::kubelet {
 
 // A translation uses the free part of the pool, so after a boot all modules are loaded before the pool fills.
-// Pods with hardware do not wait, and nobody waits long for a download.
+// Pods with hardware and early pods do not wait, and nobody waits long for a download.
 async::Task<void> Container::wait_for_translations() {
     constexpr uint32_t poll_ms = 10;
     const uint64_t until_ms = node_.loop.now_ms() + limits::module_preload_ms;
-    while (memory::pod_pool_bytes() != 0 && pod_.claim() == nullptr && node_.roster != nullptr &&
+    const bool is_urgent = pod_.claim() != nullptr || pod_.is_early;
+    while (memory::pod_pool_bytes() != 0 && !is_urgent && node_.roster != nullptr &&
            node_.roster->is_translating() && node_.loop.now_ms() < until_ms && !pod_.is_stopping()) {
         co_await node_.loop.sleep(poll_ms);
     }

@@ -162,7 +162,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
         }
         return error;
     }
-    void resume() { roster_.resume(); }
+    Roster &roster() { return roster_; }
     void set_address(const std::string &ip) { node_.facts.ip = options_.ip = ip; }
     void set_reset_reason(std::string reason) { node_.reset_reason = std::move(reason); }
     void report_crash(std::string description, std::function<void()> on_written) {
@@ -494,7 +494,15 @@ Error Kubelet::start() {
 }
 
 void Kubelet::resume() {
-    state_->resume();
+    state_->roster().resume();
+}
+
+void Kubelet::start_early(std::vector<EarlyPod> pods) {
+    state_->roster().start_early(std::move(pods));
+}
+
+bool Kubelet::is_starting_early() const {
+    return state_->roster().is_starting_early();
 }
 
 void Kubelet::set_address(const std::string &ip) {

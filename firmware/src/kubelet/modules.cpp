@@ -242,16 +242,24 @@ async::Task<ModulePtr> Modules::load(client::ObjectPtr pod, JsonView container, 
 
 // Only a stored module has a known size, and only a board without PSRAM lacks large gaps.
 void Modules::reserve_if_large(const std::string &digest, LoadReservation &reservation) const {
-    constexpr uint64_t large_module_bytes = 65536;
     const bool has_small_heap = limits::tls_full_records == 0;
     if (!has_small_heap) {
         return;
     }
     for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        if (before_first(entry.name, '.') == digest && entry.bytes >= large_module_bytes) {
+        if (before_first(entry.name, '.') == digest && entry.bytes >= large_bytes) {
             reservation.try_hold(load_bytes(size_t(entry.bytes)));
         }
     }
+}
+
+uint64_t Modules::stored_bytes(std::string_view digest) const {
+    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
+        if (before_first(entry.name, '.') == digest) {
+            return entry.bytes;
+        }
+    }
+    return 0;
 }
 
 // A digest that is empty is filled in.

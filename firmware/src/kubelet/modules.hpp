@@ -31,10 +31,14 @@ class Modules {
     // The module of a container. `obstacle` says why there is none. A pod that names no digest gets one.
     async::Task<ModulePtr> load(client::ObjectPtr pod, JsonView container, Obstacle &obstacle,
                                 hardware::Card *card = nullptr);
-    // Loads the module of a pod that is about to migrate here, and keeps it loaded for a while.
+    // Loads the module of a pod that is about to start here, and keeps it loaded for a while.
     async::Task<Obstacle> preload(std::string image, std::string digest, hardware::Card *card);
     // Makes `program` the stored Python program with this digest, or nullptr if the digest is empty.
     async::Task<Obstacle> load_program(std::string digest, ProgramPtr &program);
+    // The size of a module's file, or 0 if it is not stored.
+    uint64_t stored_bytes(std::string_view digest) const;
+    // A module of this size takes long to load, and its tables need large blocks of the heap.
+    static constexpr uint64_t large_bytes = 65536;
     // The Node's status.images: the largest first.
     std::string images() const;
     // Somebody found the flash full: the modules that no pod has go. False when there were none.

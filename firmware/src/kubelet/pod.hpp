@@ -121,6 +121,8 @@ class PodWorker {
     static std::vector<client::ObjectPtr> resumable_in(const std::string &node_folder, std::string_view node);
     // Whether such a pod has this module, which the node could not download again.
     static bool resumes_with(const std::string &node_folder, std::string_view digest);
+    static bool has_stored_spec(const std::string &node_folder, const std::string &uid);
+    bool is_early = false;           // see roster_early.cpp
     bool is_resumed_offline = false; // its containers serve without asking the API server
     bool was_saved = false;          // it was resumed from a snapshot
     // Whether it holds hardware or is tied to this node, and so starts from its stored spec after a power

@@ -73,6 +73,10 @@ bool PodWorker::starts_from_spec() const {
                                        !hardware::request_of(pod_->whole()).empty()));
 }
 
+bool PodWorker::has_stored_spec(const std::string &node_folder, const std::string &uid) {
+    return platform::exists(spec_file(node_folder + "/pods/" + uid));
+}
+
 bool PodWorker::remove_spec() {
     return !platform::exists(spec_file(folder())) || platform::remove_file(spec_file(folder()));
 }

@@ -63,19 +63,26 @@ void Roster::resume() {
         return;
     }
     for (const client::ObjectPtr &object : PodWorker::resumable_in(node_.folder, node_.facts.name)) {
+        if (registry_.find(object->namespace_(), object->name()) != nullptr) {
+            registry_.has_resumed = true;
+            continue;
+        }
         const PodPtr pod = make_pod(object);
         pod->was_saved = pod->is_resumable();
-        if ((pod->was_saved || pod->starts_from_spec()) &&
-            registry_.find(pod->space(), pod->name()) == nullptr) {
-            if (node_.facts.ip.empty()) { // without a network, the pod sees the node's last address
-                node_.facts.ip = (*object)["status"]["hostIP"].text();
-            }
-            pod->is_resumed_offline = true;
+        if (pod->was_saved || pod->starts_from_spec()) {
             registry_.has_resumed = true;
-            registry_.put(pod);
+            put_offline(pod);
             pod->start();
         }
     }
+}
+
+void Roster::put_offline(const PodPtr &pod) {
+    if (node_.facts.ip.empty()) { // without a network, the pod sees the node's last address
+        node_.facts.ip = (*pod->pod())["status"]["hostIP"].text();
+    }
+    pod->is_resumed_offline = true;
+    registry_.put(pod);
 }
 
 void Roster::begin() {

@@ -5,6 +5,7 @@
 
 #include "kube32/async/tasks.hpp"
 #include "kube32/client/watch.hpp"
+#include "kube32/kubelet/early_pod.hpp"
 
 #include <set>
 
@@ -16,6 +17,9 @@ class Roster final : public client::Watcher {
 
     // Starts the pods that need no control plane. Only the first call has an effect.
     void resume();
+    // See Kubelet::start_early.
+    void start_early(std::vector<EarlyPod> pods);
+    bool is_starting_early() const;
     // What is held of the pod budget for containers of a higher precedence that have yet to start.
     uint64_t promised_bytes(Container::Precedence above) const;
     // What the pod budget is charged for Pod objects above the ordinary size.
@@ -52,6 +56,10 @@ class Roster final : public client::Watcher {
     async::Task<void> report_unread(client::ObjectPtr summary, std::string message);
     async::Task<void> remove_unread(client::ObjectPtr summary);
 
+    async::Task<void> load_early(std::vector<EarlyPod> pods);
+    async::Task<void> start_after_inputs(EarlyPod early);
+
+    void put_offline(const PodPtr &pod);
     async::Task<void> resume_unless_listed();
     void sort_leftovers();
     void tell_discarded(std::string_view pod) const;
@@ -73,6 +81,7 @@ class Roster final : public client::Watcher {
     std::set<PodPtr> leaving_;
     bool is_keeping_ = false;
     bool has_resumed_ = false;
+    bool is_loading_early_ = false;
     async::Tasks tasks_;
     async::Tasks watching_;
 };

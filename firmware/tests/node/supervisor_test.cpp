@@ -27,6 +27,11 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
     uint64_t uptime_ms() const override { return now_ms; }
     void log(std::string_view) override {}
     void abort() override { aborts++; }
+    std::string last_access_point() const override { return stored_address; }
+    void store_access_point(std::string_view address) override {
+        stored_address = address;
+        address_writes++;
+    }
 
     bool is_wireless() const override { return true; }
     bool open(node::Network &) override { return ++opens > failing_calls; }
@@ -59,6 +64,17 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
         }
         return true;
     }
+    bool connect_to(std::string_view address) override {
+        direct_connects++;
+        if (address != router_address) {
+            disconnect(201);
+            return true;
+        }
+        is_associated = true;
+        wifi.on_connected();
+        return true;
+    }
+    std::string access_point() const override { return is_associated ? router_address : ""; }
     bool has_address() const override { return is_associated && has_dhcp; }
     bool probe_gateway() override { return !is_forgotten; }
     bool can_probe_gateway() const override { return has_gateway; }
@@ -108,6 +124,8 @@ struct FakeBoard final : Desk, node::Supervisor::System, node::NetworkDriver {
     int own_dbm = -50, other_dbm = -100, scans = 0;
     std::function<void()> during_start;
 
+    std::string router_address = "first", stored_address;
+    int direct_connects = 0, address_writes = 0;
     int opens = 0, starts = 0, connects = 0, aborts = 0;
     bool is_associated = false;
     node::WifiCredentials given;
@@ -131,6 +149,62 @@ TEST_CASE("the radio does not start while the network is held") {
     board.supervisor.release_network();
     board.run(10);
     CHECK(board.has_address());
+}
+
+TEST_CASE("only the first attempt of a boot goes to the last access point, without a scan") {
+    FakeBoard board;
+    board.stored_address = "first";
+    board.run(10);
+    CHECK(board.has_address());
+    CHECK(board.direct_connects == 1);
+    CHECK(board.connects == 0);
+    board.disconnect(8);
+    board.run(10);
+    CHECK(board.direct_connects == 1);
+    CHECK(board.connects == 1);
+    CHECK(board.address_writes == 0);
+}
+
+TEST_CASE("a board whose last access point is gone scans, and stores the new one") {
+    FakeBoard board;
+    board.stored_address = "replaced";
+    for (int second = 0; second < 10; second++) {
+        board.run(1);
+        CHECK(!board.wifi.has_failed());
+    }
+    CHECK(board.has_address());
+    CHECK(board.stored_address == "first");
+    CHECK(board.address_writes == 1);
+}
+
+TEST_CASE("a board that alternates between access points stops storing them") {
+    FakeBoard board;
+    for (int change = 0; change < 30; change++) {
+        board.router_address = change % 2 == 0 ? "first" : "second";
+        board.run(10);
+        board.disconnect(8);
+    }
+    CHECK(board.address_writes == 8);
+}
+
+TEST_CASE("outputs start before the network once in a boot, and never after a crash") {
+    for (const node::Reset reset : {node::Reset::power_on, node::Reset::software, node::Reset::usb}) {
+        FakeBoard board(reset);
+        CHECK(board.supervisor.claim_early_start());
+        CHECK(!board.supervisor.claim_early_start());
+    }
+    for (const node::Reset reset : {node::Reset::brownout, node::Reset::panic, node::Reset::watchdog}) {
+        CHECK(!FakeBoard(reset).supervisor.claim_early_start());
+    }
+}
+
+TEST_CASE("the restart that ends a safe boot starts the network first, and the next one does not") {
+    node::SafeBoot memory{};
+    while (!memory.begin(true)) {
+    }
+    FakeBoard after_safe(node::Reset::software, memory);
+    CHECK(!after_safe.supervisor.claim_early_start());
+    CHECK(FakeBoard(node::Reset::software, after_safe.boot).supervisor.claim_early_start());
 }
 
 TEST_CASE("a slow driver does not make a running node look hung or its link silent") {

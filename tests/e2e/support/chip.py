@@ -9,7 +9,7 @@ from pathlib import Path
 from kube32.contract.hardware import HARDWARE_LIMITS
 from tests.support.waiting import poll
 
-_HAS_CRASHED, _HANGS, _IS_HUNG, _HAS_NO_ACCESS_POINT, _SAFE_BOOT, _PINS = 0, 1, 2, 3, 4, 12
+_HAS_CRASHED, _HANGS, _IS_HUNG, _ACCESS_POINT, _SAFE_BOOT, _PINS = 0, 1, 2, 3, 4, 12
 _LEVELS = {ord("0"): 0, ord("1"): 1, ord("p"): "pwm"}
 
 
@@ -51,4 +51,8 @@ class Chip:
         self._write(_HANGS, [0])
 
     def set_access_point(self, is_on):
-        self._write(_HAS_NO_ACCESS_POINT, [not is_on])
+        self._write(_ACCESS_POINT, [not is_on])
+
+    def stall_access_point(self):
+        """The chip keeps connecting, and reports no failure."""
+        self._write(_ACCESS_POINT, [2])

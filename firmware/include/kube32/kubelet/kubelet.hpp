@@ -5,6 +5,7 @@
 #include "kube32/client/api.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/hardware/fwd.hpp"
+#include "kube32/kubelet/early_pod.hpp"
 #include "kube32/kubelet/firmware.hpp"
 #include "kube32/net/tls.hpp"
 
@@ -66,6 +67,10 @@ class Kubelet {
     Error start();
     // Starts the pods that cannot be running elsewhere. Optional, between `start` and `connect`.
     void resume();
+    // Starts those of the pods that have run here before. Optional, directly after `start`.
+    void start_early(std::vector<EarlyPod> pods);
+    // Until `connect`: whether one of those drivers neither serves nor has met an obstacle yet.
+    bool is_starting_early() const;
     // For a node that started without a network. Call it before `connect`.
     void set_address(const std::string &ip);
     static bool has_resumable_pods(const std::string &folder, std::string_view node);

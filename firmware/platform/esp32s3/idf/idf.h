@@ -512,6 +512,9 @@ struct wifi_sta_config_t {
     uint8_t ssid[32];
     uint8_t password[64];
     wifi_scan_method_t scan_method;
+    bool bssid_set;
+    uint8_t bssid[6];
+    uint8_t channel;
     wifi_sort_method_t sort_method;
     uint8_t failure_retry_cnt;
 };
@@ -532,6 +535,7 @@ esp_err_t esp_wifi_init(const wifi_init_config_t *config);
 esp_err_t esp_wifi_set_mode(wifi_mode_t mode);
 esp_err_t esp_wifi_set_storage(wifi_storage_t storage);
 esp_err_t esp_wifi_set_ps(wifi_ps_type_t type);
+esp_err_t esp_wifi_get_config(wifi_interface_t interface, wifi_config_t *config);
 esp_err_t esp_wifi_set_config(wifi_interface_t interface, wifi_config_t *config);
 esp_err_t esp_wifi_start();
 esp_err_t esp_wifi_stop();

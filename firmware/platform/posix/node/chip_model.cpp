@@ -76,7 +76,11 @@ void ChipModel::abort() {
 
 bool ChipModel::connect() {
     constexpr uint8_t no_access_point_found = 201;
-    if (file_.has_no_access_point) {
+    const AccessPoint access_point = file_.access_point;
+    if (access_point == AccessPoint::stalled) {
+        return false;
+    }
+    if (access_point == AccessPoint::off) {
         network_.on_disconnected(no_access_point_found);
     } else {
         network_.on_connected();

@@ -13,12 +13,14 @@ namespace kube32::node {
 
 class ChipModel final : Supervisor::System, NetworkDriver {
   public:
+    enum class AccessPoint : uint8_t { on, off, stalled }; // stalled: an attempt neither succeeds nor fails
+
     // tests/e2e/support/chip.py has the same layout. A new file is all zeros.
     struct File {
         std::atomic<bool> has_crashed; // the next start follows a panic
         std::atomic<bool> hangs;       // the node's task is to stop, or has stopped
         std::atomic<bool> is_hung;     // it has stopped
-        std::atomic<bool> has_no_access_point;
+        std::atomic<AccessPoint> access_point;
         SafeBoot safe_boot;
         hardware::models::Wires::Probes pins;
     };
@@ -30,6 +32,7 @@ class ChipModel final : Supervisor::System, NetworkDriver {
     hardware::models::Wires::Probes &pins() { return file_.pins; }
     Network &network() { return network_; }
     bool is_safe_boot() const { return supervisor_.is_safe_boot(); }
+    bool claim_early_start() { return supervisor_.claim_early_start(); }
 
     // On another thread than the node's.
     void supervise() { supervisor_.tick(); }
@@ -46,7 +49,7 @@ class ChipModel final : Supervisor::System, NetworkDriver {
     bool start(const WifiCredentials & /*wifi*/, const std::string & /*hostname*/) override { return true; }
     void stop() override {}
     bool connect() override;
-    bool has_address() const override { return !file_.has_no_access_point; }
+    bool has_address() const override { return file_.access_point == AccessPoint::on; }
 
     File &file_;
     const uint64_t booted_ms_;

@@ -118,6 +118,7 @@ class Process final : public node::Machine {
     }
     bool has_psram() const override { return board::profiles[platform::profile()] != "board"; }
     bool can_be_control_plane() const override { return board::has_control_plane; }
+    bool claim_early_start() override { return chip != nullptr && chip->claim_early_start(); }
     void set_clock(uint64_t seconds) override { platform::set_clock(seconds); }
     void tell(std::string_view line) override { fail(line); }
     int stops() const override { return signals; }

@@ -8,6 +8,7 @@
 #include "kube32/api/formats/devices.hpp"
 #include "kube32/base/array.hpp"
 #include "kube32/base/delta.hpp"
+#include "kube32/controllers/device_labels.hpp"
 #include "kube32/controllers/workloads.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/events.hpp"
@@ -76,7 +77,7 @@ class DeviceController final : public Controller {
             return create_pod(key, owner, wanted);
         }
         if (const Value &labels = labels_of(wanted); !is_deleting(pod)) {
-            if (labels_of(pod)[device::generation_label] != labels[device::generation_label] ||
+            if (labels_of(pod)[device_generation_label] != labels[device_generation_label] ||
                 is_retry_due(key, pod)) {
                 return cluster.remove(pod);
             }

@@ -2,6 +2,7 @@
 
 #include "kube32/api/formats/devices.hpp"
 #include "kube32/api/objects.hpp"
+#include "kube32/controllers/device_labels.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -138,7 +139,7 @@ Value pod_of(const Value &device, const Value &last_node) {
     Value &labels = metadata.set("labels", labels_of(device));
     labels.set(names::label_device, name_of(device));
     labels.set(names::label_driver, spec["driver"]);
-    labels.set(generation_label, device.str("metadata.generation"));
+    labels.set(device_generation_label, device.str("metadata.generation"));
     Value &annotations = metadata.edit("annotations");
     annotations.set(names::ann_tick_interval, cat(interval_ms, "ms"));
     if (const Value &mux = i2c["mux"]; i2c) {

@@ -5,8 +5,6 @@
 
 namespace kube32::controllers::device {
 
-inline constexpr char generation_label[] = "pod-template-generation";
-
 Value service_of(const Value &device);
 // It returns to `last_node` while that matches the selector.
 Value pod_of(const Value &device, const Value &last_node);
