@@ -4,6 +4,7 @@ import time
 from collections.abc import Callable
 from contextlib import closing, suppress
 
+from kube32.contract import text
 from kube32.formats.components import CONTROL_PLANE
 from kube32_build.device import _identity, provisioning
 from kube32_build.device._diagnosis import Diagnosis
@@ -28,6 +29,15 @@ def ask(port: Port, *commands: str) -> dict[str, Facts]:
                 raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
             found[command] = answer.facts
     return found
+
+
+def started(port: Port, status: Facts, patience_s: float) -> Facts:
+    """`status`, or a later one if the board is still starting, since it does not yet tell whether it has a cluster."""
+
+    def has_started(facts: Facts) -> bool:
+        return facts.get("state") != text.board.starting()
+
+    return status if has_started(status) else _await_status(port, patience_s, has_started) or status
 
 
 def has_reset_line(port: Port) -> bool:

@@ -63,6 +63,7 @@ def check_owner(request: Request, port: Port) -> tuple[Port, dict[str, str]]:
     if request.take:
         return port, {}
     port, status = _identity.inspect(port, provisioning.ANSWER_S)
+    status = cable.started(port, status, request.wait_s)
     if cause := ownership.owner_of(status):
         raise ownership.refusal(cause)
     if _lookup.own(port, status) if status else _lookup.known(port):
@@ -88,7 +89,7 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
         flashing.install(loader, image, port, wishes, screen)
     if request.take and (link := _lookup.known(replace(port, mac=_ports.digits(loader.facts.mac)))):
         _control.forget(link)
-    status = flashing.await_firmware(port, wishes)
+    status = cable.started(port, flashing.await_firmware(port, wishes), request.wait_s)
     # A board that was silent before tells only now whose it is.
     if cause := ownership.owner_of(status):
         raise ownership.refusal(cause, "It has the new firmware, and has kept its settings and data")
