@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 
 from kube32.conformance import pods, report, suite
-from kube32.conformance.errors import CannotRun
+from kube32.conformance.errors import CannotRun, Skipped
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.scenarios import _directories, files
 from tests.conftest import ROOT
@@ -149,6 +149,17 @@ async def test_a_hung_board_ends_the_run_within_one_timeout_and_the_next_run_cle
         board.send_signal(signal.SIGCONT)
     assert [result.problems for result in await run(cluster, monkeypatch, later)] == [[]]
     assert "conformance-" not in cluster.kubectl("get", "namespaces,modules,configmaps", "-A")
+
+
+async def test_a_scenario_that_the_board_lacks_something_for_runs_on_another_node(cluster, monkeypatch):
+    async def needs_a_computer(s):
+        if s.nodes[0] == "tiny":
+            raise Skipped("no listener")
+        await pods.run_pod(s, "probe")
+
+    results = await run(cluster, monkeypatch, needs_a_computer, strict=True)
+    assert [(result.problems, result.pod_nodes) for result in results] == [([], {"desk"})]
+    assert "Node tiny runs the firmware, but was not tested" in report.summary(results)
 
 
 async def test_an_expectation_that_both_clusters_miss_is_no_difference(cluster, monkeypatch):

@@ -264,8 +264,13 @@ class _Queue:
             if side._record is not None:
                 await side._record.renew()
         try:
-            with testing(sides, case.subject):
-                result = await self._run(case, sides, settings, number, witnesses)
+            result = await self._run(case, sides, settings, number, witnesses)
+            if result.skipped and case.has_fallback and not result.restarts:
+                title += (note := f"not on {case.subject} ({result.skipped}) ... ")
+                if not self._is_shared:
+                    print(note, end="", flush=True)
+                case = replace(case, subject="")
+                result = await self._run(case, sides, settings, len(self._cases) + number, witnesses)
         except CannotRun:
             print(title * self._is_shared + "no verdict", flush=True)
             raise
@@ -280,17 +285,18 @@ class _Queue:
         self, case: Case, sides: Sequence[Side], settings: Settings, number: int, witnesses: Sequence[Witness]
     ) -> Result:
         scenario, options = case.scenario, self._options
-        able = [side for side in sides if _takes_part(side, scenario)]
-        if case.obstacle:
-            result = Result(case.name, skipped=case.obstacle)
-        else:
-            with _planned_restarts(sides[0], scenario) as planned:
+        with testing(sides, case.subject), _planned_restarts(sides[0], scenario) as planned:
+            able = [side for side in sides if _takes_part(side, scenario)]
+            if case.obstacle:
+                result = Result(case.name, skipped=case.obstacle)
+            else:
                 result = await run_scenario(scenario, able, settings, number, witnesses, planned)
         if options.strict and options.against is None and len(able) < len(sides):
             result.problems.append(
                 "not compared, which fails with --strict: the reference cluster cannot run this scenario"
             )
-        if options.strict and result.skipped and not scenario.may_skip:
+        may_skip = scenario.may_skip or case.name != scenario.name  # a further board may lack what it needs
+        if options.strict and result.skipped and not may_skip:
             result.problems.append(f"skipped with --strict: {result.skipped}")
         return result
 

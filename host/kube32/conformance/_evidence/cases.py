@@ -19,6 +19,8 @@ class Case:
     subject: str = ""
     obstacle: str = ""
     """Why it must be skipped."""
+    has_fallback: bool = False
+    """Whether it runs again without a subject if it is skipped, because another node may have what it needs."""
 
 
 def obstacle_of(node: Node) -> str:
@@ -81,18 +83,17 @@ class Boards:
 
     def cases(self, scenario: Scenario, is_repeated: Callable[[Scenario], bool]) -> list[Case]:
         """The first case has the name of the scenario. There is none if the scenario does not apply."""
+        first = next((node.name for node in self._tested.schedulable), "")
         finds_its_boards = scenario._visits_each_board or scenario.jumper
         is_for_each_board = scenario.on_node and scenario.folder is None and not finds_its_boards
         if self._named or (is_for_each_board and is_repeated(scenario)):
             subjects = [name for name in self.subjects if self._applies(scenario, name)]
-            if subjects or self._named:
-                return [
-                    Case(f"{scenario.name}@{name}" if number else scenario.name, scenario, name)
-                    for number, name in enumerate(subjects)
-                ]
-        if not scenario.applies_to(self._tested):
+            if subjects:
+                has_fallback = not self._named and subjects[0] != first and scenario.applies_to(self._tested)
+                further = [Case(f"{scenario.name}@{name}", scenario, name) for name in subjects[1:]]
+                return [Case(scenario.name, scenario, subjects[0], has_fallback=has_fallback), *further]
+        if self._named or not scenario.applies_to(self._tested):
             return []
-        first = next((node.name for node in self._tested.schedulable), "")
         needs_full_board = is_for_each_board and first in self.obstacles
         return [Case(scenario.name, scenario, obstacle=f"node {first} is full" if needs_full_board else "")]
 
