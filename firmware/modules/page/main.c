@@ -87,11 +87,16 @@ static int32_t answer_command(Text body) {
     return status;
 }
 
-// The body is the name of a sequence.
-static int32_t answer_stop(Text name) {
+// The body is the name of a sequence. With 409, the rules say why they did not start it.
+static int32_t answer_sequence(const char *path, Text name) {
     if (!content.has_rules || !name.length)
         return begin_text(404);
-    return begin_text(call(content.devices, "/stop", name) == 200 ? 200 : 502);
+    const int32_t status = call(content.devices, path, name);
+    if (status != 409)
+        return begin_text(status == 200 ? 200 : 502);
+    begin_text(409);
+    k32_resp_write(buffer, response.length);
+    return 409;
 }
 
 // A page of another site can send this type only after a CORS preflight, which is never granted.
@@ -105,8 +110,8 @@ static int has_own_type(Text headers) {
 static int32_t answer_operation(Text operation, Text body) {
     const Text credential = cut(&body, '\n');
     const int is_login = text_is(operation, "login"), is_command = text_is(operation, "command");
-    const int is_stop = text_is(operation, "stop");
-    if (content.is_public && (is_login || is_command || is_stop))
+    const int is_start = text_is(operation, "start"), is_stop = text_is(operation, "stop");
+    if (content.is_public && (is_login || is_command || is_start || is_stop))
         return begin_text(403);
     if (is_login)
         return answer_login(credential);
@@ -117,8 +122,8 @@ static int32_t answer_operation(Text operation, Text body) {
         return begin_text(401);
     if (is_command)
         return answer_command(body);
-    if (is_stop)
-        return answer_stop(body);
+    if (is_start || is_stop)
+        return answer_sequence(is_start ? "/start" : "/stop", body);
     if (text_is(operation, "state"))
         return answer_state(body);
     if (text_is(operation, "project"))

@@ -39,7 +39,7 @@ fields:
         history: {type: array, items: {type: string}, description: "What it plots, each as DEVICE or DEVICE.READING."}
   callbacks: {enum: [wait, interrupt], description: Whether a callback of Timer or Pin.irq waits for a Python handler or runs during its sleeps.}
   layout:
-    description: How the page and the web UI show a Device, number or flag. A key is NAME, or NAME.READING for one of its rows.
+    description: How the page and the web UI show a Device, number, flag or sequence. A key is NAME, or NAME.READING for one of its rows.
     type: object
     additionalProperties:
       type: object
@@ -48,6 +48,7 @@ fields:
         label: {type: [string, number], maxLength: 60, description: The text in place of its name.}
         group: {type: [string, number], maxLength: 60, description: The heading under which it stands.}
         hidden: {type: boolean, description: "Whether it is left out. With false, a raw or diagnostic reading is not folded away."}
-        confirm: {type: boolean, description: Whether its controls ask first. "Off" never asks.}
+        confirm: {enum: [true, false, always], description: 'Whether its controls ask first. "Off" and "Stop" ask only with always.'}
+        start: {type: boolean, description: Whether a sequence has a Start button.}
   broker: {enum: [program, cluster], description: Whether Python's umqtt uses the broker that the program names or the cluster's.}
   defaults: {type: string, description: The release whose defaults the project keeps.}

@@ -19,7 +19,7 @@ from kube32.ui.feed import Feed
 
 _INTERVAL_S = 2.0
 _HISTORY_MS = 300_000
-_CONTROL_KEYS = ("blocked_by", "held_by", "manual_at", "off_at", "uptime_ms")
+_CONTROL_KEYS = ("blocked_by", "held_by", "set_by", "manual_at", "off_at", "level_pct", "uptime_ms")
 
 
 @dataclass(slots=True)

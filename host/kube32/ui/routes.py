@@ -63,11 +63,12 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
             request.match_info["namespace"], request.match_info["name"], await _body(request)
         )
 
-    async def stop_sequence(request: web.Request) -> None:
+    async def operate_sequence(request: web.Request) -> None:
         if not isinstance(name := (await _body(request)).get("name"), str):
             raise web.HTTPBadRequest(text='"name" must be the name of a sequence')
         pod = await client.get("Pod", request.match_info["name"], request.match_info["namespace"])
-        await rules._stop(client, pod, name)
+        operate = rules._start if request.match_info["verb"] == "start" else rules._stop
+        await operate(client, pod, name)
 
     def on_node(act: Callable[[str], Awaitable[None]]) -> Handler:
         return _action(lambda request: act(request.match_info["name"]))
@@ -79,7 +80,7 @@ def routes(client: ApiClient, feed: Feed, actions: Actions) -> list[web.RouteDef
         web.get("/api/pods/{namespace}/{name}/log", _told(log)),
         web.post("/api/pods/{namespace}/{name}/move", _action(move)),
         web.post("/api/devices/{namespace}/{name}", _action(operate_device)),
-        web.post("/api/rules/{namespace}/{name}/stop", _action(stop_sequence)),
+        web.post("/api/rules/{namespace}/{name}/{verb:start|stop}", _action(operate_sequence)),
         web.post("/api/nodes/{name}/cordon", on_node(actions.cordon)),
         web.post("/api/nodes/{name}/uncordon", on_node(actions.uncordon)),
         web.post("/api/nodes/{name}/empty", on_node(actions.empty)),

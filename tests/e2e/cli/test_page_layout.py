@@ -1,7 +1,7 @@
 """What a project's page shows, in Chromium and in WebKit, and on the project's card in the web UI."""
 
 import json
-from contextlib import closing
+from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
 import pytest
@@ -213,3 +213,84 @@ def test_a_page_of_0_6_0_keeps_its_history_and_its_login(house):
         history = phone.wait(house.cluster).history()
         assert [series["reading"] for series in history.legend["series"]] == ["voltage_v", "moisture_pct"]
         assert history.means[0][0] == OLD_VALUE
+
+
+LAMPS = {"white": 1, "warm": 2, "blue": 4, "royal": 5, "red": 6, "green": 7, "violet": 10, "moon": 11}
+FEEDER_PIN = 15
+TANK = {
+    "devices.yaml": json.dumps(
+        {
+            "page": True,
+            "devices": {
+                "pump": {"driver": "switch", "pins": {"pin": PUMP_PIN}},
+                "feeder": {"driver": "switch", "pins": {"pin": FEEDER_PIN}},
+                "daylight": {"driver": "bh1750"},
+                **{name: {"driver": "light", "pins": {"pin": pin}} for name, pin in LAMPS.items()},
+            },
+            "layout": {
+                "pump": {"label": "Return pump", "confirm": "always"},
+                "feeding": {"label": "Feed now", "start": True, "confirm": True},
+                "night": {"group": "Lights", "start": True},
+                **{name: {"group": "Lights"} for name in LAMPS},
+            },
+        }
+    ),
+    "rules.yaml": """
+        rules:
+          - {name: feeding, then: feeder on for 10m}
+          - {name: night, if: daylight.illuminance_lx < 0, then: moon on for 5m}
+          - {name: flush, then: pump on for 5m}
+    """,
+    "secrets.yaml": GREENHOUSE["secrets.yaml"],
+}
+FEEDING, NIGHT, WHITE = '[data-entity="sequence 1"]', '[data-entity="sequence 2"]', row("white", "on")
+
+
+async def operate_tank(page, house):
+    await shows(
+        page, ["Feed now", "Return pump", "feeder", "daylight illuminance", "Lights", *LAMPS, "night"]
+    )
+    slider = f"document.querySelector({WHITE + ' input'!r})"
+    assert await page.run(f"[{slider}.value, getComputedStyle({slider}).filter]") == ["1", "grayscale(1)"]
+    await page.click(f"{WHITE} input")
+    house.cluster.until("the light is on", lambda: house.readings("white")["on"])
+    await page.reads(f"{WHITE} .note", f"{house.readings('white')['brightness_pct']} %")
+    assert 40 < house.readings("white")["brightness_pct"] < 60
+    assert await page.run(f"getComputedStyle({slider}).filter") == "none"
+
+    for state, is_on in (("on", True), ("off", False)):
+        await page.click(f"{row('pump', 'on')} button")
+        await page.reads("dialog[open]", f"Turn Return pump {state}?")
+        assert house.is_high("control", PUMP_PIN) != is_on
+        await page.click("dialog[open] button[value=yes]")
+        house.turns("control", PUMP_PIN, is_on)
+        shown_as = f"{row('pump', 'on')} [aria-checked={json.dumps(is_on)}]"
+        await page.until(f"document.querySelector({shown_as!r}) !== null")
+
+    await page.click(f"{NIGHT} button")
+    await page.reads(f"{NIGHT} .error", "its 'if' is not true")
+    await page.click(f"{FEEDING} button")
+    await page.reads("dialog[open]", "Feed now: Start?")
+    await page.click("dialog[open] button[value=yes]")
+    house.turns("control", FEEDER_PIN, True)
+    await page.reads(f"{FEEDING} .note", " left")
+    await page.reads(f"{row('feeder', 'on')} .note", "turned on by feeding · off in ")
+
+
+@pytest.mark.parametrize("client", ["chromium", "webkit", "web UI"])
+async def test_eight_dimmers_take_eight_rows_and_a_sequence_starts_with_a_tap(house, tmp_path, client):
+    phone = deploy(house, write(tmp_path / "tank", TANK))
+    async with AsyncExitStack() as stack:
+        page = await stack.enter_async_context(
+            (webkit if client == "webkit" else browser)(tmp_path / "profile")
+        )
+        if client == "web UI":
+            await page.open(stack.enter_context(shown(house.cluster)), 1280, 2400)
+        else:
+            await log_in(page, phone)
+        await operate_tank(page, house)
+        await page.reads('[data-series="daylight.illuminance_lx"] figcaption', "mean")
+        await page.picture(tmp_path / "tank.png")
+        await page.click(f"{FEEDING} button[value=stop]")
+        house.turns("control", FEEDER_PIN, False)
+        await page.reads(f"{FEEDING} button", "Start")

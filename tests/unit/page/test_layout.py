@@ -28,11 +28,11 @@ RULES = "numbers: {target: {max: 30}}\nrules: [{while: water.temperature_c > tar
 
 @pytest.fixture
 def read(tmp_path):
-    def with_layout(layout=""):
+    def with_layout(layout="", rules=RULES):
         (tmp_path / "devices.yaml").write_text(
             f"name: reef\npage: public\n{layout}\n{AQUARIUM}", encoding="utf-8"
         )
-        (tmp_path / "rules.yaml").write_text(RULES)
+        (tmp_path / "rules.yaml").write_text(rules)
         return _folder.read(tmp_path, "", PodFlags(node="board"))
 
     return with_layout
@@ -57,6 +57,8 @@ def plotted(page):
         ('{doser: {group: " "}}', "group must be one line"),
         (f"{{doser: {{label: {'x' * 61}}}}}", "1 to 60 characters"),
         ("{Doser: {confirm: true}}", "neither DEVICE nor DEVICE.READING"),
+        ("{doser.a b: {confirm: true}}", "neither DEVICE nor DEVICE.READING"),
+        ("{doser: {start: true}}", "start is for a sequence, and doser names a Device"),
         ("{dozer: {confirm: true}}", "did you mean 'doser'"),
         ("{bottle.weight: {label: Fertilizer}}", "did you mean 'weight_g'"),
         ("{water: {confirm: true}}", "water has no control"),
@@ -66,6 +68,32 @@ def plotted(page):
 def test_a_mistake_is_named_with_its_line(read, layout, problem):
     with pytest.raises(CliError, match=f"devices.yaml:3: .*{problem}"):
         read(f"layout: {layout}")
+
+
+SEQUENCES = """\
+rules:
+- {name: Dose now, when: feed.pressed, then: doser on for 2s}
+- {name: doser, when: feed.pressed, then: doser on for 3s}
+- {name: heat, while: water.temperature_c > 30, then: block doser}
+"""
+
+
+def test_a_key_may_name_a_sequence(read):
+    layout = read("layout: {Dose now: {start: true, confirm: always}}", SEQUENCES).layout
+    assert layout.settings == {"Dose now": {"start": True, "confirm": "always"}}
+
+
+@pytest.mark.parametrize(
+    ("layout", "problem"),
+    [
+        ("{Dose nov: {label: Dose}}", "no sequence 'Dose nov'; did you mean 'Dose now'"),
+        ("{heat: {start: true}}", "no sequence 'heat'"),
+        ("{doser: {start: true}}", "doser names a Device; rename the rule"),
+    ],
+)
+def test_a_mistake_about_a_sequence_is_named(read, layout, problem):
+    with pytest.raises(CliError, match=f"devices.yaml:3: .*{problem}"):
+        read(f"layout: {layout}", SEQUENCES)
 
 
 def test_only_a_project_with_a_layout_gets_a_config_map_for_it(read):

@@ -248,10 +248,11 @@ def test_a_refresh_reads_only_the_named_outputs_of_the_project():
     assert [rig.post("state", rest=bytes(length)) for length in (3, 20)] == [400, 400]
 
 
-def test_only_a_login_stops_a_sequence():
+@pytest.mark.parametrize("verb", ["start", "stop"])
+def test_only_a_login_starts_or_stops_a_sequence(verb):
     rig = Rig()
-    rig.responses["http://shed-rules/stop"] = {"id": 1}
-    assert Rig(is_public=True).post("stop", "", b"cycle") == 403
-    assert (rig.post("stop", UID, b"cycle"), rig.calls) == (401, [])
-    assert rig.post("stop", rig.log_in(), b"cycle") == 200
-    assert rig.calls == [("http://shed-rules/stop", b"cycle")]
+    rig.responses[f"http://shed-rules/{verb}"] = {"id": 1}
+    assert Rig(is_public=True).post(verb, "", b"cycle") == 403
+    assert (rig.post(verb, UID, b"cycle"), rig.calls) == (401, [])
+    assert rig.post(verb, rig.log_in(), b"cycle") == 200
+    assert rig.calls == [(f"http://shed-rules/{verb}", b"cycle")]

@@ -93,7 +93,8 @@ function durationText(milliseconds) {
   return parts.slice(0, 2).join("") || "0s";
 }
 
-export function explained({ why, ...state }, { rules, endpoints, notes }) {
+export function explained({ why, left_ms: sequenceMs, ...state }, { rules, endpoints, notes }) {
+  if (sequenceMs !== undefined) state.secondsLeft = Math.ceil(sequenceMs / 1000);
   if (!why) return state;
   const [cause, note, leftMs, ageMs, device, other] = why;
   const fields = {

@@ -60,9 +60,10 @@ export async function act(target, action) {
   throw new Error(CAUSES[status] ?? problemOf(report));
 }
 
-// Throws an Error with the cause if that fails.
-export async function stopSequence(_rules, name) {
-  const { status } = await ask("stop", name);
+// `verb` is start or stop. Throws an Error with the cause if that fails.
+export async function operateSequence(_rules, name, verb) {
+  const { status, body } = await ask(verb, name);
   dispatchEvent(new Event("commanded"));
+  if (status === 409) throw new Error(new TextDecoder().decode(body));
   if (status !== 200) throw new Error(CAUSES[status] ?? "The rules are not responding.");
 }

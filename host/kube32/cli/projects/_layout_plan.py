@@ -37,7 +37,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     devices = [step.after for step in plan.steps]
     plan.layout = wanted.layout
     plan.warnings += [
-        each for each in _page_content.check_layout(wanted, devices) if each not in wanted.notes
+        each for each in _page_content.check_layout(wanted, devices, plan.rules) if each not in wanted.notes
     ]
     for manifest in manifests(wanted, devices):
         before, title = await _objects.stored(cluster, manifest), _objects.short_title(manifest)

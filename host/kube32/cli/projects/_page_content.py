@@ -19,6 +19,8 @@ from kube32.formats import _findings, rule_reasons
 from kube32.formats._cards import card_of, raw_readings
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.formats.rule_sets import SUMMARY_KEY
+from kube32.rules import Compiled
+from kube32.rules._sequences import is_sequence
 from kube32.rules.catalog import known
 from kube32.rules.model import unknown
 
@@ -201,9 +203,10 @@ def manifest_notes(wanted: Wanted) -> list[str]:
     return notes
 
 
-def check_layout(wanted: Wanted, devices: list[Obj]) -> list[str]:
+def check_layout(wanted: Wanted, devices: list[Obj], rules: Compiled | None) -> list[str]:
     """Reports the mistakes about built-in drivers as errors, and returns those about own drivers as warnings."""
-    errors, warnings = list(wanted.layout.unknown_devices(list(map(name_of, devices)))), list[str]()
+    sequences = [rule.name for rule in rules.rule_set.rules if is_sequence(rule)] if rules else []
+    errors, warnings = list(wanted.layout.unknown_names(list(map(name_of, devices)), sequences)), list[str]()
     for device in devices:
         name = name_of(device)
         expected = known(device, wanted.descriptions.get(name))
@@ -223,9 +226,10 @@ def check_names(wanted: Wanted) -> None:
         return
     try:
         with _findings.on_trial():
-            rule_objects = wanted.rule_objects()
+            rules = wanted.compiled_rules()
     except CliError:
         return
-    wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects))
+    rule_objects = list(rules.objects) if rules else []
+    wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects), rules)
     if wanted.page and has_history:
         _from_files(wanted, wanted.page, rule_objects).series()

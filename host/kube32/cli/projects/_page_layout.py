@@ -13,13 +13,14 @@ import yaml
 from kube32.cli import _project_fields
 from kube32.cli.testing import fields
 from kube32.contract.data import load
-from kube32.formats import _findings
+from kube32.formats import _findings, yaml_io
 from kube32.formats.objects import Obj
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.rules.model import quoted, unknown
 from kube32.sdk._project_files import DEVICES, ProjectFiles
 
 _FIELD = "layout"
+_ALWAYS = "always"
 _KEY = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
 _BRIGHTNESS = re.compile(r"(^|_)brightness_pct$")
 _CONTROL_OR_SURROGATE = ("Cc", "Cs")
@@ -28,7 +29,7 @@ _MOST_SUGGESTIONS = 20  # each compares a key with every Device
 
 @dataclass(slots=True)
 class Layout:
-    """`settings` and `places` have the fields and the file and line of each NAME or NAME.READING.
+    """`settings` and `places` have the fields and the file and line of each NAME, NAME.READING or sequence.
 
     `keys_of` has those keys by their NAME.
     """
@@ -48,23 +49,42 @@ class Layout:
         """Whether a reading is shown even if it is raw or diagnostic."""
         return self.settings.get(f"{device}.{reading}", {}).get("hidden") is False
 
-    def unknown_devices(self, names: Collection[str]) -> Iterator[str]:
-        """A message for each entry that is about none of these. Only the first ones suggest a name."""
-        known = set(names)
-        strays = [(name, key) for name, keys in self.keys_of.items() if name not in known for key in keys]
+    def unknown_names(self, devices: Collection[str], sequences: Collection[str]) -> Iterator[str]:
+        """A message for each entry that is about none of these. Only the first ones suggest a name.
+
+        A Device wins a name that a sequence has too.
+        """
+        known, names = set(devices), [*devices, *sequences]
+        entries = ((name, key) for name, keys in self.keys_of.items() if name not in known for key in keys)
+        strays = [(name, key) for name, key in entries if key not in sequences]
         for number, (name, key) in enumerate(strays):
-            if number < _MOST_SUGGESTIONS:
-                problem = str(unknown("Device", name, names, "the project"))
+            is_device_key = _KEY.fullmatch(key) and "start" not in self.settings[key]
+            if not (is_device_key or sequences):
+                problem = (
+                    f"{reprlib.repr(key)} is neither DEVICE nor DEVICE.READING, and no rule is a sequence"
+                )
+            elif number >= _MOST_SUGGESTIONS:
+                problem = f"the project has no Device or sequence {quoted(name)}"
+            elif is_device_key:
+                problem = str(
+                    unknown("Device or sequence" if sequences else "Device", name, names, "the project")
+                )
             else:
-                problem = f"the project has no Device {quoted(name)}"
+                problem = str(unknown("sequence", key, sequences, "the project"))
             yield f"{self.places[key]}: {_FIELD}: {problem}"
+        for key in (key for name in devices for key in self.keys_of.get(name, ())):
+            if not _KEY.fullmatch(key):
+                yield f"{self.places[key]}: {_FIELD}: {reprlib.repr(key)} is neither DEVICE nor DEVICE.READING"
+            elif "start" in self.settings[key]:
+                remedy = "rename the rule" if key in sequences else "remove start"
+                yield f"{self.places[key]}: {_FIELD}: start is for a sequence, and {key} names a Device; {remedy}"
 
     def problems(self, device: str, description: Obj) -> Iterator[str]:
         """A message for each entry of this Device that can have no effect."""
         readings, actions = description["readings"], description["actions"]
         buttons = [action for action, members in actions.items() if not members]
         controls = [*buttons, *actions.get("set", ())]
-        for key in self.keys_of.get(device, ()):
+        for key in filter(_KEY.fullmatch, self.keys_of.get(device, ())):
             place, row = self.places[key], key.partition(".")[2]
             has_control = row in controls if row else bool(controls)
             if row and row not in (*readings, *buttons):
@@ -89,16 +109,27 @@ def _layout(file: Path, entries: yaml.Node) -> Layout:
 
 
 def _settings(key: str, node: yaml.Node) -> Obj:
-    if not _KEY.fullmatch(key):
-        raise error_at(node, f"{_FIELD}: {reprlib.repr(key)} is neither DEVICE nor DEVICE.READING")
+    if not key.isprintable():
+        raise error_at(node, f"{_FIELD}: {reprlib.repr(key)} is not the name of a Device or a sequence")
     known = load("project.yaml")["fields"][_FIELD]["additionalProperties"]["properties"]
     settings: Obj = {}
     for name, value in fields.mapping(node, f"the layout of {key}", known).items():
-        if known[name]["type"] == "boolean":
+        if name == "confirm":
+            settings[name] = _confirm(value)
+        elif known[name]["type"] == "boolean":
             settings[name] = fields.flag(value, name, False)
         else:
             settings[name] = _line(value, name, known[name]["maxLength"])
     return settings
+
+
+def _confirm(node: yaml.Node) -> bool | str:
+    value = yaml_io.value_of(node)
+    if isinstance(value, bool):
+        return value
+    if value != _ALWAYS:
+        raise error_at(node, f'confirm must be true or false, or {_ALWAYS} to ask before "off" too')
+    return _ALWAYS
 
 
 def _line(node: yaml.Node, name: str, most_chars: int) -> str:

@@ -15,7 +15,7 @@ from kube32.cli.projects._page_settings import PageSettings
 from kube32.cli.projects._program import Program
 from kube32.formats import _findings
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
-from kube32.rules import RulesError, compile_text
+from kube32.rules import Compiled, RulesError, compile_text
 
 if TYPE_CHECKING:
     from kube32.python import program as python  # slow to import
@@ -128,17 +128,24 @@ class Wanted:
         return objects
 
     def _rule_objects(self, others: list[Obj] | None, descriptions: dict[str, Obj]) -> list[Obj]:
+        compiled = self._compiled(others, descriptions)
+        return [label(obj, self.project) for obj in compiled.objects] if compiled else []
+
+    def compiled_rules(self) -> Compiled | None:
+        """The rules, as far as the project's own Devices tell. Raises CliError."""
+        return self._compiled(None, self.descriptions)
+
+    def _compiled(self, others: list[Obj] | None, descriptions: dict[str, Obj]) -> Compiled | None:
         if not self.rules:
-            return []
+            return None
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), self.home)
         try:
-            compiled = compile_text(
+            return compile_text(
                 self.rules_text, self.rules, list(known.values()), descriptions, self.node, home
             )
         except RulesError as error:
             raise CliError(str(error)) from None
-        return [label(obj, self.project) for obj in compiled.objects]
 
 
 def _named_outputs(rule_objects: list[Obj]) -> list[str]:

@@ -14,7 +14,7 @@ const views = new Map();
 
 export function drawRows(parent, rows) {
   arrange(parent, rows.map((row) => {
-    const key = JSON.stringify([row.owner, row.name, row.control]);
+    const key = JSON.stringify([row.owner, row.name, row.control, row.dimmer?.control]);
     if (!views.has(key)) views.set(key, newView(row));
     const view = views.get(key);
     view.row = row;
@@ -30,21 +30,22 @@ setInterval(() => {
   }
 }, 1000);
 
-function newView({ owner, name, control }) {
-  const view = { input: control && newInput(control) };
+function newView({ owner, name, control, dimmer }) {
+  const view = { input: control && newInput(control), slider: dimmer && newInput(dimmer.control) };
   const text = el("div", {}, el("p", { class: "name" }), el("p", { class: "note" }), el("p", { class: "error", role: "alert" }));
   const element = view.element = el("form", { "data-of": owner, "data-entity": name, "data-kind": control?.type ?? "value" }, text);
   if (!control) {
     element.append(svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img" }, svg("title"), svg("path")), el("b"));
     return view;
   }
-  element.append(view.input);
+  element.append(view.slider ?? "", view.input);
   element.oninput = () => (view.isEdited = true);
   element.onsubmit = (event) => {
     event.preventDefault();
     submit(view, wantedBy(view, event.submitter));
   };
   if (["number", "text"].includes(control.type)) addSetButton(view);
+  else if (dimmer) element.onchange = () => submit(view, view.slider.valueAsNumber, view.row.dimmer);
   else element.onchange = () => submit(view, wantedBy(view));
   if (control.type === "range") element.append(el("b"));
   return view;
@@ -84,8 +85,9 @@ function wantedBy({ input, row: { control, value } }, button) {
 
 // The question before a command, or "" if there is none.
 function questionFor({ asksFirst, control, label, unit, isOutputOn }, wanted) {
-  if (!asksFirst || TURNS_OFF.includes(wanted) || (control.type === "range" && isOutputOn)) return "";
-  if (control.type === "switch") return `Turn ${label} on?`;
+  const isSpared = TURNS_OFF.includes(wanted) && asksFirst !== "always";
+  if (!asksFirst || isSpared || (control.type === "range" && isOutputOn)) return "";
+  if (control.type === "switch") return `Turn ${label} ${wanted ? "on" : "off"}?`;
   if (control.type === "buttons") return `${label}: ${new Map(control.options).get(wanted)}?`;
   return `Set ${label} to ${`${wanted} ${unit}`.trim()}?`;
 }
@@ -109,14 +111,14 @@ function isConfirmed(question) {
 const stateOf = ({ value, blockedBy, trouble }) => JSON.stringify([value, blockedBy, trouble]);
 
 // A message lasts until a command to its Device succeeds, until its row contradicts it, or for MESSAGE_MS.
-async function submit(view, wanted) {
-  const question = questionFor(view.row, wanted);
+async function submit(view, wanted, target = view.row) {
+  const question = questionFor(target, wanted);
   if (question && !await isConfirmed(question)) return endEdit(view);
   const tell = (text, isTrue) => (view.message = { text, isTrue, until: Date.now() + MESSAGE_MS });
   try {
-    const heldBy = (await view.row.send(wanted))?.heldBy;
+    const heldBy = (await target.send(wanted))?.heldBy;
     for (const other of views.values()) if (other.row.owner === view.row.owner) other.message = null;
-    if (heldBy) tell(`"${heldBy}" holds it, and has no override.`, (row) => row.heldBy === heldBy);
+    if (heldBy) tell(`The rule "${heldBy}" is in charge now, and will change it back.`, (row) => row.heldBy === heldBy);
   } catch (error) {
     const state = stateOf(view.row);
     tell(error.message, (row) => stateOf(row) === state);
@@ -133,19 +135,38 @@ function draw(view) {
   if ($(".unit", element)) write($(".unit", element), row.unit);
   if (!input) return drawPlot(element, row);
   if (row.control.type === "buttons") return;
+  if (view.slider) drawSlider(view);
+  element.classList.toggle("dark", Boolean(row.dimmer ? !row.value : row.control.type === "range" && row.isOutputOff));
   input.setAttribute("aria-label", row.label);
   const shown = String(row.value ?? "");
   if (row.control.type === "switch") input.setAttribute("aria-checked", row.value === true);
   else if (!view.isEdited && input.value !== shown) input.value = shown;
 }
 
+// A light that is off has its slider at the low end, whatever brightness it remembers.
+function drawSlider({ slider, isEdited, row: { value, dimmer } }) {
+  slider.setAttribute("aria-label", dimmer.label);
+  const shown = String(value ? dimmer.value ?? "" : dimmer.control.min);
+  if (!isEdited && slider.value !== shown) slider.value = shown;
+}
+
+function levelOf({ dimmer, value, fadeLevel }) {
+  if (fadeLevel !== undefined) return `fading, now ${Math.round(fadeLevel)} %`;
+  return dimmer && value && dimmer.text;
+}
+
+function deciderOf({ blockedBy, heldBy, startedBy, value }) {
+  if (blockedBy) return `blocked by ${blockedBy}`;
+  if (heldBy) return `kept ${value === false ? "off" : "on"} by ${heldBy}`;
+  return startedBy && `turned on by ${startedBy}`;
+}
+
 function drawNote(view) {
   const { element, row, message } = view;
   if (message && (Date.now() > message.until || !message.isTrue(row))) view.message = null;
   const leftMs = row.endsAt - Date.now();
-  const decider = row.blockedBy ? `blocked by ${row.blockedBy}` : row.heldBy && `held by ${row.heldBy}`;
   const error = view.message?.text ?? "";
-  const notes = [row.note, decider, leftMs > 0 && `off in ${countdownText(leftMs)}`];
+  const notes = [row.note, levelOf(row), deciderOf(row), leftMs > 0 && `off in ${countdownText(leftMs)}`];
   write($(".note", element), notes.filter((note) => note && note !== error).join(" · "));
   write($(".error", element), error);
 }

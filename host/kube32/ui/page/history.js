@@ -3,7 +3,7 @@
 import { $, arrange, el, some, svg, write } from "./dom.js";
 import { titleOf } from "./rows.js";
 import { idOf, item, items, knownZone } from "./state.js";
-import { STATES, unitOf } from "./values.js";
+import { STATES, textOf, unitOf } from "./values.js";
 
 const HOUR_MS = 3_600_000;
 const SPANS_H = [1, 2, 4, 8, 12, 24];
@@ -73,18 +73,20 @@ function statePlot({ states: [off, on] }, values) {
   return { kind: "bars", outline: bars.join(""), scale: [on, off], text, summary: text(known.reduce((sum, share) => sum + share, 0) / known.length) };
 }
 
-function numberPlot({ unit }, values) {
+// Each value is a mean, and says so, because the Device's row beside it has the present one.
+function numberPlot({ reading, unit }, values) {
   const known = values.filter(isKnown);
   const [least, most] = [Math.min(...known), Math.max(...known)];
   const decimals = Math.min(3, Math.max(0, 1 - Math.floor(Math.log10(most - least))));
   const rounded = (value) => String(Number(Number(value.toFixed(decimals)).toPrecision(7)));
-  const text = (value) => `${rounded(value)} ${unitOf(unit)}`.trim();
   const isFlat = rounded(least) === rounded(most);
+  const withUnit = (value) => (isFlat ? textOf(reading, value, unit) : `${rounded(value)} ${unitOf(unit)}`.trim());
+  const text = (value) => `mean ${withUnit(value)}`;
   const y = (value) => (isFlat ? HEIGHT / 2 : (HEIGHT * (most - value)) / (most - least));
   const lines = runsOf(values, isKnown).map(([from, to]) =>
     `M${from} ${y(values[from])}${values.slice(from, to).map((value, at) => `L${from + at + 0.5} ${y(value)}`).join("")}H${to}`);
-  const summary = isFlat ? text(most) : `${rounded(least)} to ${text(most)}`;
-  return { kind: "line", outline: lines.join(""), scale: isFlat ? ["", rounded(most), ""] : [rounded(most), rounded(least)], text, summary };
+  const summary = isFlat ? text(most) : `means of ${rounded(least)} to ${withUnit(most)}`;
+  return { kind: "line", outline: lines.join(""), scale: isFlat ? ["", textOf(reading, most, ""), ""] : [rounded(most), rounded(least)], text, summary };
 }
 
 function newFigure(series, values, axis) {

@@ -28,7 +28,8 @@ export async function act(path, body = {}) {
 
 export const path = (...parts) => parts.map(encodeURIComponent).join("/");
 
-export const stopSequence = (rules, name) => act(`/api/rules/${path(rules.namespace, rules.pod)}/stop`, { name });
+// `verb` is start or stop.
+export const operateSequence = (rules, name, verb) => act(`/api/rules/${path(rules.namespace, rules.pod, verb)}`, { name });
 
 // Calls `told` with each piece of text as it arrives, until the stream ends.
 export async function read(url, told, signal) {

@@ -83,7 +83,10 @@ function drawCard(card, pairs) {
   write($(".status", card), failing.length ? some(failing.length, "problem") : "");
   const ofKind = (kind) => pairs.filter(([, element]) => kind in element.dataset);
   const deviceRows = ofKind("device").flatMap(([device]) => rowsOf(device)).filter(({ isFolded }) => !isFolded);
-  drawGroups($(".groups", card), [...deviceRows, ...ofKind("rules").flatMap(([rules]) => rowsOfRules(rules))]);
+  const ruleRows = ofKind("rules").flatMap(([rules]) => rowsOfRules(rules));
+  // A Start button stands first, unless its group has Devices. A row that comes and goes must not move the others.
+  const isFirst = (row) => row.isAlwaysShown && !(row.group && deviceRows.some(({ group }) => group === row.group));
+  drawGroups($(".groups", card), [...ruleRows.filter(isFirst), ...deviceRows, ...ruleRows.filter((row) => !isFirst(row))]);
   for (const [selector, kind] of Object.entries(LISTS)) {
     arrange($(selector, card), ofKind(kind).map(([, element]) => element));
   }

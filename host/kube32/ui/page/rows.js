@@ -1,9 +1,9 @@
 // Decides the rows of a Device or of a rules file: one for each value or control. controls.js draws them.
 // The project's layout gives their labels and groups, and tells which are hidden and which ask first.
 
-import { act, path, stopSequence } from "./link.js";
+import { act, operateSequence, path } from "./link.js";
 import { idOf, item } from "./state.js";
-import { STATES, labelOf, textOf, unitOf } from "./values.js";
+import { STATES, countdownText, labelOf, textOf, unitOf } from "./values.js";
 
 const NO_READING = { units: {}, actions: {}, problem: "", history: [], ranges: {}, classes: {}, controls: {}, decimals: {}, folded: [], outputs: [], reports: {} };
 const BRIGHTNESS = /(^|_)brightness_pct$/;
@@ -68,9 +68,17 @@ function controlsOf({ controls, actions: { set = {} }, ranges }) {
 }
 
 // Who decides an output, and when its time limit ends. A hold renews its limit, so that is no end.
-function decisionIn({ blocked_by: blockedBy, held_by: heldBy, manual_at: manualAt, off_at: offAt, uptime_ms: uptime, readAt } = {}, value) {
+function decisionIn(report = {}, value) {
+  const { blocked_by: blockedBy, held_by: heldBy, set_by: setBy, manual_at: manualAt, off_at: offAt, uptime_ms: uptime, readAt } = report;
   const hasEnd = offAt && value && (!heldBy || manualAt);
-  return { blockedBy, heldBy, endsAt: hasEnd ? readAt + offAt - uptime : 0 };
+  return { blockedBy, heldBy, startedBy: hasEnd && setBy, fadeLevel: report.level_pct, endsAt: hasEnd ? readAt + offAt - uptime : 0 };
+}
+
+// A brightness without settings of its own is the `dimmer` of its output's row.
+function withDimmers(device, rows) {
+  const outputRowOf = ({ name, control }) => control && BRIGHTNESS.test(name) && !Object.keys(settingsOf(device, name)).length
+    && rows.find((row) => row.name === outputOf(name) && row.control?.type === "switch");
+  return rows.filter((row) => !outputRowOf(row)).map((row) => ({ ...row, dimmer: rows.find((other) => outputRowOf(other) === row) }));
 }
 
 function readingRows(device, readings, send) {
@@ -86,16 +94,18 @@ function readingRows(device, readings, send) {
   const main = ["on", "mode", "state"].find((name) => names.includes(name));
   return [...names].sort((a, b) => rankOf(a) - rankOf(b) || BRIGHTNESS.test(a) - BRIGHTNESS.test(b)).map((name) => {
     const [value, unit, control] = [own(readings, name), own(reading.units, name), own(controls, name)];
-    const also = name === "brightness_pct" ? { on: true } : {};
+    const isOutputOn = own(readings, outputOf(name)) === true;
+    const turnsOn = name === "brightness_pct" || (BRIGHTNESS.test(name) && !isOutputOn && own(controls, outputOf(name)));
+    const also = turnsOn ? { [outputOf(name)]: true } : {};
     return {
       ...placeOf(device, name),
       ...decisionIn(own(reading.reports, name) ?? (name === main ? reading.reports.on : undefined), value),
-      name, value, control,
+      name, value, control, isOutputOn,
+      isOutputOff: own(readings, outputOf(name)) === false,
       label: titleOf(device, name, unit),
       shortLabel: shortLabelOf(device, name, unit),
       text: textOf(name, value, unit, own(reading.decimals, name)),
       unit: unitOf(unit),
-      isOutputOn: own(readings, outputOf(name)) === true,
       history: reading.history,
       send: (wanted) => send({ action: "set", ...also, [name]: wanted }),
     };
@@ -124,21 +134,37 @@ export function rowsOf(device) {
   const { health, look, message } = healthOf(device);
   const readings = (device.phase === "Running" && readingOf(device).history.at(-1)?.[1]) || {};
   const send = (action) => act(`/api/devices/${path(device.namespace, device.name)}`, action);
-  const rows = [...readingRows(device, readings, send), ...(Object.keys(readings).length ? buttonRows(device, label, send) : [])];
+  const rows = [...withDimmers(device, readingRows(device, readings, send)), ...(Object.keys(readings).length ? buttonRows(device, label, send) : [])];
   const hasTrouble = message || look === "bad" || device.phase !== "Running";
   if (hasTrouble) rows.unshift({ name: "", label, group, look, note: message, text: look === "good" ? "" : health });
   return rows.filter(({ isHidden }) => !isHidden).map((row) => ({ ...row, owner: idOf(device), trouble: message }));
 }
 
-// A row for the file's problem, and one for each sequence that runs.
-export function rowsOfRules(rules) {
-  const rows = rules.rules.map((rule, at) => rule.running && {
+// A Device wins a name that a sequence has too.
+function sequenceSettingsOf(rules, name) {
+  const isDevice = item("device", `${rules.namespace}/${name.split(".")[0]}`)?.project === rules.project;
+  return (!isDevice && own(layoutOf(rules).settings, name)) || {};
+}
+
+// A sequence has a row while it runs, and always if the layout gives it a Start button.
+function sequenceRow(rules, rule, at) {
+  const { label = rule.name, group = "", hidden, confirm, start } = sequenceSettingsOf(rules, rule.name);
+  if (hidden || !(rule.running || start)) return null;
+  const detail = rule.secondsLeft === undefined ? rule.reason?.split("; ").at(-1) : `${countdownText(rule.secondsLeft * 1000)} left`;
+  return {
     name: `sequence ${at + 1}`,
-    label: rule.name,
-    note: rule.reason ? `running: ${rule.reason.split("; ").at(-1)}` : "running",
-    control: { type: "buttons", options: [["stop", "Stop"]] },
-    send: () => stopSequence(rules, rule.name),
-  });
-  if (rules.message) rows.unshift({ name: "", label: "Rules", look: "bad", note: rules.message });
-  return rows.filter(Boolean).map((row) => ({ ...row, group: "", owner: `rules ${idOf(rules)}` }));
+    label, group,
+    asksFirst: confirm,
+    isAlwaysShown: start,
+    note: rule.running ? ["running", detail].filter(Boolean).join(" · ") : "",
+    control: { type: "buttons", options: [rule.running ? ["stop", "Stop"] : ["start", "Start"]] },
+    send: (verb) => operateSequence(rules, rule.name, verb),
+  };
+}
+
+// A row for the file's problem, and those of its sequences.
+export function rowsOfRules(rules) {
+  const rows = rules.rules.map((rule, at) => sequenceRow(rules, rule, at));
+  if (rules.message) rows.unshift({ name: "", label: "Rules", group: "", look: "bad", note: rules.message });
+  return rows.filter(Boolean).map((row) => ({ ...row, owner: `rules ${idOf(rules)}` }));
 }
