@@ -99,7 +99,11 @@ async::Task<void> Container::live() {
     over_.set();
 }
 
+// A built-in driver keeps what matters as saved state, so its memory is no loss.
 void Container::tell_lost(std::string_view cause) {
+    if (spec()["image"].text().starts_with(names::image_driver)) {
+        return;
+    }
     const bool restarts = !(*pod_.pod())["spec"]["restartPolicy"].is("Never");
     pod_.tell(part(), restarts ? events::StateLost : events::StateLostForGood, name(), cause);
 }

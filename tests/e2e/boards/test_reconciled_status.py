@@ -154,6 +154,25 @@ def test_a_pod_that_is_never_restarted_fails_after_a_power_cut(cluster, world, n
     assert "restartPolicy is Never" in event["message"]
 
 
+def test_a_built_in_driver_loses_no_state_in_a_power_cut(cluster, world, node):
+    device = {"metadata": {"name": "away"}, "spec": {"driver": "flag", "nodeName": node}}
+    world.json("POST", "/apis/kube32.io/v1/namespaces/default/devices", device)
+    create(world, "counting", node)
+    names = ("away-driver", "counting")
+    cluster.until("the driver's pod", lambda: cluster.http("GET", f"{PODS}/away-driver")[0] == 200)
+    for name in names:
+        world.ready(name)
+    cluster.processes[node].stop(signal.SIGKILL)
+    start_worker(cluster, node)
+
+    def events(reason):
+        found = world.json("GET", f"/api/v1/namespaces/default/events?fieldSelector=reason={reason}")["items"]
+        return [event["involvedObject"]["name"] for event in found for _ in range(event.get("count", 1))]
+
+    cluster.until("both have started again", lambda: all(events("Started").count(name) > 1 for name in names))
+    assert cluster.until("the Event", lambda: events("StateLost")) == ["counting"]
+
+
 def test_a_worker_logs_the_saved_state_that_it_discards(cluster, world, node):
     for name in ("deleted", "stays"):
         create(world, name, node, {"kube32.io/migration": "Never"})

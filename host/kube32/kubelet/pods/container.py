@@ -396,6 +396,9 @@ class Container:
         return Exits(self._limits).lost()
 
     def _tell_lost(self, cause: str) -> None:
+        """A built-in driver keeps what matters as saved state, so its memory is no loss."""
+        if self.spec.get("image", "").startswith(NAMES.image_driver):
+            return
         self._context.event(
             "StateLostForGood" if self._policy == "Never" else "StateLost", container=self.name, cause=cause
         )
