@@ -5,7 +5,8 @@ from typing import Any
 
 import click
 
-from kube32.cli._conformance_options import shared_options
+from kube32.cli._conformance_options import OPTION_SECTIONS, shared_options
+from kube32.formats._option_sections import OptionSections
 from kube32.system import shell
 from kube32_build import chosen
 from kube32_build.boards import Board
@@ -13,7 +14,7 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import psram_option, sha256_option, told
 
 
-@click.command()
+@click.command(cls=OptionSections, sections=OPTION_SECTIONS)
 @click.argument("board", type=chosen.BoardName(), metavar="BOARD")
 @click.option(
     "--from",

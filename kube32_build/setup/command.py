@@ -6,6 +6,7 @@ from typing import Any
 
 import click
 
+from kube32.formats._option_sections import OptionSections
 from kube32_build import chosen, failing, signing_commands
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import (
@@ -31,7 +32,13 @@ def _wifi_or_usb(context: click.Context, _: click.Parameter, wifi: str | None) -
     return wifi or ""
 
 
-@click.command()
+@click.command(
+    cls=OptionSections,
+    sections={
+        "Options for the cluster": ("--plain", "--address", "--kubeconfig", "--context"),
+        "Options for the image": ("--from", "--release", "--sha256", "--signing-key", "--ignore-psram"),
+    },
+)
 @click.argument("board", type=chosen.BoardName(), metavar="[BOARD]", required=False)
 @click.option(
     "--wifi",

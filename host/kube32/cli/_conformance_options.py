@@ -10,6 +10,13 @@ from kube32.cli.output import PATH
 
 Verb = TypeVar("Verb", bound=Callable[..., Any])
 
+OPTION_SECTIONS = {
+    "Options for further scenarios": (
+        *("--jumper", "--scenarios", "--disruptive", "--rotate-join-token"),
+        *("--power-cycle", "--fault", "--fault-seed"),
+    )
+}
+
 
 def shared_options(junit: Path | None = None) -> Callable[[Verb], Verb]:
     """`junit` is the default of --junit."""

@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from kube32.cli._conformance_options import shared_options
+from kube32.cli._conformance_options import OPTION_SECTIONS, shared_options
 from kube32.cli.cluster import run_verb
 from kube32.cli.errors import CliError
 from kube32.client.kubeconfig import KubeconfigError
+from kube32.formats._option_sections import OptionSections
 from kube32.formats.disk import write_atomic
 from kube32.system.loop import on_signal
 from kube32.system.processes import HANGUP
@@ -27,7 +28,7 @@ CLUSTERS = "kube32.conformance.clusters"
 """The key in click's `Context.meta` under which `make conformance` passes `suite.Options.clusters`."""
 
 
-@click.command()
+@click.command(cls=OptionSections, sections=OPTION_SECTIONS)
 @shared_options()
 @click.pass_context
 def conformance(

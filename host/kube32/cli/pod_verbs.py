@@ -14,6 +14,7 @@ from kube32.cli.cluster import Cluster, run_in_cluster, run_verb
 from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
+from kube32.formats._option_sections import OptionSections
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj
 from kube32.sdk.errors import SdkError
@@ -235,7 +236,13 @@ def check(
     run_verb(verb)
 
 
-@click.command()
+@click.command(
+    cls=OptionSections,
+    sections={
+        "Options for the program's pod": ("--env", "--port", "--hardware", "--topics", "--tick", "--memory"),
+        "Options for a single module": ("--name", "--embed", "--replace"),
+    },
+)
 @click.argument("source", type=PATH, metavar="[DIR|FILE.wasm]", default=_HERE)
 @_pod_options
 @click.option("--replace", is_flag=True, help="Delete an existing pod of this name first. Its state is lost.")

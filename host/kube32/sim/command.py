@@ -34,6 +34,7 @@ from kube32.sim.spawn import fork_into
 from kube32.system import files, shell
 
 _PATH = click.Path(path_type=Path)
+_HELP_ALL = "kube32.help_all"
 
 # What other tools call our commands.
 _ELSEWHERE = {
@@ -89,9 +90,22 @@ class InOrder(click.Group):
         return list(self.commands)
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Lists the subcommands first, because most users need none of the options."""
+        """Lists the options only for --help-all, because most users need none of them."""
         self.format_commands(ctx, formatter)
-        click.Command.format_options(self, ctx, formatter)
+        if ctx.meta.get(_HELP_ALL):
+            click.Command.format_options(self, ctx, formatter)
+        else:
+            formatter.write_paragraph()
+            formatter.write_text(
+                "kube32-sim --help-all also lists the options for running in the foreground."
+            )
+
+
+def _show_all_help(context: click.Context, _: click.Parameter, is_given: bool) -> None:
+    if is_given and not context.resilient_parsing:
+        context.meta[_HELP_ALL] = True
+        click.echo(context.get_help())
+        context.exit()
 
 
 @click.group(
@@ -294,6 +308,14 @@ class InOrder(click.Group):
 )
 @click.option("--flash-storage", type=click.IntRange(0), hidden=True)  # for the reference of conformance
 @click.option("--label", multiple=True, metavar="KEY=VALUE", help="Node label; repeatable.")
+@click.option(
+    "--help-all",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=_show_all_help,
+    help="Show the help with these options, and exit.",
+)
 @click.version_option(__version__, message="kube32-sim %(version)s")
 @click.pass_context
 def app(

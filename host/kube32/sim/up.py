@@ -8,6 +8,7 @@ import click
 
 from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
+from kube32.formats._option_sections import OptionSections
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import one_line_errors
@@ -35,7 +36,14 @@ _OWN = (
 _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
 
 
-@click.command()
+@click.command(
+    cls=OptionSections,
+    sections={
+        "Options for the firmware": ("--board", "--control-plane", "--chip-heap", "--qemu"),
+        "Network options": ("--listen", "--network", "--ingress", "--plain", "--no-plain"),
+        "Options for restoring a backup": ("--restore", "--replace", "--revoke", "--offline"),
+    },
+)
 @click.argument(
     "words",
     nargs=-1,
@@ -145,6 +153,9 @@ def up(
     """Start a cluster in the background.
 
     Makes it the current kubectl context. Omitted options keep their previous values.
+
+    To develop a project, give --hardware: the simulator then has that board's pins and parts. --board adds the
+    firmware as a worker, in its chip's heap. --control-plane runs the firmware as the whole cluster.
     """
     if plain and no_plain:
         raise StartError("give either --plain or --no-plain")

@@ -6,6 +6,7 @@ from click.testing import CliRunner
 from kube32.cli.command import app
 from kube32.cli.errors import CliError
 from kube32.cli.words import in_front, of_another, plain_name
+from kube32.sim.command import app as simulator
 from kube32.sim.command import run
 from kube32.sim.lifecycle import VERBS
 
@@ -71,6 +72,15 @@ def test_users_are_listed_and_removed_in_the_words_of_kube32_sim() -> None:
 )
 def test_a_bare_name_gets_the_kind_that_kubectl_needs(typed, hint):
     assert hint in of_another(typed.split())
+
+
+def test_help_opens_with_what_a_newcomer_needs_and_groups_the_rest():
+    first, _, grouped = CliRunner().invoke(app, ["deploy", "--help"]).output.partition("\nOptions for ")
+    assert "  --plan " in first and "  --prune " in first and "  --embed " not in first
+    assert "  --embed " in grouped
+    short, whole = (CliRunner().invoke(simulator, [flag]).output for flag in ("--help", "--help-all"))
+    assert "  up " in short and "--help-all" in short and "--kubelet-port" not in short
+    assert "  up " in whole and "--kubelet-port" in whole
 
 
 def test_no_summary_of_a_command_is_cut_off():
