@@ -154,7 +154,7 @@ def test_a_pod_with_the_name_of_a_driver_gets_no_call(house):
     assert house.send("POST", f"{CORE}/services", {"metadata": {"name": "gate"}, "spec": spec})[0] == 201
     house.create("gate", "Pending", driver="switch", pins={"pin": PIN})
     deploy_caller(house, "card")
-    assert "[Errno 2]" in ask_program(house, "caller", "on")[0]
+    assert "has failed or does not exist" in ask_program(house, "caller", "on")[0]
     said = house.cluster.cli("devices", "set", "gate", "on", code=1)
     assert 'the Pod "gate-driver" exists and does not belong to this Device' in said
 
