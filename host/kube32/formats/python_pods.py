@@ -23,6 +23,9 @@ def mount_program(spec: Obj, container: Obj) -> None:
         (spec.setdefault("volumes", []), {"name": VOLUME, "downwardAPI": {"items": items}}),
         (container.setdefault("volumeMounts", []), {"name": VOLUME, "mountPath": f"/{VOLUME}"}),
     ):
-        entries[:] = [*(other for other in entries if other.get("name") != VOLUME), entry]
+        # It keeps its place, because another order of the volumes would replace a Deployment's pods.
+        place = next((at for at, other in enumerate(entries) if other.get("name") == VOLUME), len(entries))
+        entries[:] = [other for other in entries if other.get("name") != VOLUME]
+        entries.insert(place, entry)
     # The termination message is then the traceback.
     container.setdefault("terminationMessagePolicy", "FallbackToLogsOnError")

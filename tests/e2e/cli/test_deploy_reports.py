@@ -86,6 +86,11 @@ def test_a_correct_project_is_quiet(devkit, monkeypatch):
         assert done.stderr.count(note) == 1 and "Device(name)" in done.stderr
 
 
+def test_a_program_with_files_keeps_running_when_its_options_are_reused(devkit):
+    assert devkit.cli("deploy", write(devkit), "--memory", "128Ki").exit_code == 0
+    assert "deployment.apps/tank unchanged" in devkit.cli("deploy", write(devkit)).stdout
+
+
 def test_check_the_plan_and_the_web_ui_give_the_same_figures(devkit):
     def rows(done):
         return re.findall(r"^  (pods|memory|flash) +(\w+) +(\w+)", done.stderr, re.MULTILINE)
