@@ -5,6 +5,8 @@ from unittest import mock
 
 import pytest
 
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _sequence
 from kube32.cli.projects._safe_edit import store
 from kube32.contract.devices import driver_module
 from kube32.rules.objects import module as rules_module
@@ -75,6 +77,20 @@ def test_a_stopped_program_is_restored_if_its_replacement_is_refused(devkit):
     devkit.empty_store()
     assert deploy(devkit, 2, "--env", "WORD-").exit_code == 0
     serves(devkit, "2 none")
+
+
+def test_a_program_that_stopped_for_a_new_device_is_restored_with_the_new_secret(devkit):
+    secrets = Path(devkit.write("shed", {})) / "secrets.yaml"
+    secrets.write_text("WORD: old")
+    assert deploy(devkit, 1, *LARGE).exit_code == 0
+    secrets.write_text("WORD: new")
+    devices = {"lamp": switch(4), "fan": switch(5) | {"memory": "64Ki"}}
+    devices |= {f"pump{pin}": switch(pin) | {"memory": "64Ki"} for pin in (6, 7, 15, 16)}
+    with mock.patch.object(_sequence, "_apply_device", side_effect=CliError("the Device was refused", 1)):
+        done = deploy(devkit, 2, "--memory", "128Ki", devices=devices)
+    assert "deployment.apps/shed stopped until the Devices and rules run" in done.stdout
+    assert done.stderr.endswith("the Device was refused; the previous version was restored and runs again\n")
+    serves(devkit, "1 new")
 
 
 def test_a_program_is_not_restored_on_pins_that_it_has_given_up(devkit):

@@ -4,6 +4,7 @@ import json
 import random
 from contextlib import closing, contextmanager
 from itertools import count
+from types import MappingProxyType
 
 from click.testing import CliRunner
 
@@ -21,6 +22,8 @@ _LIMITS = {
 
 
 class FullDevkit(House):
+    ADDRESSES = MappingProxyType({"control": "127.0.0.1", "card": "127.0.0.2"})
+
     def __init__(self, cluster):
         super().__init__(cluster)
         self._listen = f"127.0.0.1:{own_port()}"
@@ -30,7 +33,22 @@ class FullDevkit(House):
     def boot(self):
         vars(self.cluster).pop("access", None)
         options = ("--listen", self._listen, "--hardware", "devkit", "--label", "kube32.io/board=devkit")
+        options += ("--node-ip", self.ADDRESSES["control"])
         self.cluster.start("control", *options, "--enable-flash", *_LIMITS[self.cluster.control_plane_kind])
+
+    def boot_worker(self):
+        """The node `card`, of the same implementation."""
+        kubeconfig = self.cluster.kubeconfig.with_name("worker.kubeconfig")
+        options = ("--hardware", "devkit", "--node-ip", self.ADDRESSES["card"])
+        if self.cluster.control_plane_kind == "firmware":
+            self.cluster.board("card", *options, keeps=True)
+        else:
+            self.cluster.start("card", "--worker", "--kubeconfig", str(kubeconfig), *options, keeps=True)
+
+    def restart(self, node, number):
+        """Ends a node with this signal, and boots it."""
+        self.cluster.processes[node].stop(number)
+        (self.boot if node == "control" else self.boot_worker)()
 
     def cli(self, *words):
         """In this process, so that a test can patch it."""
