@@ -78,7 +78,7 @@ endpoints:
     methods: [GET]
     path: []
     note: "what the node can restore now"
-  # Only the firmware has it. A migration continues whatever the response is.
+  # A migration continues whatever the response is.
   preload:
     methods: [POST]
     path: []
@@ -86,7 +86,8 @@ endpoints:
     parameters:
       image:  "the container's image"
       digest: "the SHA-256 of its module, in hex"
-      program: "the reference to its stored Python program, if it has one"
+      program: "the reference to its stored Python program, if it has one; only the firmware fetches it ahead"
+      memoryLimit: "the container's memory limit in bytes, if it has one; only the simulator's code depends on it"
     refusals: [BadRequest, NotFound, InsufficientStorage]
   thaw:
     methods: [POST]

@@ -314,6 +314,7 @@ class Kubelet:
             ),
             self._log,
             self._states,
+            self._services.images,
         )
         await self._server.start(self._host, self._port)
 

@@ -34,6 +34,17 @@ def deployed(parties: Parties, name: str) -> None:
         parties.world.ask(name)
 
 
+def on_its_way(parties: Parties, name: str) -> str:
+    """Begins a move, and pauses the target between its load of the module and its restore. Returns the move."""
+    parties.pause(SOURCE)
+    move = parties.begin_move(name, TARGET)
+    parties.reached(move, "Saving")
+    parties.pause(TARGET)
+    parties.resume(SOURCE)
+    parties.reached(move, "Moving")
+    return move
+
+
 def goes_on(parties: Parties, name: str, node: str, restored: int = 1) -> None:
     """The pod serves on that node, and remembers each request."""
     pod = parties.world.ready(name)
@@ -50,9 +61,7 @@ def goes_on(parties: Parties, name: str, node: str, restored: int = 1) -> None:
 def test_a_death_while_the_pod_is_on_its_way_costs_nothing(parties: Parties, victim: str) -> None:
     name = f"way-{victim}"
     deployed(parties, name)
-    parties.pause(TARGET)
-    move = parties.begin_move(name, TARGET)
-    parties.reached(move, "Moving")
+    move = on_its_way(parties, name)
     parties.kill(victim)
     if victim == TARGET:
         parties.revive(TARGET)
@@ -68,9 +77,7 @@ def test_a_death_while_the_pod_is_on_its_way_costs_nothing(parties: Parties, vic
 
 def test_a_control_plane_that_is_stopped_while_a_pod_is_on_its_way_costs_nothing(parties: Parties) -> None:
     deployed(parties, "stopped")
-    parties.pause(TARGET)
-    move = parties.begin_move("stopped", TARGET)
-    parties.reached(move, "Moving")
+    move = on_its_way(parties, "stopped")
     parties.kill(CONTROL, signal.SIGINT)
     parties.resume(TARGET)
     parties.revive(CONTROL)
@@ -123,9 +130,7 @@ def test_a_death_after_the_pod_has_started_costs_nothing(parties: Parties, victi
 
 def test_a_target_that_stays_dead_gives_the_pod_back(parties: Parties) -> None:
     deployed(parties, "back")
-    parties.pause(TARGET)
-    move = parties.begin_move("back", TARGET)
-    parties.reached(move, "Moving")
+    move = on_its_way(parties, "back")
     parties.kill(TARGET)
     status = parties.ended(move)
     assert status["phase"] == "Failed"
@@ -137,9 +142,7 @@ def test_a_target_that_stays_dead_gives_the_pod_back(parties: Parties) -> None:
 
 def test_a_target_that_hung_and_goes_on_late_serves_nobody(parties: Parties) -> None:
     deployed(parties, "late")
-    parties.pause(TARGET)
-    move = parties.begin_move("late", TARGET)
-    parties.reached(move, "Moving")
+    move = on_its_way(parties, "late")
     parties.world.json(
         "PATCH", f"/apis/kube32.io/v1/namespaces/default/checkpoints/{move}", {"spec": {"cancel": True}}
     )

@@ -470,6 +470,8 @@ async def test_a_checkpoint_deleted_while_it_waits_goes_before_its_turn_and_touc
     await cell.checkpoint("second", action="Move", target={"nodeName": "c"})
     await cell.client.delete("Checkpoint", "second", "default")
     await cell.until(lambda: cell.phases("second") and cell.checkpoints.get("default", "second") is None)
-    assert cell.phases("second") == ["Pending", "Failed"] and not cell.kubelets.nodes["b"].calls
+    assert cell.phases("second") == ["Pending", "Failed"]
+    calls = {node: [call.partition("?")[0] for call in cell.kubelets.nodes[node].calls] for node in "bc"}
+    assert calls == {"b": ["preload"], "c": []}, "only the first move reaches its target"
     await cell.set_status(waiting[0], running(waiting[0]))
     assert (await cell.finish("first"))["status"]["phase"] == "Completed"

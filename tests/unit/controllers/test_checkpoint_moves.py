@@ -36,12 +36,16 @@ async def test_a_move_replaces_the_pod_on_its_target_in_the_documented_phases(ce
     await eventually(lambda: cell.kubelets.nodes["a"].calls == [held, "thaw"])
 
 
-@pytest.mark.parametrize("status", [200, 404, 507])
-async def test_a_board_translates_the_module_before_the_pod_is_frozen(cell: Cell, status: int) -> None:
-    """Older firmware responds with 404. After a refusal, the restore reports the cause."""
+@pytest.mark.parametrize(
+    ("kernel", "status"), [("k32node", 200), ("k32node", 404), ("k32node", 507), ("", 200)]
+)
+async def test_a_target_translates_the_module_before_the_pod_is_frozen(
+    cell: Cell, kernel: str, status: int
+) -> None:
+    """An older node responds with 404. After a refusal, the restore reports the cause."""
     await cell.start()
     await cell.add_pod()
-    info = {"status": {"nodeInfo": {"kernelVersion": "k32node"}}}
+    info = {"status": {"nodeInfo": {"kernelVersion": kernel}}}
     await cell.client.patch("Node", "b", info, subresource="status")
     source, target = cell.kubelets.nodes["a"], cell.kubelets.nodes["b"]
     target.preload_status = status

@@ -116,12 +116,17 @@ Failure Operation::freeze() {
     plan_.pod = pod_;
     K32_TRY(prepare(cluster_, *queries_, checkpoint_, plan_));
     book(plan_.target.empty() ? "" : node, plan_.target);
-    if (plan_.target != preloaded_ && runs_firmware(cluster_.get(Kind::Node, plan_.target))) {
+    if (!plan_.target.empty() && plan_.target != preloaded_) {
         preloaded_ = plan_.target;
         transfer_ = Transfer::running;
         const std::string program = net::escaped(stored_program(pod_));
-        task_ = preload(cat("/preload?image=", net::escaped(first_container(pod_).str("image")), "&digest=",
-                            net::escaped(pinned_digest(pod_)), program.empty() ? "" : "&program=", program));
+        std::string path =
+            cat("/preload?image=", net::escaped(first_container(pod_).str("image")),
+                "&digest=", net::escaped(pinned_digest(pod_)), program.empty() ? "" : "&program=", program);
+        if (const int64_t limit = memory_limit(first_container(pod_)); limit >= 0) {
+            path += cat("&memoryLimit=", limit);
+        }
+        task_ = preload(std::move(path));
         task_.start();
         return {};
     }

@@ -107,16 +107,13 @@ async def refusals(s: Session) -> None:
             await s.compare(step, code, method, _path(s, endpoint), body, OCTETS)
     if annotation(node.obj, NAMES.ann_storage) == "false":
         s.expect("HTTP status of absent storage", (await s.send("GET", _path(s, "storage"))).code, 503)
-    if node.is_firmware:
-        digest = hashlib.sha256(s.namespace.encode()).hexdigest()
-        for query, code in (
-            (f"ftp://a&digest={digest}", 400),
-            ("a&digest=1", 400),
-            (f"{s.namespace}&digest={digest}", 404),
-        ):
-            s.expect(
-                f"preload of {query}", (await s.send("POST", _path(s, f"preload?image={query}"))).code, code
-            )
+    digest = hashlib.sha256(s.namespace.encode()).hexdigest()
+    for query, code in (
+        (f"ftp://a&digest={digest}", 400),
+        ("a&digest=1", 400),
+        (f"{s.namespace}&digest={digest}", 404),
+    ):
+        s.expect(f"preload of {query}", (await s.send("POST", _path(s, f"preload?image={query}"))).code, code)
 
 
 @scenario(on_node=True)

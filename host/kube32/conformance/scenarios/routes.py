@@ -41,7 +41,7 @@ async def kubelet(s: Session) -> None:
     for code, method, endpoint, body in (
         (400, "PUT", "routes", b"not JSON"),
         (200 if has_storage else 404, "DELETE", f"claims/{s.namespace}", None),
-        (200 if node.is_firmware else 404, "POST", preload, None),
+        (200, "POST", preload, None),
         (200 if can_update else 404, "GET", "firmware", None),
     ):
         s.expect(

@@ -139,7 +139,7 @@ class Move:
         assert target is not None
         if target:
             self._rooms.keep(plan.pod, source, target)
-        if target and target != self._preloaded and await tools.preparation.runs_firmware(target):
+        if target and target != self._preloaded:
             # The target translates the module while the pod still serves. The move is planned again afterwards.
             self._preloaded = target
             await tools.snapshots.preload(plan.pod, target)

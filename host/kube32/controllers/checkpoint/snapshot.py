@@ -27,6 +27,7 @@ from kube32.controllers.checkpoint.record import CheckpointRecord
 from kube32.formats._programs import reference_of
 from kube32.formats.blockers import pinned_digest
 from kube32.formats.checkpoints import is_periodic
+from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj, containers, node_of, uid_of
 
 _LOG = logging.getLogger(__name__)
@@ -97,6 +98,7 @@ class Snapshots:
             image=str(containers(pod)[0].get("image", "")),
             digest=pinned_digest(pod),
             program=reference_of(pod),
+            memoryLimit=memory_limit(containers(pod)[0]),
         )
         try:
             timeout_s = self._limits.module_preload_ms / 1000

@@ -19,6 +19,7 @@ from kube32.formats.generation import Receiver
 from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.formats.objects import Obj
 from kube32.kubelet.calls.threads import NodeThreads
+from kube32.kubelet.endpoints._preload import answer_preload
 from kube32.kubelet.endpoints.answers import (
     Refusal,
     bad_request,
@@ -35,6 +36,7 @@ from kube32.kubelet.endpoints.proxy import answer_proxy, read_body, refusal_if_s
 from kube32.kubelet.endpoints.saved_states import answer_states
 from kube32.kubelet.endpoints.stats import CountHeld, stats
 from kube32.kubelet.endpoints.storage import StorageEndpoint
+from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.pods.registry import NotHere, Registry
 from kube32.kubelet.state.saved_states import SavedStates
 from kube32.system.files import open_fd
@@ -124,6 +126,7 @@ class KubeletServer:
         hardware: HardwareEndpoint | None = None,
         node_log: NodeLog | None = None,
         saved_states: SavedStates | None = None,
+        images: Images | None = None,
     ) -> None:
         self._node_log = node_log or NodeLog()
         self.port = 0
@@ -158,6 +161,8 @@ class KubeletServer:
         }
         if saved_states is not None:
             self._routes["savedStates"] = partial(answer_states, saved_states, limits)
+        if images is not None:
+            self._routes["preload"] = partial(answer_preload, images)
         if capacity is not None:
             self._routes |= {"capacity": capacity.capacity, "footprint": capacity.footprint}
 

@@ -8,6 +8,7 @@ import contextlib
 import hashlib
 import os
 import re
+import time
 from collections.abc import AsyncIterator
 from http import HTTPStatus
 from pathlib import Path
@@ -22,6 +23,7 @@ from kube32.formats.wasm_module import ModuleRefused
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.storage import NodeStorage, stored_name
 from kube32.wasm import Engine, LoadedModule
+from kube32.wasm.plan import plan_memory
 
 _DIGEST = re.compile(r"[0-9a-f]{64}")
 
@@ -55,6 +57,7 @@ class Images:
         self._cache = cache_dir
         self._threads = threads
         self._loaded: dict[str, LoadedModule] = {}
+        self._preloaded_until: dict[str, float] = {}
         # Images that named a module, by digest, the newest first.
         self._names: dict[str, list[str]] = {}
         # A listing sees a new file and its name together.
@@ -63,8 +66,7 @@ class Images:
     async def load(self, pod: Obj, container: Obj) -> LoadedModule:
         """Returns a container's module. Raises ImageError if it is missing or refused."""
         image = str(container.get("image", ""))
-        name = module_of(image)
-        if not name:
+        if not module_of(image):
             message = text.statuses.image_invalid(image=image)
             raise ImageError(text.reasons.image_invalid(), message, pull=False)
         pin = pin_of(pod, container)
@@ -80,7 +82,25 @@ class Images:
         if pinned in self._loaded:
             self._note(image, pinned)
             return self._loaded[pinned]
-        wasm = await self._stored_file(image, pinned) or await self._by_name(image, name, pinned)
+        module = await self._obtain(image, pinned)
+        if not pinned:
+            await self._pin(pod, pin, module.digest)
+        self._loaded[module.digest] = module
+        return module
+
+    async def _preload(self, image: str, digest: str, memory_limit: int | None) -> None:
+        """Compiles a module for a pod that is about to migrate here, and keeps it for a while. Raises ImageError."""
+        module = self._loaded.get(digest) or await self._obtain(image, digest)
+        try:
+            plan = plan_memory(module.info, memory_limit, self._limits)
+            await self._threads.run(module.compiled, plan.sub_page)
+        except ModuleRefused as refused:
+            raise _refused_text(str(refused)) from None
+        self._loaded[digest] = module
+        self._preloaded_until[digest] = time.monotonic() + self._limits.module_preload_ms / 1000
+
+    async def _obtain(self, image: str, pinned: str) -> LoadedModule:
+        wasm = await self._stored_file(image, pinned) or await self._by_name(image, module_of(image), pinned)
         found = await asyncio.to_thread(_sha256, wasm)
         if pinned and found != pinned:
             raise _refused(text.module_refusals.digest(found=found, expected=pinned))
@@ -88,14 +108,13 @@ class Images:
         async with self._cache_lock:
             await asyncio.to_thread(self._store, found, wasm)
             self._note(image, found)
-        if not pinned:
-            await self._pin(pod, pin, found)
-        self._loaded[found] = module
         return module
 
     def keep(self, digests: set[str]) -> None:
-        """Forgets loaded modules that no pod of the node names; the files stay, as many as may."""
-        for digest in [d for d in self._loaded if d not in digests]:
+        """Forgets loaded modules that no pod of the node names or expects; the files stay, as many as may."""
+        now = time.monotonic()
+        self._preloaded_until = {d: until for d, until in self._preloaded_until.items() if until > now}
+        for digest in self._loaded.keys() - digests - self._preloaded_until.keys():
             del self._loaded[digest]
 
     async def listed(self) -> list[Obj]:

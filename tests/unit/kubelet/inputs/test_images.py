@@ -185,3 +185,47 @@ async def test_a_cached_module_is_never_listed_without_its_name(bench, limits, e
     container = {"name": "main", "image": "wasm://hello"}
     await images.load({"metadata": {}, "spec": {"containers": [container]}}, container)
     assert [image["names"][1:] for image in listed] == [["wasm://hello"]]
+
+
+async def test_a_preload_compiles_the_module_for_the_pods_memory_limit(
+    bench: Bench, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    compiled, real = [], Engine.compile
+
+    def compile_and_count(self, wasm, info, hidden, sub_page):
+        compiled.append(info.digest)
+        return real(self, wasm, info, hidden, sub_page)
+
+    monkeypatch.setattr(Engine, "compile", compile_and_count)
+    node = await bench.node()
+    await bench.running("other")
+    digest = push(
+        bench, "moving", tools.wasm('(module (memory 1) (func (export "k32_tick") (param i32) nop))')
+    )
+    reply = await node.request("POST", f"/preload?image=wasm://moving&digest={digest}&memoryLimit=8192")
+    assert reply.status == 200
+    assert compiled.count(digest) == 1
+
+    node.kubelet._services.images.keep(set())  # as when another pod leaves
+    fields = named("moving", pin=digest)
+    fields["container"]["resources"] = {"limits": {"memory": "8Ki"}}
+    await bench.running("moving", **fields)
+    assert compiled.count(digest) == 1
+
+
+@pytest.mark.parametrize(
+    ("query", "status", "cause"),
+    [
+        ("image=ftp://a&digest={digest}", 400, "ftp://a"),
+        ("image=large&digest=../x", 400, "64 hex digits"),
+        ("image=large&digest={digest}&memoryLimit=-1", 400, "memoryLimit must be"),
+        ("image=large&digest={digest}&memoryLimit=8192", 400, "memory limit of 8192 bytes"),
+        ("image=absent&digest=" + "0" * 64, 404, "absent"),
+    ],
+)
+async def test_a_refused_preload_names_its_cause(bench: Bench, query: str, status: int, cause: str) -> None:
+    node = await bench.node()
+    digest = push(bench, "large", tools.wasm('(module (memory 2) (func (export "k32_tick") (param i32)))'))
+    reply = await node.request("POST", "/preload?" + query.format(digest=digest))
+    assert reply.status == status
+    assert cause in reply.body.decode()
