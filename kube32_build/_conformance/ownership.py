@@ -2,8 +2,9 @@
 
 from pathlib import Path
 
-from kube32.contract import CONSTANTS, text
+from kube32.contract import CONSTANTS, K32L, text
 from kube32.formats.components import CONTROL_PLANE
+from kube32.formats.k32l import Geometry, resolve, scan
 from kube32_build.device import journals
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Loader
@@ -46,7 +47,7 @@ def content_of(loader: Loader) -> str:
     """What the flash holds of a user's, to follow "this board"; "" if it holds nothing."""
     partitions = journals.layout(loader)
     journal = journals.journal_of(partitions)
-    if journal is not None and journals.revision(loader.read(journal.offset, journal.size)):
+    if journal is not None and _has_records(loader.read(journal.offset, journal.size)):
         return "holds the objects of a cluster"
     for one in partitions:
         if (one.type, one.subtype) in _FILE_SYSTEMS:
@@ -54,6 +55,13 @@ def content_of(loader: Loader) -> str:
             if len(start) - start.count(0xFF) > _EMPTY_VOLUME_BYTES:
                 return f"may hold files, in its partition {one.name}"
     return ""
+
+
+def _has_records(image: bytes) -> bool:
+    """A journal has a revision from the first boot on, so that alone shows nothing."""
+    if not journals.revision(image):
+        return False
+    return bool(resolve(scan(image, Geometry(len(image) // K32L.sector_bytes))).live)
 
 
 def note_of(folder: Path, mac: str) -> Path:

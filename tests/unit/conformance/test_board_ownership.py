@@ -8,6 +8,9 @@ from kube32_build._conformance.logbook import Logbook
 from kube32_build.device import journals
 
 from kube32.contract import text
+from kube32.formats.k32l import Geometry
+from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_memory import MemoryFlash
 
 IDLE = {"node": "shed", "role": "worker", "state": text.board.no_server()}
 JOINED = {"node": "shed", "role": "worker", "state": "ready", "tls": "on", "pods": "2"}
@@ -39,6 +42,16 @@ def test_a_file_system_with_content_belongs_to_somebody(monkeypatch, written, co
     monkeypatch.setattr(journals, "layout", lambda loader: [partition])
     loader = SimpleNamespace(read=lambda offset, size: bytes(written).ljust(size, b"\xff"))
     assert ownership.content_of(loader) == content
+
+
+def test_a_journal_belongs_to_somebody_once_it_has_an_object(monkeypatch):
+    flash = MemoryFlash(Geometry(64))
+    log = FlashLog.open(flash, live_bytes=1 << 16, record_bytes=1024, revision_block=16)
+    partition = SimpleNamespace(name="journal", type=1, subtype=0x40, offset=0, size=flash.geometry.size)
+    monkeypatch.setattr(journals, "layout", lambda loader: [partition])
+    assert journals.revision(flash.read(0, partition.size)) and ownership.content_of(flash) == ""
+    log.commit([Write(b"/registry/configmaps/default/a", b"{}", log.next_revision)])
+    assert ownership.content_of(flash) == "holds the objects of a cluster"
 
 
 def test_the_logbook_follows_a_rotated_log_and_keeps_the_least_memory_of_all_boots(tmp_path):
