@@ -18,6 +18,7 @@ from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
 from kube32.cli.testing.plan import FAIL, FILE, START, STOP, Disruption, Input, Plan, Wait, read
 from kube32.cli.testing.steps import Observation, Steps
 from kube32.cli.testing.subject import Subject, _neighbor_nodes, subject_of
+from kube32.client import simulated_parts
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
@@ -281,5 +282,8 @@ def _check_python_memory(subject: Subject, hardware: str, folder: Path) -> None:
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:
+    parts = [part for device in subject.devices.values() for part in simulated_parts._parts_of(device)]
+    if subject.has_code and parts:  # those that `deploy` plugs would not return after a power cut
+        await steps.plug_devices()
     await subject.send(steps.cluster)
     await steps.started()
