@@ -73,6 +73,9 @@ def test_commands_holds_and_blocks(start):
         assert (device.send(action)["ok"], device.status, device.is_on) == (False, 400, False)
     device.expect_pulse(ON | {"for_s": 0.5}, 0.5)
 
+    report = device.send({"action": "set_manually", "on": True, "for_s": 60, "rule": "feed"})
+    assert (report["protocol"], report["set_by"], device.is_on) == (2, "feed", True)
+    assert 0 < report["manual_at"] < report["off_at"]
     assert (device.send(HOLD)["manual_at"], device.is_on) == (0, True)
     report = device.send(ON)  # `override` counts from this time
     assert report["held_by"] == "frost" and 0 < report["manual_at"] <= report["uptime_ms"]

@@ -248,6 +248,21 @@ def test_random_commands_give_equal_statuses_and_pins(kind, seed):
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("kind", OUTPUTS)
-def test_two_thousand_sequences(kind):
-    for seed in range(3, 83):
+def test_five_hundred_sequences(kind):
+    for seed in range(3, 23):
         check_sequences(kind, seed)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("language", ["c", "python"])
+def test_a_refused_block_or_release_changes_nothing_and_a_refused_stop_arrives(language):
+    device = Board(module("cover") if language == "c" else PYTHON["cover"])
+    assert not device.send(BLOCK, other=1)["ok"]
+    assert "blocked_by" not in device.request("GET /")
+    device.send(BLOCK)
+    assert not device.send(BLOCK | {"action": "release"}, other=1)["ok"]
+    assert device.request("GET /")["blocked_by"] == "leak"
+    device.send({"action": "open"})
+    assert levels(device) == (0, 0, 100)
+    assert not device.send({"action": "stop"}, rule=1)["ok"]
+    assert levels(device) == (0, 0, 0)

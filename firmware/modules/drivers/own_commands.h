@@ -181,8 +181,9 @@ static void erase_taken_members(const CommandList *list, Text body) {
 // Checks the list, gives `for_driver` to `act` unless it is empty, and writes the list. Returns the status.
 NOINLINE static int32_t run_command(CommandList *list, Text for_driver) {
     const int is_only_for_main = FIRST_NAMED && list->count == 1 && list->entries->part == output_parts;
-    // A release writes nothing, so `act` would never see its other members.
-    const int can_act = HAS_FEATURES && !text_is(list->members[MEMBER_ACTION], "\"release\"");
+    // A block and a release take effect whatever `act` returns, so it could not refuse their other members.
+    const Text action = list->members[MEMBER_ACTION];
+    const int can_act = HAS_FEATURES && !text_is(action, "\"block\"") && !text_is(action, "\"release\"");
     if (for_driver.length && !can_act)
         list->refusal = USAGE;
     if (!is_only_for_main && (list->count > 1 || for_driver.length))
