@@ -1,11 +1,11 @@
-"""The rules module decides an output in the same way on every node, with its Devices on one node or on two."""
+"""The rules module and the drivers decide an output in the same way on every node, and across two."""
 
 from pathlib import Path
 from typing import Any
 
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.session import Session
-from kube32.formats.objects import is_true, name_of
+from kube32.formats.objects import is_true, name_of, uid_of
 from kube32.rules import compile_text
 
 _RULES = """
@@ -13,6 +13,12 @@ rules:
 - {name: frost, while: pump.healthy, then: pump on}
 - {name: dry run, while: dry, then: block pump}
 """
+_SEQUENCES = """
+rules:
+- {name: flush, then: pump on for 1h, retrigger: ignore}
+- {name: guarded, if: pump.on, then: pump on for 1s}
+"""
+_HALF_DUTY = 32767
 
 
 async def _expect_rules(s: Session, *states: str) -> None:
@@ -79,6 +85,63 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
 async def one_board(b: Bench) -> None:
     """A hold takes its output back from a manual command, and a block refuses one."""
     await _hold_and_block(b, b.node)
+
+
+async def _command(s: Session, verb: str, sequence: str) -> Any:
+    return await s.send("POST", s.path("Pod", "rules", f"proxy/{verb}"), sequence.encode())
+
+
+async def _duty(b: Bench, pin: int) -> int:
+    """The node drives the pin low once a fade to off has ended."""
+    found = next(each for each in (await b.remote.state())["pins"] if each["pin"] == pin)
+    return int(found.get("duty", 0))
+
+
+@on_each_board(pods=1)
+async def starts(b: Bench) -> None:
+    """A client starts a sequence that has no trigger, and stops it after the pod has been replaced."""
+    s = b.s
+    await b.device("pump", "switch", pins={"pin": b.layout.free[0]})
+    await s.wait("Pod", "pump-driver", "to be Ready", lambda pod: is_true(pod, "Ready"))
+    compiled = compile_text(_SEQUENCES, Path("rules.yaml"), await s.items("Device"))
+    for obj in compiled.objects:
+        await s.call("POST", s.path(obj["kind"]), obj)
+    await _expect_rules(s, "idle", "idle")
+    refusal = await _command(s, "start", "guarded")
+    s.expect(
+        "a start against its 'if'", (refusal.code, refusal.body), (409, "its 'if' is not true: not pump.on\n")
+    )
+    status = (await _command(s, "start", "flush")).body["rules"][0]
+    s.expect("the minutes left", round(status["left_ms"] / 60_000), 60)
+    await _expect_pump(b, 1)
+    s.expect("a second start", (await _command(s, "start", "flush")).code, 409)
+
+    first = uid_of(await s.call("GET", s.path("Pod", "rules")))
+    await s.call("DELETE", s.path("Pod", "rules"))
+    await s.wait("Pod", "rules", "to be replaced", lambda pod: is_true(pod, "Ready") and uid_of(pod) != first)
+    await _expect_rules(s, "idle", "idle")
+    s.expect("a stop", (await _command(s, "stop", "flush")).code, 200)
+    await _expect_pump(b, 0)
+    for obj in compiled.objects:
+        await s.delete(obj["kind"], name_of(obj))
+    await b.delete_device("pump")
+
+
+@on_each_board()
+async def fades(b: Bench) -> None:
+    """A light passes through the levels in between, and an "off" ends its fade at once."""
+    s, pin = b.s, b.layout.free[0]
+    await b.device("lamp", "light", pins={"pin": pin}, config={"curve": "linear"})
+    await s.wait("Pod", "lamp-driver", "to be Ready", lambda pod: is_true(pod, "Ready"))
+    path = s.path("Pod", "lamp-driver", "proxy/")
+    await s.call("POST", path, {"action": "set", "on": True, "brightness_pct": 50, "over_s": 0.3})
+    await s.until("the fade to end", lambda: _duty(b, pin), lambda duty: duty == _HALF_DUTY)
+    report = await s.call("POST", path, {"action": "set", "on": False, "over_s": 600})
+    s.expect("the start of a fade to off", (report["readings"]["on"], report["level_pct"]), (False, 50))
+    await s.until("a level in between", lambda: _duty(b, pin), lambda duty: 0 < duty < _HALF_DUTY)
+    report = (await _set(s, "lamp", is_on=False)).body
+    s.expect("an off during the fade", (report["fade_end_at"], await _duty(b, pin)), (0, 0))
+    await b.delete_device("lamp")
 
 
 @on_each_board(nodes=2, pods=1)
