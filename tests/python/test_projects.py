@@ -117,3 +117,14 @@ def test_a_program_operates_a_named_output(tmp_path):
 def test_the_relay_board_fits_a_cardputer(tmp_path):
     cardputer()
     passes(shutil.copytree(EXAMPLES / "relay-board", tmp_path / "garden"), "--board", "cardputer")
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", ["aquarium", "stairs"])
+def test_a_household_with_fades_is_quiet_and_passes_on_a_devkit(tmp_path, name):
+    devkit_program()
+    folder = shutil.copytree(ROOT / "tests/python/households" / name, tmp_path / name)
+    (folder / "secrets.yaml").write_text("PAGE_PASSWORD: for-the-check")
+    done = subprocess.run([BIN / "kube32-cli", "check", "--strict", folder], capture_output=True, text=True)
+    assert done.returncode == 0 and "rules.yaml:" not in done.stdout + done.stderr, done.stdout + done.stderr
+    passes(folder, "--control-plane", "devkit")
