@@ -19,6 +19,7 @@ from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 
+from tests import warm
 from tests.support.ports.site import port_driver as driver
 
 _ECHOED_BYTES = 64  # one USB packet
@@ -274,6 +275,7 @@ class Bus:
 @contextmanager
 def running(folder, monkeypatch):
     """A bus in real time, for this process and those that it starts."""
+    monkeypatch.setattr(warm, "MAINS", {})  # its server serves other tests too, and must not load the driver
     bus, is_over = Bus(folder, monkeypatch), threading.Event()
 
     def pump():
