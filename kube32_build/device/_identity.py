@@ -174,16 +174,19 @@ def inspect(port: Port, timeout_s: float, *, direct: bool = False) -> tuple[Port
 
 
 def _await_status(console: Connection, timeout_s: float) -> dict[str, str] | None:
-    deadline = time.monotonic() + _UNDECIDED * timeout_s
-    unanswered = 0
+    """Silence counts only while the port is there, and starts anew after any sign of Kube32 or unreadable byte."""
+    began = time.monotonic()
+    quiet_asks = 0
     while True:
         losses, unreadable = console.losses, console.unreadable
         if (status := console.status(timeout_s / _ASKS)) is not None:
             return status
-        unanswered += console.losses == losses
-        is_unclear = console.shows_kube32 or console.unreadable > unreadable
-        is_silent = unanswered >= _ASKS and not is_unclear
-        if console.diagnosis.is_looping or is_silent or time.monotonic() >= deadline:
+        if console.shows_kube32 or console.unreadable > unreadable:
+            quiet_asks = 0
+        elif console.losses == losses:
+            quiet_asks += 1
+        limit_s = (_UNDECIDED + min(console.losses, _UNDECIDED)) * timeout_s
+        if console.diagnosis.is_looping or quiet_asks >= _ASKS or time.monotonic() - began >= limit_s:
             return None
         time.sleep(timeout_s / 10)
 

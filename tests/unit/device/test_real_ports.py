@@ -127,6 +127,7 @@ def test_a_board_that_is_left_at_the_rate_of_a_killed_link_is_not_blank(desk, mo
     board.cable.to_device = without_frames(TYPE.bye)
     desk.types("link", "stop")
     assert board.baud == LINK_LIMITS.fastest_baud
+    desk.after(6.5, lambda: board.cable.vanish(2))
     assert_keeps_pods(desk, board)
 
 
