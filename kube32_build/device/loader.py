@@ -104,13 +104,22 @@ class Loader:
         self._esp: Any = None
         # Whether bytes get lost when they come without a pause: known of some bridges, found out of others.
         self._is_careful = port.drops_bytes
-        try:
-            self.facts = self._connect()
-        except _LOST:
-            if self._esp is None or self._is_careful or _has_vanished(port):
-                raise
-            self._is_careful = True
-            self.facts = self._connect()
+        self.facts = self._first_contact()
+
+    def _first_contact(self) -> Facts:
+        """A chip that has responded is in download mode, so a later failure is the connection's."""
+        for _ in range(_TRIES):
+            try:
+                return self._connect()
+            except _LOST:
+                if self._esp is None or _has_vanished(self._port):
+                    raise
+                self._is_careful = True
+        raise DeviceError(f"{self._failing}. Nothing was written", Exit.BOARD)
+
+    @property
+    def _failing(self) -> str:
+        return f"the connection to {self._port.path} keeps failing; try another cable or USB port"
 
     @property
     def port(self) -> Port:
@@ -248,8 +257,7 @@ class Loader:
                     raise DeviceError(text, Exit.BROKEN_OFF) from None
             except _LOST as error:
                 if not tries_left:
-                    text = f"the connection to {self._port.path} keeps failing; try another cable or USB port"
-                    raise DeviceError(text, Exit.BROKEN_OFF) from error
+                    raise DeviceError(self._failing, Exit.BROKEN_OFF) from error
             if len(self._bauds) > 1:
                 self._bauds.pop(0)
             self._is_careful = self._is_careful or tries_left == 1

@@ -198,11 +198,21 @@ def _reboot(console: Connection) -> None:
             raise DeviceError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
         if answer is not None or console.losses > losses:  # the chip's own USB is gone before it answers
             return
-        status = console.status(1)
+        status = _status_unless_lost(console)
         if status is None or _reason(status) == NAMES.console_restarting:
             return
         if "uptimeMs" in status and _lives_since(began, status):
             return
+
+
+def _status_unless_lost(console: Connection) -> dict[str, str] | None:
+    """None if the port vanishes, or the board stays silent."""
+    losses = console.losses
+    for _ in range(2 * _ATTEMPTS):
+        status = console.status(ANSWER_S / 5)
+        if status is not None or console.losses > losses:
+            return status
+    return None
 
 
 def _warn_of_workers(plane: Record, network: str) -> None:
