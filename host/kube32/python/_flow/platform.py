@@ -5,7 +5,9 @@ from collections.abc import Callable
 
 from kube32.python._values import Named, Values
 
-_FACTS = {"sys.platform": "kube32", "usys.platform": "kube32", "sys.implementation.name": "micropython"}
+# What a pod's runtime reports, under both names of its module.
+_ATTRIBUTES = {"platform": "kube32", "implementation.name": "micropython"}
+_FACTS = {f"{module}.{name}": value for module in ("sys", "usys") for name, value in _ATTRIBUTES.items()}
 
 _Evaluate = Callable[[ast.expr], Values]
 
