@@ -5,9 +5,9 @@ import signal
 from contextlib import closing
 
 from kube32.contract import text
-from tests.e2e.boards.test_fail_safe import DEVICES, FAN, HEATER, IDLE, LAMP, RULES, VALVE, Board
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.desk import DEVICES as DEVICES_PATH
+from tests.e2e.support.wired_devkit import DEVICES, FAN, HEATER, IDLE, LAMP, RULES, VALVE, Board
 from tests.patience import PATIENCE_S
 
 EARLY = "starting Devices and rules before the network"
