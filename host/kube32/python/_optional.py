@@ -106,7 +106,7 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
     constants = {"_REWRITE_BYTES": ABI.limits["file_rewrite_bytes"]}
     constants |= {"_USES_DATA": int(bool(files)), "_USES_ROOT": int(bool(root))}
     ordered = tuple(dict.fromkeys([root, *mounts] if root else mounts))
-    return variant(FILESYSTEM, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
+    return variant(FILESYSTEM, is_enabled=True, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
 
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:
