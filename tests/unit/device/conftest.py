@@ -116,9 +116,9 @@ def three_boards(monkeypatch: pytest.MonkeyPatch) -> None:
     """Detection sees the Cardputer, both devkits and custom boards, whichever other boards are shipped."""
     names, board = boards.names, boards.board
     others = set(names()) - {"cardputer", "devkit", "devkit-octal"}
-    monkeypatch.setattr(boards, "names", lambda own=None: sorted(set(names(own)) - others))
-    monkeypatch.setattr(
-        boards,
-        "board",
-        lambda name, own=None: replace(board(name, own), flash_in_package=name == "cardputer"),
-    )
+    for module in ("kube32_build.boards", "kube32.formats.boards"):
+        monkeypatch.setattr(f"{module}.names", lambda own=None: sorted(set(names(own)) - others))
+        monkeypatch.setattr(
+            f"{module}.board",
+            lambda name, own=None: replace(board(name, own), flash_in_package=name == "cardputer"),
+        )
