@@ -200,6 +200,8 @@ def check_before_reset(meant: Port, found: Port, timeout_s: float) -> None:
     if found.appearance == meant.appearance:
         return
     there, facts = inspect(replace(found, mac=""), timeout_s, direct=True)
+    if _ports.appearance(found.device or found.path) != found.appearance:  # its path may be another's by now
+        raise PortGone(f"{found.path} keeps disconnecting; check its USB cable")
     check_mac(replace(meant, path=found.path), mac_of(facts))
     is_recognized = bool(meant.mac) and mac_of(facts) == meant.mac
     if facts.get("pods", "0") != "0" and not is_recognized:

@@ -7,6 +7,7 @@ import time
 from base64 import b64decode
 from dataclasses import dataclass, field
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from kube32.cli.cluster import Target, connected
 from kube32.cli.errors import CliError
@@ -14,13 +15,14 @@ from kube32.client.api import ApiError
 from kube32.client.kubeconfig import KubeconfigError, render_kubeconfig
 from kube32.client.kubeconfig_file import check_change, file_to_change, put_context
 from kube32.contract import NAMES
+from kube32.formats.hosts import is_loopback
 from kube32.system import shell
 from kube32_build.device import provisioning
 from kube32_build.device._identity import Connection
 from kube32_build.device.console import Console
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
-from kube32_build.link._lookup import known
+from kube32_build.link._records import readable
 
 _ATTEMPTS = 6
 
@@ -75,8 +77,8 @@ def install(port: Port, target: Path) -> Access:
         raise DeviceError(str(error), Exit.INPUT) from None
     except (CliError, ApiError) as error:
         remedy = "Check that this computer is on the board's network"
-        if known(console.port):
-            remedy = "Run kube32-build link start"
+        if is_loopback(urlsplit(access.server).hostname or "") and any(readable()):
+            remedy = "Check the USB cable, and run kube32-build link start"
         raise DeviceError(
             f"context {access.context} was saved in {target}, but a test request failed: {error}. {remedy}",
             Exit.NOT_SEEN,
