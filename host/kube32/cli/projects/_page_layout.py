@@ -55,6 +55,7 @@ class Layout:
         A Device wins a name that a sequence has too.
         """
         known, names = set(devices), [*devices, *sequences]
+        kind = "Device or sequence" if sequences else "Device"
         entries = ((name, key) for name, keys in self.keys_of.items() if name not in known for key in keys)
         strays = [(name, key) for name, key in entries if key not in sequences]
         for number, (name, key) in enumerate(strays):
@@ -64,11 +65,9 @@ class Layout:
                     f"{reprlib.repr(key)} is neither DEVICE nor DEVICE.READING, and no rule is a sequence"
                 )
             elif number >= _MOST_SUGGESTIONS:
-                problem = f"the project has no Device or sequence {quoted(name)}"
+                problem = f"the project has no {kind} {quoted(name)}"
             elif is_device_key:
-                problem = str(
-                    unknown("Device or sequence" if sequences else "Device", name, names, "the project")
-                )
+                problem = str(unknown(kind, name, names, "the project"))
             else:
                 problem = str(unknown("sequence", key, sequences, "the project"))
             yield f"{self.places[key]}: {_FIELD}: {problem}"
