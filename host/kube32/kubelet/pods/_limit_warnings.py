@@ -32,7 +32,7 @@ class LimitWarnings:
         from kube32.formats._capacity.offers import offers  # slow to import
 
         self._offers = offers(board)
-        self._flash = FlashModel(storage, self._offers[resources.STORAGE])
+        self._flash = FlashModel(storage, self._offers.get(resources.STORAGE, 0))
         self._board = board
         self._limits = board.limits
         self._log = log
