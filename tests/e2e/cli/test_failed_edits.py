@@ -136,3 +136,18 @@ def test_modules_that_fit_only_one_at_a_time_are_refused_before_any_change(devki
     modules = {*devkit.items(MODULES), "driver-switch"}
     assert devkit.cli("deploy", folder).exit_code == 0
     assert devkit.items(MODULES).keys() == modules
+
+
+def test_a_second_deploy_of_a_crashing_version_says_that_its_error_is_old(devkit):
+    assert deploy(devkit, 1).exit_code == 0
+    first = deploy(devkit, 2, code="raise OSError('no sensor')")
+    assert first.exit_code == 1 and "before this deploy" not in first.stderr
+
+    def warned():
+        """The pod is between two starts for most of the time."""
+        again = deploy(devkit, 2, code="raise OSError('no sensor')")
+        return again if "crashed before this deploy" in again.stderr else None
+
+    again = devkit.cluster.until("the warning", warned)
+    assert again.exit_code == 1 and "kubectl delete pod shed-" in again.stderr
+    assert "it restarts" not in again.stdout

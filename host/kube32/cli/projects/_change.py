@@ -44,6 +44,11 @@ def _has_restarted(pod: Obj) -> bool:
     return not is_finished(pod) and any(each.get("restartCount") for each in containers)
 
 
+def _backs_off(pod: Obj) -> bool:
+    states = (each.get("state") or {} for each in status_of(pod).get("containerStatuses") or ())
+    return any((state.get("waiting") or {}).get("reason") == "CrashLoopBackOff" for state in states)
+
+
 @dataclass(slots=True)
 class Change:
     """`before` is {} if the object is new, and `after` is what the API server would store. `pods` are its current ones.
@@ -115,3 +120,13 @@ class Change:
         wanted = template_hash(spec_of(self.after)["template"])
         current = [pod for pod in self.pods if is_true(pod, "Ready")] or filter(_has_restarted, self.pods)
         return any(labels_of(pod).get("pod-template-hash") != wanted for pod in current)
+
+    @property
+    def crashed_pods(self) -> list[Obj]:
+        """A Deployment's pods that already have the wanted version, and wait for their next start after a crash."""
+        if self.kind != "Deployment":
+            return []
+        wanted = template_hash(spec_of(self.after)["template"])
+        return [
+            pod for pod in self.pods if labels_of(pod).get("pod-template-hash") == wanted and _backs_off(pod)
+        ]

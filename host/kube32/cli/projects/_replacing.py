@@ -81,6 +81,11 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
     if move and move.obstacle:
         what = "its saved state" if move.choice and move.choice.record else "any saved state"
         actions.warnings.append(f"the program {_saved_state.loss(move.choice, what, move.obstacle)}")
+    actions.warnings += [
+        f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
+        f"date. To start it now: kubectl delete pod{cluster.namespace_option} {name_of(pod)}"
+        for pod in change.crashed_pods
+    ]
     # Without an edit, nothing else would replace the pod.
     needs_stop = move and (move.state or files.items or found.is_down(move.source) or not change.restarts)
     if change.replaces_pods and not change.stops_first and any(step.restarts for step in plan.steps):
@@ -135,7 +140,7 @@ def _detail(plan: Plan, change: Change, move: Move | None) -> str:
         text = "configured" if change.stopped else _objects.outcome(change.before, change.after)
     if (change.is_main or change.is_page) and (plan.steps or is_away):
         text += f": {_homing.place(plan, change)}"
-    if change.stops_first or not change.replaces_pods:
+    if change.stops_first or change.crashed_pods or not change.replaces_pods:
         return text
     if spec_of(change.manifest).get("strategy") == _objects.RECREATE:
         return f"{text}; it stops until the new version runs"
