@@ -89,6 +89,7 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
         flashing.install(loader, image, port, wishes, screen)
     if request.take and (link := _lookup.known(replace(port, mac=_ports.digits(loader.facts.mac)))):
         _control.forget(link)
+        screen.say(f"Removed this computer's link to {port.path}, because the board has left its cluster")
     status = cable.started(port, flashing.await_firmware(port, wishes), request.wait_s)
     # A board that was silent before tells only now whose it is.
     if cause := ownership.owner_of(status):

@@ -102,7 +102,10 @@ def _if_stopped(access: ClusterAccess) -> str:
         return f"; the link to its board ({link.path}) is stopped: run kube32-build link start"
     if (home() / name).is_dir():
         return f"; if the cluster is stopped, run kube32-sim start {name}"
-    return f"; this computer has no cluster {name}, and no board is linked at that port"
+    return (
+        f"; this computer has no cluster {name}, and no board is linked at that port. "
+        "To choose another cluster, see kubectl config get-contexts"
+    )
 
 
 def run_in_cluster(
