@@ -207,6 +207,9 @@ class Chip:
             self.vanish()
             return
         size = struct.unpack("<I", data[:4])[0]
+        if len(data) - 16 < size:  # bytes were lost, and the one-byte checksum still matches
+            self._reply(command, error=_INVALID)
+            return
         self.largest_block = max(self.largest_block, size)
         block = data[16 : 16 + size]
         written = self._inflate.decompress(block) if command == 0x11 else block
