@@ -9,6 +9,7 @@ import wasmtime
 
 from kube32.formats.objects import condition, is_true
 from tests.conftest import ROOT
+from tests.e2e.support.desk import DEVICES
 from tests.e2e.support.devkit import Devkit
 from tests.e2e.support.world import WITNESS
 
@@ -39,7 +40,7 @@ def cluster(tmp_path_factory):
 @pytest.fixture
 def world(cluster):
     yield cluster.world
-    for path in (JOBS, PODS):
+    for path in (JOBS, DEVICES, PODS):
         cluster.world.json("DELETE", f"{path}?gracePeriodSeconds=0")
     cluster.until("no pods", lambda: not cluster.world.json("GET", PODS)["items"])
 
@@ -156,18 +157,18 @@ def test_a_pod_that_is_never_restarted_fails_after_a_power_cut(cluster, world, n
 
 def test_a_built_in_driver_loses_no_state_in_a_power_cut(cluster, world, node):
     device = {"metadata": {"name": "away"}, "spec": {"driver": "flag", "nodeName": node}}
-    world.json("POST", "/apis/kube32.io/v1/namespaces/default/devices", device)
+    world.json("POST", DEVICES, device)
     create(world, "counting", node)
     names = ("away-driver", "counting")
     cluster.until("the driver's pod", lambda: cluster.http("GET", f"{PODS}/away-driver")[0] == 200)
-    for name in names:
-        world.ready(name)
+    uids = [world.ready(name)["metadata"]["uid"] for name in names]
     cluster.processes[node].stop(signal.SIGKILL)
     start_worker(cluster, node)
 
     def events(reason):
         found = world.json("GET", f"/api/v1/namespaces/default/events?fieldSelector=reason={reason}")["items"]
-        return [event["involvedObject"]["name"] for event in found for _ in range(event.get("count", 1))]
+        own = [event for event in found if event["involvedObject"].get("uid") in uids]
+        return [event["involvedObject"]["name"] for event in own for _ in range(event.get("count", 1))]
 
     cluster.until("both have started again", lambda: all(events("Started").count(name) > 1 for name in names))
     assert cluster.until("the Event", lambda: events("StateLost")) == ["counting"]
