@@ -16,6 +16,7 @@ END, ESCAPE = 0xC0, 0xDB
 _ROM_BANNER = b"ESP-ROM:esp32s3-20210327\r\n"
 _DOWNLOAD = _ROM_BANNER + b"boot:0x0 (DOWNLOAD(USB/UART0))\r\nwaiting for download\r\n"
 _INVALID, _BAD_CHECKSUM = 0x05, 0xC1
+_INFLATE_FAILED = 0x0B
 _SPI_COMMAND, _SPI_USER2, _SPI_DATA = 0x60002000, 0x60002020, 0x60002058
 _WATCHDOG, _WATCHDOG_LOCK = 0x60008098, 0x600080B0
 _MAC, _SECURE_BOOT, _ENCRYPTION = 0x60007044, 0x60007038, 0x60007034
@@ -207,12 +208,13 @@ class Chip:
             self.vanish()
             return
         size = struct.unpack("<I", data[:4])[0]
-        if len(data) - 16 < size:  # bytes were lost, and the one-byte checksum still matches
-            self._reply(command, error=_INVALID)
-            return
         self.largest_block = max(self.largest_block, size)
         block = data[16 : 16 + size]
-        written = self._inflate.decompress(block) if command == 0x11 else block
+        try:
+            written = self._inflate.decompress(block) if command == 0x11 else block
+        except zlib.error:  # such as a block that is repeated because its reply was lost
+            self._reply(command, error=_INFLATE_FAILED)
+            return
         self._program(self._at, written)
         self._at += len(written)
         self._reply(command)
