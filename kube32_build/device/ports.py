@@ -137,6 +137,8 @@ def _with_mac(mac: str, found: list[Port], describe: Callable[[Port], str]) -> P
         not text and not _ports.usb_mac(port) for port, text in zip(found, described.values(), strict=True)
     ):
         problem += ". Behind a bridge, only a board that responds as Kube32 is found: try again with --port"
+    else:
+        problem += "; check its cable"
     raise PortGone(problem + _list(found, lambda port: described[port.path]))
 
 
