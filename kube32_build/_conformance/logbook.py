@@ -50,7 +50,7 @@ class Logbook:
         self._crash_records += [line for line in lines if _CRASH.search(line)]
 
     def note_memory(self, heap: dict[str, str], tasks: dict[str, str]) -> None:
-        """Takes the facts of HEAP and TASKS. The board's own minimums start anew at each boot."""
+        """Takes the facts of HEAP and TASKS. The board's own minimums are reset at each boot."""
         for name, value in heap.items():
             if "leastfree" in name.lower() and value.isdecimal():
                 self._heap[name] = min(int(value), self._heap.get(name, int(value)))

@@ -174,7 +174,7 @@ def inspect(port: Port, timeout_s: float, *, direct: bool = False) -> tuple[Port
 
 
 def _await_status(console: Connection, timeout_s: float) -> dict[str, str] | None:
-    """Silence counts only while the port is there, and starts anew after any sign of Kube32 or unreadable byte."""
+    """Silence counts only while the port is there, and restarts after any sign of Kube32 or unreadable byte."""
     began = time.monotonic()
     quiet_asks = 0
     while True:

@@ -76,7 +76,7 @@ def absolute(port: "Port") -> "Port":
 
 
 def appearance(path: str) -> tuple[int, int] | None:
-    """Changes when the port vanishes and returns, because the system creates its file anew. None without a file."""
+    """Changes when the port vanishes and returns, because the system recreates its file. None without a file."""
     if not _has_file(path):
         return None
     try:

@@ -79,7 +79,7 @@ class Console:
         return self._binary_bytes + len(self._pending)
 
     def _resume(self, device: serial.Serial) -> None:
-        """Continues on a port that was opened anew."""
+        """Continues on a port that was reopened."""
         self._device, self._pending, self._partial, self._last_status = device, b"", {}, None
 
     def send(self, line: str) -> None:

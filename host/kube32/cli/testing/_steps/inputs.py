@@ -112,7 +112,7 @@ class Inputs:
             await self._test.until(partial(self._changed, click.device, before))
 
     async def restore(self) -> None:
-        """Sets the inputs of the boards after a restart. The Python drivers have started anew too."""
+        """Sets the inputs of the boards after a restart. The Python drivers have restarted too."""
         await self._wiring.restore()
         self._are_drivers_told = False
 
