@@ -141,8 +141,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     // --- freezing ---
     bool is_frozen() const { return frozen_at_.has_value(); }
     bool holds(Holder holder) const { return holders_ & holder; }
-    // Asks for a freeze; whether it holds within the time. The pod goes on as before if not. A socket's
-    // accepted requests get that time first. A move then ends them, and a save leaves them open.
+    // Returns true if the pod freezes before the timeout; otherwise it keeps running. Requests accepted
+    // on a socket first get that long to finish. A migration then closes them, and a save leaves them open.
     async::Task<bool> freeze(Holder holder, uint64_t timeout_ms);
     // The blocker, after `freeze` has failed.
     std::string why_not_frozen(uint64_t timeout_ms) const;

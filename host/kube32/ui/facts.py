@@ -36,7 +36,7 @@ _ROLE = "node-role.kubernetes.io/"
 
 
 def node_item(node: Obj) -> Item:
-    """A node: whether pods can run there, and for how many it has room. A simulated board has the real one's."""
+    """Summarizes a node's readiness and capacity. A simulated board reports the real board's capacity."""
     status, ready = status_of(node), condition(node, "Ready") or {}
     room = status.get("allocatable") or {}
     info, real = status.get("nodeInfo") or {}, _real_board(node)
