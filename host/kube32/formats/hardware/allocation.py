@@ -17,8 +17,8 @@ from kube32.formats.hardware.requests import ANNOTATION_PREFIX, DEVICES, FAMILIE
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, annotation, status_of
 
-# Resource prefix: counted resource, name in messages, fields of the two pins.
 _RMT_CHANNEL = "RMT channel"
+# Resource prefix: counted resource, name in messages, fields of the two pins.
 _BUSES = {"i2c-bus": ("i2c", "I2C bus", ("sda", "scl")), "uart": ("uart", "UART", ("tx", "rx"))}
 
 
