@@ -83,7 +83,7 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
                 screen.say(warning)
             flashing.check_size(image.flash_bytes, loader.facts)
             note = ownership.note_of(notes, loader.facts.mac)
-            if not erases and not note.exists() and (cause := ownership.content_of(loader)):
+            if not erases and (cause := ownership.content_of(loader, was_tested=note.exists())):
                 raise ownership.refusal(cause)
         screen.say(f"Flashing {port.path}: {matching.describe(loader.facts)}...")
         flashing.install(loader, image, port, wishes, screen)

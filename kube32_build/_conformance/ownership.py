@@ -43,10 +43,15 @@ def _is_unconfigured(status: dict[str, str]) -> bool:
     return status.get("role") != CONTROL_PLANE and (has_no_server or lacks_only_a_network)
 
 
-def content_of(loader: Loader) -> str:
-    """What the flash holds of a user's, to follow "this board"; "" if it holds nothing."""
+def content_of(loader: Loader, *, was_tested: bool = False) -> str:
+    """What the flash holds of a user's, to follow "this board"; "" if it holds nothing.
+
+    On a board that an earlier run has tested, the content is that run's, unless other firmware has replaced Kube32.
+    """
     partitions = journals.layout(loader)
     journal = journals.journal_of(partitions)
+    if was_tested and journal is not None:
+        return ""
     if journal is not None and _has_records(loader.read(journal.offset, journal.size)):
         return "holds the objects of a cluster"
     for one in partitions:

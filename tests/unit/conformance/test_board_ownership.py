@@ -44,6 +44,16 @@ def test_a_file_system_with_content_belongs_to_somebody(monkeypatch, written, co
     assert ownership.content_of(loader) == content
 
 
+def test_a_tested_board_that_has_got_other_firmware_belongs_to_somebody(monkeypatch):
+    files = SimpleNamespace(name="vfs", type=1, subtype=0x81, offset=0, size=8192)
+    journal = SimpleNamespace(name="journal", type=1, subtype=0x40, offset=8192, size=8192)
+    loader = SimpleNamespace(read=lambda offset, size: bytes(size))
+    monkeypatch.setattr(journals, "layout", lambda loader: [files, journal])
+    assert ownership.content_of(loader, was_tested=True) == ""
+    monkeypatch.setattr(journals, "layout", lambda loader: [files])
+    assert ownership.content_of(loader, was_tested=True) == "may hold files, in its partition vfs"
+
+
 def test_a_journal_belongs_to_somebody_once_it_has_an_object(monkeypatch):
     flash = MemoryFlash(Geometry(64))
     log = FlashLog.open(flash, live_bytes=1 << 16, record_bytes=1024, revision_block=16)
