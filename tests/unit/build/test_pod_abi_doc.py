@@ -29,8 +29,9 @@ GROUPS = {
     "blobs": "Blobs",
     "devices": "Devices",
     "device": "Peripherals",
-    "kernel": "Compute kernels (not implemented: calls trap)",
 }
+CELL_WORDS = 40
+"""A longer description has only its first sentence in the table, and the rest in a paragraph below."""
 
 
 def blocks(language: str) -> list[str]:
@@ -44,22 +45,44 @@ def declared(function: AbiFunction) -> str:
     return f"`{function.name}({', '.join(name for name, _ in function.params)})`{result}"
 
 
+def is_absent(function: AbiFunction) -> bool:
+    return bool(function.grant and ABI.grants[function.grant].absent)
+
+
+def names(functions: list[AbiFunction]) -> str:
+    return ", ".join(f"`{function.name}`" for function in functions)
+
+
+def section(title: str, functions: list[AbiFunction]) -> Iterator[str]:
+    yield f"\n### {title}\n\n| Function | Description |\n|---|---|\n"
+    details = []
+    for function in functions:
+        text = function.doc
+        if len(text.split()) > CELL_WORDS:
+            first, _, rest = text.partition(". ")
+            text = f"{first}. See below."
+            details.append(f"\n**`{function.name}`:** {rest}\n")
+        yield f"| {declared(function)} | {text}{' *Extension.*' if function.extension else ''} |\n"
+    yield from details
+
+
 def reference() -> Iterator[str]:
     """What the page says from REFERENCE on."""
-    yield "\nGenerated from `contract/abi.yaml`. Parameters are `i32`, except for floats in compute kernels.\n"
+    yield "\nGenerated from `contract/abi.yaml`. Parameters are `i32`. "
+    yield "A call of an *extension* traps on upstream Kube32.\n"
     yield "\n| Export | Type | Called |\n|---|---|---|\n"
     for export in ABI.exports.values():
         params, results = export.signature
         kind = f"({', '.join(params)}) → {', '.join(results)}"
         yield f"| `{export.name}` | `{kind}` | {export.doc} |\n"
+    functions = list(ABI.functions.values())
     for group, title in GROUPS.items():
-        yield f"\n### {title}\n\n| Function | Description |\n|---|---|\n"
-        for function in ABI.functions.values():
-            if function.group == group:
-                more = " *Extension: traps on upstream Kube32.*" if function.extension else ""
-                if function.grant and ABI.grants[function.grant].absent:
-                    more += " *No node has this hardware.*"
-                yield f"| {declared(function)} | {function.doc}{more} |\n"
+        yield from section(title, [f for f in functions if f.group == group and not is_absent(f)])
+    yield "\n### Unavailable functions\n\nUpstream's modules may import these. "
+    yield "[`abi.yaml`](../../host/kube32/contract/abi.yaml) has their parameters.\n\n"
+    yield f"- No node has the hardware for {names([f for f in functions if is_absent(f)])}.\n"
+    kernels = names([f for f in functions if f.group == "kernel"])
+    yield f"- The compute kernels are not implemented, so their calls trap: {kernels}.\n"
     yield "\n### WASI functions\n\n| Function | Description |\n|---|---|\n"
     for name, row in load("wasi.yaml")["functions"].items():
         if "doc" in row:
@@ -78,8 +101,10 @@ def test_the_reference_is_the_contracts() -> None:
     assert found == written, f"{PAGE.name}: run with KUBE32_WRITE_DOCS=1"
 
 
-def test_every_function_stands_in_a_table() -> None:
-    assert {f.group for f in ABI.functions.values()} == set(GROUPS)
+def test_every_function_is_listed() -> None:
+    assert {f.group for f in ABI.functions.values()} == {*GROUPS, "kernel"}
+    written = "".join(reference())
+    assert [name for name in ABI.functions if not re.search(f"`{name}[`(]", written)] == []
 
 
 def test_the_first_pod_compiles_with_the_ziglang_commands(tmp_path: Path) -> None:

@@ -11,32 +11,44 @@ from kube32.conformance.scenarios.kubectl import AREAS
 PAGE = ROOT / "docs" / "reference" / "kubectl.md"
 
 
+def shown(command: dict) -> str:
+    return re.sub(r"\{(\w+)\}", lambda m: m[1].upper(), command["run"].replace("{prefix}", ""))
+
+
 def page() -> str:
     """docs/reference/kubectl.md."""
-    total = sum(len(a["commands"]) for a in AREAS)
-    refused = sum("refused" in c and c.get("why") != "" for a in AREAS for c in a["commands"])
+    commands = [command for area in AREAS for command in area["commands"]]
+    refused = [command for command in commands if "refused" in command]
     lines = [
         "# kubectl compatibility",
         "",
         "Generated from `host/kube32/conformance/data/commands.yaml`.",
-        "`kube32-cli conformance` runs these commands in order.",
-        f"Of {total} commands, {total - refused} succeed and {refused} fail for the reason shown.",
+        f"`kube32-cli conformance` runs {len(commands)} commands, of which {len(refused)} must fail.",
+        "Repeated ones are listed once.",
         "`NODE`, `NAMESPACE`, `PORT` and `MANIFESTS` stand for a node, the namespace, a free local port and",
         "`host/kube32/conformance/data/manifests`.",
+        "",
+        "## Commands that fail",
+        "",
+        "| Command | Reason |",
+        "|---|---|",
+        *(f"| `{shown(command)}` | {command['why']} |" for command in refused),
+        "",
+        "## Commands that work",
     ]
+    listed = set()
     for area in AREAS:
-        lines += ["", f"## {area['area']}", ""]
+        lines += ["", f"### {area['area']}", ""]
         if "needs" in area:
             lines += [f"Requires the API resource `{area['needs']}`.", ""]
-        lines += ["| Command | Result |", "|---|---|"]
+        lines.append("```text")
         for command in area["commands"]:
-            run = re.sub(
-                r"\{(\w+)\}", lambda m: m[1].upper(), command["run"].replace("{prefix}", "")
-            ).replace("|", "\\|")
-            note = f"fails: {command['why']}" if "refused" in command else "works"
-            if "needs" in command:
-                note += f" (requires `{command['needs']}`)"
-            lines.append(f"| `{run}` | {note} |")
+            if "refused" not in command and command["run"] not in listed:
+                listed.add(command["run"])
+                lines.append(
+                    shown(command) + (f"    # requires {command['needs']}" if "needs" in command else "")
+                )
+        lines.append("```")
     return "\n".join(lines) + "\n"
 
 

@@ -3,6 +3,7 @@
 import ast
 import inspect
 import re
+from collections import Counter
 from collections.abc import Iterator
 from pkgutil import resolve_name
 
@@ -20,6 +21,12 @@ PROGRAMS = {
     "kairon-storage": "kairon.storage.main:main",
     "kairon-ui": "kairon.ui.main:main",
 }
+HEADER = ("Parameter", "Description")
+COMMON_FROM = 3
+"""An option that this many subcommands share is described once, under its program."""
+LINKED_FROM = 12
+"""Other repeated options get a link to their first command, if they have this many words together."""
+Row = tuple[str, str]
 
 
 def _walk(command: click.Command, name: str, parent: click.Context | None = None) -> Iterator[click.Context]:
@@ -45,18 +52,72 @@ def _k32node_usage() -> str:
     return str(ast.literal_eval(f"({literals})"))
 
 
+def _rows(context: click.Context) -> list[Row]:
+    records = filter(None, (parameter.get_help_record(context) for parameter in context.command.params))
+    # Some defaults are absolute paths in this checkout.
+    return [(name, prose(text.replace(f"{ROOT}/", ""))) for name, text in records if text]
+
+
+def _table(header: Row, rows: list[Row]) -> str:
+    return table(header, ((f"`{name}`", text) for name, text in rows))
+
+
+def _common_options(subcommands: list[click.Context]) -> list[Row]:
+    """Of several descriptions of one option, only the most frequent is common."""
+    common: dict[str, Row] = {}
+    for row, count in Counter(row for context in subcommands for row in _rows(context)).most_common():
+        if count >= COMMON_FROM and row[0].startswith("-"):
+            common.setdefault(row[0].split()[0], row)
+    return sorted(common.values())
+
+
+def _flags(rows: list[Row]) -> str:
+    return ", ".join(f"`{name.split(', ')[-1].split()[0]}`" for name, _ in rows)
+
+
+def _parameters(rows: list[Row], path: str, described: dict[Row, str]) -> Iterator[str]:
+    """A table, and links for what earlier commands describe. `described` maps each row to the first command."""
+    by_command: dict[str, list[Row]] = {}
+    for row in rows:
+        by_command.setdefault(described.setdefault(row, path), []).append(row)
+    linked = {
+        other: same
+        for other, same in by_command.items()
+        if other != path and (same == rows or sum(len(text.split()) for _, text in same) >= LINKED_FROM)
+    }
+    if own := [row for row in rows if described[row] not in linked]:
+        yield _table(HEADER, own)
+    for other, same in linked.items():
+        yield f"As for [`{other}`](#{other.lower().replace(' ', '-')}): {_flags(same)}."
+
+
+def _program(contexts: list[click.Context], described: dict[Row, str]) -> Iterator[str]:
+    common = _common_options(contexts[1:])
+    for context in contexts:
+        rows = _rows(context)
+        shared = [row for row in rows if row in common and context.parent]
+        has_options = any(name.startswith("-") for name, _ in rows)
+        yield f"{'###' if context.parent else '##'} {context.command_path}"
+        pieces = context.command.collect_usage_pieces(context)
+        if pieces[1:] not in ([], ["COMMAND [ARGS]..."]):
+            yield f"    {context.command_path} {' '.join(pieces[0 if has_options else 1 :])}"
+        yield from map(prose, inspect.cleandoc(context.command.help or "").split("\n\n"))
+        yield from _parameters([row for row in rows if row not in shared], context.command_path, described)
+        if shared:
+            yield f"Common options: {_flags(shared)}."
+        if common and not context.parent:
+            yield _table(("Common option", "Description"), common)
+
+
 def blocks() -> Iterator[str]:
     yield "# Command-line reference"
     yield " · ".join(f"[{name}](#{name})" for name in (*PROGRAMS, "k32node"))
-    yield "Every command accepts `--help`. `kubectl kairon` is an alias of `kaironctl`."
-    for context in commands():
-        command = context.command
-        yield f"{'###' if context.parent else '##'} {context.command_path}"
-        yield f"    {context.command_path} {' '.join(command.collect_usage_pieces(context))}"
-        yield from map(prose, inspect.cleandoc(command.help or "").split("\n\n"))
-        records = filter(None, (parameter.get_help_record(context) for parameter in command.params))
-        # Some defaults are absolute paths in this checkout.
-        if rows := [(f"`{name}`", prose(text.replace(f"{ROOT}/", ""))) for name, text in records if text]:
-            yield table(("Parameter", "Description"), rows)
+    yield (
+        "Every command accepts `--help`. `kubectl kairon` is an alias of `kaironctl`. "
+        "Common options are described under their program. A command without a usage line has no arguments of its own."
+    )
+    described: dict[Row, str] = {}
+    for name, target in PROGRAMS.items():
+        yield from _program(list(_walk(resolve_name(target), name)), described)
     yield "## k32node"
     yield f"```\n{_k32node_usage()}```"

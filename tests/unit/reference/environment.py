@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator
 
 from tests.unit.reference.cli import commands
-from tests.unit.reference.markdown import ROOT, prose, table
+from tests.unit.reference.markdown import ROOT, table
 
 # Variables that are not bound to an option. A test compares this table with the sources.
 DESCRIPTIONS = {
@@ -44,6 +44,8 @@ DESCRIPTIONS = {
     "SOURCE_DATE_EPOCH": "Timestamp for reproducible output of `kube32-build release`.",
     "SYSTEMDRIVE": "On Windows, the drive of a [substitute build folder](../guide/install.md#build-folders).",
 }
+INTERNAL = ("For tests:", "Internal:")
+"""The page leaves out the variables whose descriptions begin like this."""
 _READ = re.compile(r'(?:environ(?:ment)?(?:\.get\(|\[)|getenv\()"([A-Z][A-Z0-9_]+)"')
 _NAMED = re.compile(r' = "((?:KUBE32|KAIRON)_[A-Z0-9_]+)"')
 
@@ -65,14 +67,26 @@ def options() -> list[tuple[str, str, str]]:
     )
 
 
+def _option_rows() -> Iterator[tuple[str, str, str]]:
+    users: dict[tuple[str, str], list[str]] = {}
+    for name, line, _ in options():
+        command, _, option = line.rpartition(" ")
+        users.setdefault((name, option), []).append(f"`{command}`")
+    for (name, option), found in users.items():
+        yield f"`{name}`", f"`{option}`", ", ".join(found)
+
+
 def blocks() -> Iterator[str]:
     yield "# Environment variables"
-    yield "The test suite's variables are internal: use the options of its [campaigns](../internals/campaigns.md)."
-    yield "## Option defaults"
-    yield "An option on the command line overrides its variable."
-    rows = ((f"`{name}`", f"`{option}`", prose(text)) for name, option, text in options())
-    yield table(("Variable", "Option", "Description"), rows)
-    yield "## Other variables"
-    yield table(
-        ("Variable", "Description"), ((f"`{name}`", text) for name, text in sorted(DESCRIPTIONS.items()))
+    yield (
+        "Internal variables are described in [this page's generator](../../tests/unit/reference/environment.py). "
+        "For the test suite, use the options of its [campaigns](../internals/campaigns.md)."
     )
+    yield "## Option defaults"
+    yield "An [option on the command line](cli.md) overrides its variable."
+    yield table(("Variable", "Option", "Commands"), _option_rows())
+    yield "## Other variables"
+    rows = (
+        (f"`{name}`", text) for name, text in sorted(DESCRIPTIONS.items()) if not text.startswith(INTERNAL)
+    )
+    yield table(("Variable", "Description"), rows)

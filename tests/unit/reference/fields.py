@@ -1,6 +1,6 @@
 """Generates docs/reference/fields.md from the schemas that the API server validates against."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from tests.unit.reference.markdown import prose, table
@@ -11,6 +11,13 @@ from kube32.contract.data import load
 
 HEADER = ("Field", "Type", "Description")
 Row = tuple[str, str, str]
+BOILERPLATE = {
+    ("`spec`", "object", "Required. Desired state."),
+    ("`status`", "object", "Observed state."),
+    ("`metadata`", "ObjectMeta", "Standard object metadata."),
+}
+UNUSED = ("Not supported", "Defined for compatibility", "Accepted for upstream")
+"""Fields whose descriptions begin like this share a row for each description."""
 
 
 def _row(path: str, kind: str, required: bool, text: str, field: dict[str, Any]) -> Row:
@@ -34,7 +41,9 @@ def _contract_rows(types: dict[str, Any], name: str, prefix: str = "") -> Iterat
             yield from _contract_rows(types, item, prefix + key + ("[]." if declared[0] == "[" else "."))
 
 
-def _crd_rows(schema: dict[str, Any], prefix: str = "") -> Iterator[Row]:
+def _crd_rows(schema: dict[str, Any], prefix: str = "", seen: dict[str, str] | None = None) -> Iterator[Row]:
+    """`seen` has the first path of each set of fields, to which later objects with the same fields refer."""
+    seen = {} if seen is None else seen
     for key, field in schema.get("properties", {}).items():
         if prefix + key in ("apiVersion", "kind", "metadata"):
             continue
@@ -42,14 +51,33 @@ def _crd_rows(schema: dict[str, Any], prefix: str = "") -> Iterator[Row]:
         kind = ("" if item is field else "list of " if "items" in field else "map of ") + (
             "integer or string" if item.get("x-kubernetes-int-or-string") else item["type"]
         )
-        yield _row(prefix + key, kind, key in schema.get("required", ()), field.get("description", ""), field)
-        yield from _crd_rows(item, prefix + key + ("[]." if "items" in field else "."))
+        path, text = prefix + key, field.get("description", "")
+        first = seen.setdefault(repr(item["properties"]), path) if "properties" in item else path
+        if first != path:
+            text += f" Same fields as `{first}`."
+        yield _row(path, kind, key in schema.get("required", ()), text, field)
+        if first == path and not text.startswith(UNUSED):
+            yield from _crd_rows(item, path + ("[]." if "items" in field else "."), seen)
+
+
+def _table(rows: Iterable[Row]) -> str:
+    used: list[Row] = []
+    unused: dict[str, list[Row]] = {}
+    for row in rows:
+        if row[2].startswith(UNUSED):
+            unused.setdefault(row[2].partition(" Values: ")[0], []).append(row)
+        elif row not in BOILERPLATE:
+            used.append(row)
+    merged = [(", ".join(row[0] for row in same), "", text) for text, same in unused.items()]
+    return table(HEADER, [*used, *merged])
 
 
 def blocks() -> Iterator[str]:
     yield "# API field reference"
     yield (
         "The resources that Kube32 and Kairon add to Kubernetes. `kubectl explain` shows the same schemas.\n"
+        "Kairon's resources all require `spec`. "
+        "Fields that exist only for upstream's manifests are at the end of each table.\n"
         "See also the [standard resources](kubernetes.md) and [pod annotations](../guide/pods.md#annotations)."
     )
     types = load("schemas/kube32.yaml")["types"]
@@ -57,10 +85,10 @@ def blocks() -> Iterator[str]:
         if resource.group == "kube32.io":
             yield f"## {resource.kind}"
             yield f"`{resource.group}/{resource.version}`. {prose(types[resource.kind]['doc'])}"
-            yield table(HEADER, _contract_rows(types, resource.kind))
+            yield _table(_contract_rows(types, resource.kind))
     for spec in sorted((crd["spec"] for crd in definitions()), key=lambda spec: spec["names"]["kind"]):
         (version,) = spec["versions"]
         schema = version["schema"]["openAPIV3Schema"]
         yield f"## {spec['names']['kind']}"
         yield f"`{spec['group']}/{version['name']}`. {prose(schema['description'])}"
-        yield table(HEADER, _crd_rows(schema))
+        yield _table(_crd_rows(schema))
