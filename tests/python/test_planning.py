@@ -103,7 +103,7 @@ def test_only_imported_modules_are_deployed(project):
             "main.py:3: a function for kube32.route cannot",
         ),
         ("from kube32 import driver\ndriver.i2c()", "name the file as a driver in devices.yaml"),
-        (f"x = '{os.urandom(24000).hex()}'", "and the limit is 24576; its largest module is main.py"),
+        (f"x = {os.urandom(400_000)!r}", "and the limit is 524288; its largest module is main.py"),
     ],
     ids=range(10),
 )

@@ -9,7 +9,8 @@ from collections.abc import Collection
 from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.contract import NAMES, limits_for
-from kube32.formats._programs import as_upload, is_plain, resolves_references
+from kube32.formats._capacity.resources import PROGRAM_BYTES
+from kube32.formats._programs import as_upload, is_plain, resolves_references, stored_bytes
 from kube32.formats.needs import amounts
 from kube32.formats.objects import Obj, labels_of, metadata_of, name_of, node_of, spec_of, status_of
 from kube32.python import archive
@@ -34,16 +35,17 @@ def wrap(obj: Obj, nodes: Collection[Obj]) -> None:
 
 
 def form_for(program: str, obj: Obj, nodes: Collection[Obj]) -> str:
-    """The program as it is sent for this Device, pod or workload. Raises CliError if a node needs an update."""
+    """The program as it is sent for this Device, pod or workload. Raises CliError if no node can take it."""
     if not is_plain(program):
         return program
     if not nodes:  # they are unknown, and all take a small plain program
         return program if len(program) <= SMALL_BOARD_PLAIN_CHARS else as_upload(program)
+    _check_stored_size(program, obj, nodes)
     outdated = [node for node in nodes if not resolves_references(node)]
     if not outdated:
         return as_upload(program)
     candidates = _candidates(obj, nodes)
-    has_small_board = any(memory_of(node) <= limits_for("board").node_memory_bytes for node in candidates)
+    has_small_board = any(map(_is_small_board, candidates))
     limit = SMALL_BOARD_PLAIN_CHARS if has_small_board else PLAIN_CHARS
     if len(program) <= limit:
         return program
@@ -65,6 +67,21 @@ def form_for(program: str, obj: Obj, nodes: Collection[Obj]) -> str:
             1,
         )
     return as_upload(program)
+
+
+def _is_small_board(node: Obj) -> bool:
+    return memory_of(node) <= limits_for("board").node_memory_bytes
+
+
+def _check_stored_size(program: str, obj: Obj, nodes: Collection[Obj]) -> None:
+    """A board without PSRAM would refuse the download only after the previous version has stopped."""
+    size, limit = stored_bytes(program), limits_for("board").module_bytes
+    candidates = _candidates(obj, nodes) if size > limit else []
+    if candidates and all(map(_is_small_board, candidates)):
+        shortage = PROGRAM_BYTES.shortage.format(
+            user=name_of(obj), place=f"node {name_of(candidates[0])}", offered=limit, used=size
+        )
+        raise CliError(f"nothing was changed: {shortage}", 1)
 
 
 def _candidates(obj: Obj, nodes: Collection[Obj]) -> list[Obj]:

@@ -22,6 +22,11 @@ def _module(plain: str) -> bytes:
     return base64.b64decode(NAMES.program_upload_prefix) + _SECTIONS + b"\0" + size + content
 
 
+def stored_bytes(program: str) -> int:
+    """The size of the module in which a cluster stores a plain program or an upload."""
+    return len(base64.b64decode(as_upload(program)))
+
+
 def plain_of(module: bytes) -> bytes:
     """The code in a stored program."""
     return module.rpartition(b"\0")[2]

@@ -14,7 +14,7 @@ from kube32.formats.yaml_io.nodes import FILE_BYTES, compose_all
 from kube32.formats.yaml_io.scalars import MERGE
 
 TEXT_BYTES = 1 << 18
-"""The limit of a source file and of devices.yaml."""
+"""The limit of devices.yaml."""
 _MERGED_LEVELS = 3  # down to a Device's fields; below them, yaml_io.value_of merges as kubectl does
 T = TypeVar("T")
 

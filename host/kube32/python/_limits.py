@@ -1,7 +1,7 @@
 """The memory limits for the runtime with a constant segment. They derive from the flat one's, in _memory.py."""
 
 from kube32.contract import K32S
-from kube32.python import _memory
+from kube32.python import _large, _memory
 from kube32.python.program import Program
 
 SAVED_BYTES = 27_000
@@ -58,6 +58,14 @@ def _holding(program: Program, buffer_bytes: int, *, is_device: bool) -> int:
     loaded = _loaded_bytes(form) - program.unused_heap_bytes
     wanted = max(loaded + _MARGIN_BYTES + buffer_bytes, SMALL_BYTES)
     return min(_rounded_up(wanted), _default_for_code(program, is_device=is_device))
+
+
+def most_code_bytes(program: Program, limit: int) -> int:
+    """About how much compiled code a large program like this one can load within a memory limit."""
+    for_code = _large.heap_bytes(program.modules)
+    for_others = _loaded_bytes(program) - for_code + _MARGIN_BYTES
+    available = max(usable_bytes(limit) - for_others, 0)
+    return program.code_bytes * available // for_code
 
 
 def for_readings(driver: Program, *, is_flat: bool = False) -> int:

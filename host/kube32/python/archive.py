@@ -2,9 +2,9 @@
 
 An archive has a header of 12 bytes: 9 bytes of a hash, a byte of flags, and the numbers of routes and of subscriptions
 in the code. Each entry has the length of its name in one byte, the name, its packed and unpacked sizes in 16 bits, low
-byte first, and a raw DEFLATE stream. A zero ends the list. The first entry may have a project's data files, which are
-not compressed. The last ones have no content: each is named by the URL of a Device of the project, and has that
-Device's number as its unpacked size.
+byte first, and a raw DEFLATE stream. A size of 0xFFFF continues in the next 16 bits, which are added to it. A zero ends
+the list. The first entry may have a project's data files, which are not compressed. The last ones have no content: each
+is named by the URL of a Device of the project, and has that Device's number as its unpacked size.
 """
 
 import base64
@@ -23,6 +23,7 @@ _MAPS_FILES, _HAS_SCREEN, _OWNS_SCREEN = 4, 8, 16  # as in port.h
 _DATA = ".data"
 _DATA_AT = 12 + 1 + len(_DATA) + 4
 MODULE_BYTES = 0xFFFF
+"""The most that one size field holds."""
 PATH_BYTES = 90
 START_LINE = "[python] starting program "
 """A pod logs it, with the identity, when it takes another program."""
@@ -51,12 +52,27 @@ def _deflated(code: bytes) -> bytes:
     return zlib.compress(code, 9, wbits=-15)
 
 
+def _size_fields(size: int) -> bytes:
+    full_fields, rest = divmod(size, MODULE_BYTES)
+    return struct.pack("<H", MODULE_BYTES) * full_fields + struct.pack("<H", rest)
+
+
+def _size_at(data: bytes, at: int) -> tuple[int, int]:
+    """The size whose fields start there, and their end. Raises struct.error."""
+    size, field = 0, MODULE_BYTES
+    while field == MODULE_BYTES:
+        (field,) = struct.unpack_from("<H", data, at)
+        size += field
+        at += 2
+    return size, at
+
+
 def _packed(modules: Mapping[str, bytes], flags: int, start: _Start = _NO_START) -> bytes:
     entries = b""
     for path, code in sorted(modules.items(), key=lambda item: item[0] != _DATA):
         name = (path if path == _DATA else path.removesuffix(".py") + ".mpy").encode()
         data = code if path == _DATA else _deflated(code)
-        entries += bytes([len(name)]) + name + struct.pack("<HH", len(data), len(code)) + data
+        entries += bytes([len(name)]) + name + _size_fields(len(data)) + _size_fields(len(code)) + data
     for number, device in enumerate(start.devices[:_MOST_DEVICES]):
         url = f"http://{device}/".encode()
         entries += bytes([len(url)]) + url + struct.pack("<HH", 0, number)
@@ -82,7 +98,9 @@ def _entries_in(annotation: str) -> dict[str, bytes]:
         data, at = base64.b64decode(annotation[_HEADER_CHARS:], validate=True), 0
         while length := data[at]:
             sizes_at = at + 1 + length
-            end = sizes_at + 4 + struct.unpack_from("<H", data, sizes_at)[0]
+            packed_size, unpacked_at = _size_at(data, sizes_at)
+            _, content_at = _size_at(data, unpacked_at)
+            end = content_at + packed_size
             entries[data[at + 1 : sizes_at].decode()] = data[at:end]
             at = end
     except (ValueError, IndexError, struct.error):
@@ -100,7 +118,7 @@ def _data_in(annotation: str) -> bytes:
 
 
 def _module_in(annotation: str, name: str) -> bytes:
-    """The code of one of a plain program's modules. It is empty if that is missing or damaged."""
+    """The code of one of a plain program's library modules. It is empty if that is missing or damaged."""
     packed = _entries_in(annotation).get(name, b"")[1 + len(name) + 4 :]
     try:
         return zlib.decompressobj(wbits=-15).decompress(packed, MODULE_BYTES)

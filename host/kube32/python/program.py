@@ -21,6 +21,7 @@ from kube32.python import (
     _esp_stub,
     _failing,
     _headers,
+    _large,
     _library,
     _linked_os,
     _memory,
@@ -56,7 +57,7 @@ _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"
 # A folder without __init__.py cannot replace these modules.
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
-_INTEGER_BITS = 1 << 18  # a larger literal cannot fit a module, and takes minutes to compile
+_INTEGER_BITS = 1 << 18  # a larger literal takes minutes to compile
 _BASIC_GROWTH_BYTES = 450  # of a driver with a main output
 _COMPACTED_BYTES = 12 << 10  # a longer driver cannot fit in one page
 
@@ -115,6 +116,11 @@ class Program:
     def code_bytes(self) -> int:
         """About what it takes of the pod's heap."""
         return sum(map(len, self.modules.values()))
+
+    @property
+    def is_large(self) -> bool:
+        """Whether it exceeds the limits of release 0.7.0."""
+        return _large.is_large(self.modules)
 
     def packed(self, flags: int = 0, devices: Collection[str] = ()) -> str:
         """As archive.program. `devices` are those of its project."""
@@ -229,6 +235,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = defaults_library.compiled(replaced)
     heap_bytes += _memory.code_heap_bytes(replacements.values())
+    heap_bytes += _large.further_heap_bytes(modules)
     warnings += [
         _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
@@ -431,10 +438,6 @@ def _compiled(source: _loader.Source, name: str) -> bytes:
         raise SdkError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error
-    if len(code) > archive.MODULE_BYTES:
-        raise SdkError(
-            f"{file} compiles to {len(code)} bytes, and the limit of a module is {archive.MODULE_BYTES}", 1
-        )
     if len(name.encode()) > archive.PATH_BYTES:
         raise SdkError(f"{file}: the path of a module can have at most {archive.PATH_BYTES} bytes")
     return code

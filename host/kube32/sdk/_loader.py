@@ -13,10 +13,11 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.formats._user_files import TEXT_BYTES, file_at
+from kube32.formats._user_files import file_at
 from kube32.formats.text_files import TextError
 from kube32.sdk.errors import SdkError
 
+_SOURCE_BYTES = 2 << 20  # a font or an image takes four characters for each byte
 MAIN_PATH = "main.py"
 """The path from which the runtime imports a program's first file, whatever its name."""
 MAIN_TESTS = ("__name__ == '__main__'", "'__main__' == __name__")
@@ -158,7 +159,7 @@ def always_run(sources: Mapping[str, Source], first: Collection[str]) -> set[str
 def _read(file: Path) -> Source:
     source = Source(file)
     try:
-        source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(TEXT_BYTES)))
+        source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(_SOURCE_BYTES)))
     except OSError as error:
         source.read_error = SdkError(f"{file}: {error.strerror}")
     except TextError as error:
@@ -180,8 +181,8 @@ def _read(file: Path) -> Source:
 
 def _with_only_comments_damaged(file: Path) -> str | None:
     """The text of a file whose invalid UTF-8 is all in comments, which MicroPython skips. Otherwise None."""
-    data = file_at(file).start(TEXT_BYTES + 1)
-    if len(data) > TEXT_BYTES or b"\0" in data:
+    data = file_at(file).start(_SOURCE_BYTES + 1)
+    if len(data) > _SOURCE_BYTES or b"\0" in data:
         return None
     text = re.sub(r"\r\n?", "\n", data.decode("utf-8-sig", "replace"))
     with suppress(tokenize.TokenError, SyntaxError):

@@ -59,8 +59,13 @@ static void skip(Archive *archive, size_t count) {
 }
 
 static uint32_t next_size(Archive *archive) {
-    const uint32_t low = next_byte(archive);
-    return low | next_byte(archive) << 8;
+    uint32_t size = 0, field;
+    do {
+        field = next_byte(archive);
+        field |= next_byte(archive) << 8;
+        size += field;
+    } while (field == UINT16_MAX);
+    return size;
 }
 
 // With a `start`, the archive is the one in the REPL's input.
@@ -100,7 +105,8 @@ static mp_import_stat_t find_in(Archive *archive, uint32_t start, const char *pa
         if (is_same && name_length == length) {
             return MP_IMPORT_STAT_FILE;
         }
-        skip(archive, 2 + packed_bytes);
+        next_size(archive);
+        skip(archive, packed_bytes);
     }
     return MP_IMPORT_STAT_NO_EXIST;
 }

@@ -13,6 +13,7 @@ from kube32.cli._checking.lines import Lines
 from kube32.cli.projects._objects import resource_for, short_title
 from kube32.contract import NAMES, limits_for
 from kube32.contract.devices import DESCRIPTIONS
+from kube32.formats._programs import as_reference, is_plain
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import quoted, unknown
 
@@ -75,6 +76,7 @@ def _refusals(obj: Obj) -> list[tuple[str, str]]:
     resource, limits = resource_for(obj), limits_for("laptop")
     schemas.decode(resource, obj)
     _detach_module(manifests.pod_of(obj) or {})
+    _detach_program(manifests.pod_of(obj) or {})
     if resource.namespaced:
         obj["metadata"].setdefault("namespace", "default")
     if resource.kind == "Device" and not spec_of(obj).get("nodeSelector"):
@@ -97,6 +99,13 @@ def _detach_module(pod: Obj) -> None:
     if pod.get("metadata", {}).get("annotations", {}).pop(NAMES.ann_wasm_base64, ""):
         for container in spec_of(pod)["containers"]:
             container["image"] = container.get("image", "").replace(NAMES.image_inline, NAMES.image_prefix)
+
+
+def _detach_program(pod: Obj) -> None:
+    """The API server also stores a Python program, so it does not count as an annotation."""
+    annotations = pod.get("metadata", {}).get("annotations", {})
+    if is_plain(program := annotations.get(NAMES.ann_python_code, "")) and program:
+        annotations[NAMES.ann_python_code] = as_reference(program)
 
 
 def _check_types(value: object, kind: schemas.Type, path: str, problems: dict[str, str]) -> bool:

@@ -92,6 +92,7 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     """What may keep the plan from working on its boards. `capacity.check` has refused what a node does not admit."""
     problems, table, own = [*_storage.warnings(plan)], list[str](), _titles(plan)
     refused = set[str]()
+    must_fit = bool(plan.steps) or capacity._has_large_program(plan)
     for site in sites:
         lower_limits, lowered = list[str](), dict[str, int]()
         if wanted.python_programs and site.board:
@@ -104,7 +105,7 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
         for shortage in fit.fit(offers, site.users):
             if own.intersection(shortage.users):
                 problems.append(_message(plan, site, shortage))
-                if shortage.resource in _ADMITTED and plan.steps:
+                if shortage.resource in _ADMITTED and must_fit:
                     refused.add(problems[-1])
         problems += lower_limits
         if resources.MEMORY in site.offers:
@@ -223,7 +224,9 @@ def _completed(plan: Plan, wanted: Wanted, site: Site) -> Site:
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 
-        others += [(pod.title, pod.code_needs) for pod in _sizing.pods_of(wanted) if pod.title in titles]
+        scripted = [pod for pod in _sizing.pods_of(wanted) if pod.title in titles]
+        others += [(pod.title, pod.code_needs) for pod in scripted]
+        site = replace(site, offers=site.offers | _sizing.code_offers(scripted, site.offers))
     if (program := plan.program) and (title := _objects.short_title(program.main)) in titles:
         has_limit = program.main["kind"] == "Device" or bool(_program.limit_of(program, program.main))
         name = needs.PYTHON_RUNTIME if program.script else program.file.name

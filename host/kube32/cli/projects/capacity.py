@@ -197,6 +197,8 @@ def _starts_of(plan: Plan, change: Change) -> list[_Start]:
     may_wait = not (change.is_page or (change.is_main and change.node and is_needed))
     if change.is_main and not change.homes and requests(template).keys() & _SIGNALS:
         may_wait = False
+    if change.is_main and _has_large_program(plan):
+        may_wait = False
     subject, starts = _objects.short_title(change.manifest), []
     for number in range(min(change.replicas, _MOST_REPLICAS)):
         identity = {"name": f"{subject}/{number}", "uid": f"{subject}/{number}"}
@@ -205,6 +207,12 @@ def _starts_of(plan: Plan, change: Change) -> list[_Start]:
             _Start(subject, {"metadata": metadata, "spec": spec_of(template)}, change.node, may_wait, memory)
         )
     return starts
+
+
+def _has_large_program(plan: Plan) -> bool:
+    """Earlier releases refused such a Python program, so none relies on waiting for capacity."""
+    script = plan.program and plan.program.script
+    return bool(script and script.program.is_large)
 
 
 def _fits_elsewhere(plan: Plan, change: Change) -> bool:

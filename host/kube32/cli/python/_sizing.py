@@ -10,8 +10,17 @@ from kube32.cli.projects._wanted import Wanted
 from kube32.cli.python import devices, installing
 from kube32.contract import NAMES
 from kube32.formats._capacity.needs import of_python
-from kube32.formats._capacity.resources import Need
-from kube32.formats._programs import is_constants_runtime
+from kube32.formats._capacity.resources import (
+    FLASH,
+    MEMORY,
+    MODULE_BYTES,
+    PROGRAM_BYTES,
+    PYTHON_CODE,
+    REQUESTS,
+    Need,
+    Offers,
+)
+from kube32.formats._programs import is_constants_runtime, stored_bytes
 from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python import _limits, runtime
@@ -47,7 +56,13 @@ class PythonPod:
     @property
     def code_needs(self) -> list[Need]:
         """What it needs of a board beside that which its manifest requests."""
-        return [*of_python(len(runtime.runtime().data), *self.program.needs.pwm)]
+        found = [*of_python(len(runtime.runtime().data), *self.program.needs.pwm)]
+        if self.program.is_large:
+            stored = stored_bytes(installing.program_of(self.obj))
+            found += [Need(FLASH, stored), Need(PROGRAM_BYTES, stored)]
+            # With a limit of its own, the program may load only some of its modules.
+            found.append(Need(PYTHON_CODE, self.program.code_bytes if self.is_default else 0))
+        return found
 
     @property
     def can_be_lowered(self) -> bool:
@@ -80,6 +95,15 @@ def pods_of(wanted: Wanted) -> list[PythonPod]:
     if wanted.program and (script := wanted.program.script):
         found.append(PythonPod(wanted.program.main, script.program, script.has_default_memory))
     return found
+
+
+def code_offers(pods: list[PythonPod], offers: Offers) -> Offers:
+    """What a board with these offers holds of the large programs among the pods."""
+    large = [pod.program for pod in pods if pod.program.is_large]
+    if not (large and offers.keys() >= {MEMORY, REQUESTS, MODULE_BYTES}):
+        return {}
+    code_bytes = min(_limits.most_code_bytes(program, offers[REQUESTS]) for program in large)
+    return {PYTHON_CODE: code_bytes, PROGRAM_BYTES: offers[MODULE_BYTES]}
 
 
 def least_bytes(wanted: Wanted) -> int:

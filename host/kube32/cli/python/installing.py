@@ -32,8 +32,8 @@ from kube32.python.program import Program
 from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
 
-PROGRAM_CHARS = 24 << 10
-"""For the project's own modules."""
+PROGRAM_CHARS = 512 << 10
+"""For the project's own modules. A board's control plane stores two such versions, and a snapshot file holds one."""
 SMALL_BOARD_PROGRAM_CHARS = _delivery.SMALL_BOARD_PLAIN_CHARS
 """For a whole program on a board without PSRAM that still runs release 0.4.0."""
 MINIMUM = MinimumMemory(21 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)

@@ -12,7 +12,7 @@ from kube32.cli.modules import Needs, check_name, read_module
 from kube32.cli.projects import _objects, _program, _sockets
 from kube32.cli.projects.plan import Options
 from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
-from kube32.contract import ABI, NAMES
+from kube32.contract import ABI, CONSTANTS, NAMES
 from kube32.formats._user_files import read_once
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of
@@ -23,6 +23,9 @@ from kube32.sdk._project_files import files_of
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import MANIFEST, Project
 from kube32.wasm.minimum import MinimumMemory
+
+# Of a large program's old revisions together. More could fill the flash in which a board saves its pods.
+_HISTORY_BYTES = 320 << 10
 
 
 @dataclass(slots=True)
@@ -63,6 +66,8 @@ class Script:
         _run_program(pod, plan.name, self.program, plan.flags, self.device_names)
         _wiring.wire_pod(pod, plan.name, self.program.needs, self._wired)
         _program.grant_sockets(plan, pod)
+        if self.program.is_large and plan.main["kind"] == "Deployment":
+            _limit_history(plan.main)
         manifests.avoid_rolling_update(plan.main)
         if plan.flags.port:
             manifests.expose(plan.objects, pod, plan.name, plan.flags.port)
@@ -152,6 +157,12 @@ def _read(
             plan, plan.folder_name if keeps_name else device_file.project_name(folder)
         )
     return plan
+
+
+def _limit_history(deployment: Obj) -> None:
+    """Each revision keeps its program in the control plane's module storage."""
+    revisions = _HISTORY_BYTES // len(installing.program_of(deployment))
+    deployment["spec"].setdefault("revisionHistoryLimit", min(revisions, CONSTANTS.deployment_history))
 
 
 def _run_program(

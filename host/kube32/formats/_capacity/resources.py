@@ -130,6 +130,17 @@ SOCKET_FUNCTIONS = _ceiling(
     "{user} uses sockets, which {place} lacks because it runs 0.6.0 or earlier; update it, or choose another node"
 )
 MODULE_BYTES = _ceiling("{user}: {place} loads modules of at most {offered} bytes, and this one has {used}")
+PROGRAM_BYTES = _ceiling(
+    "{user} takes {used} bytes, compiled and packed with its library modules and data files, and {place} stores "
+    "at most {offered}; remove modules, or use a board with PSRAM"
+)
+PYTHON_CODE = Resource(
+    "Python code",
+    "{user} has {used} of compiled Python code, and {place} can load about {offered}; remove modules, or use "
+    "a node with more memory",
+    is_bytes=True,
+    is_per_user=True,
+)
 TABLE_ELEMENTS = _ceiling("{user}: {place} allows {offered} elements in a table, and the module has {used}")
 DEFAULT_MEMORY = Resource(
     "",
