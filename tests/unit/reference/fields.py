@@ -1,5 +1,6 @@
 """Generates docs/reference/fields.md from the schemas that the API server validates against."""
 
+import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
@@ -18,6 +19,9 @@ BOILERPLATE = {
 }
 UNUSED = ("Not supported", "Defined for compatibility", "Accepted for upstream")
 """Fields whose descriptions begin like this share a row for each description."""
+CELL_WORDS = 50
+"""A description of this length that explains each value has them in a list below the table."""
+_VALUE = re.compile(r"(?:^|(?<=\.) )([A-Z]\w+): ")
 
 
 def _row(path: str, kind: str, required: bool, text: str, field: dict[str, Any]) -> Row:
@@ -60,16 +64,37 @@ def _crd_rows(schema: dict[str, Any], prefix: str = "", seen: dict[str, str] | N
             yield from _crd_rows(item, path + ("[]." if "items" in field else "."), seen)
 
 
-def _table(rows: Iterable[Row]) -> str:
+def _fields(kind: str, rows: Iterable[Row], described: dict[Row, str]) -> Iterator[str]:
+    """A table, and links for optional fields that earlier kinds describe.
+
+    `described` maps each field to its first kind.
+    """
+    inherited: dict[str, list[str]] = {}
     used: list[Row] = []
+    lists: list[str] = []
     unused: dict[str, list[Row]] = {}
     for row in rows:
-        if row[2].startswith(UNUSED):
-            unused.setdefault(row[2].partition(" Values: ")[0], []).append(row)
-        elif row not in BOILERPLATE:
+        path, type_name, text = row
+        if row in BOILERPLATE:
+            continue
+        if text.startswith(UNUSED):
+            unused.setdefault(text.partition(" Values: ")[0], []).append(row)
+        elif len(text.split()) >= CELL_WORDS and " Values: " in text:
+            summary, *parts = _VALUE.split(text.partition(" Values: ")[0])
+            used.append((path, type_name, f"{summary} Its values are listed below.".strip()))
+            values = zip(parts[::2], parts[1::2], strict=True)
+            lists += [f"The values of {path}:", "\n".join(f"- `{value}`: {means}" for value, means in values)]
+        elif text.startswith("Required."):
+            used.append(row)
+        elif (first := described.setdefault((path.rpartition(".")[2], type_name, text), kind)) != kind:
+            inherited.setdefault(first, []).append(path)
+        else:
             used.append(row)
     merged = [(", ".join(row[0] for row in same), "", text) for text, same in unused.items()]
-    return table(HEADER, [*used, *merged])
+    yield table(HEADER, [*used, *merged])
+    yield from lists
+    for first, paths in inherited.items():
+        yield f"As in [{first}](#{first.lower()}): {', '.join(paths)}."
 
 
 def blocks() -> Iterator[str]:
@@ -85,10 +110,11 @@ def blocks() -> Iterator[str]:
         if resource.group == "kube32.io":
             yield f"## {resource.kind}"
             yield f"`{resource.group}/{resource.version}`. {prose(types[resource.kind]['doc'])}"
-            yield _table(_contract_rows(types, resource.kind))
+            yield from _fields(resource.kind, _contract_rows(types, resource.kind), {})
+    described: dict[Row, str] = {}
     for spec in sorted((crd["spec"] for crd in definitions()), key=lambda spec: spec["names"]["kind"]):
         (version,) = spec["versions"]
         schema = version["schema"]["openAPIV3Schema"]
         yield f"## {spec['names']['kind']}"
         yield f"`{spec['group']}/{version['name']}`. {prose(schema['description'])}"
-        yield _table(_crd_rows(schema))
+        yield from _fields(spec["names"]["kind"], _crd_rows(schema), described)

@@ -1,6 +1,7 @@
 """The pages in docs/reference match the code. KUBE32_WRITE_DOCS=1 regenerates them."""
 
 import os
+import re
 import tomllib
 
 import click
@@ -42,3 +43,15 @@ def test_every_command_and_option_has_help() -> None:
 def test_exactly_the_variables_that_are_read_are_described() -> None:
     bound = {name for name, _, _ in environment.options()}
     assert environment.read_by_sources() - bound == set(environment.DESCRIPTIONS) - bound
+
+
+def test_every_option_is_named_in_the_section_of_its_command() -> None:
+    parts = re.split(r"^#{2,3} (.+)$", "\n".join(cli.blocks()), flags=re.MULTILINE)
+    sections = dict(zip(parts[1::2], parts[2::2], strict=True))
+    for context in cli.commands():
+        named = set(
+            re.findall(r"--[\w-]+|-\w\b", " ".join(re.findall("`(.+?)`", sections[context.command_path])))
+        )
+        for option in context.command.params:
+            if isinstance(option, click.Option) and not option.hidden:
+                assert named & set(option.opts), f"{context.command_path} {option.opts[-1]}"
