@@ -19,7 +19,8 @@ def wiring(driver):
     if "address" in driver:
         return f"`i2c`, at {driver['address']} by default"
     usable = ", GPIO {} to {}".format(*driver["pin_range"]) if "pin_range" in driver else ""
-    return f"`pins: {{pin: N}}`{usable}" if "pins" in driver else "None"
+    pins = ", ".join(f"{name}: N" for name in driver.get("pins", ()))
+    return f"`pins: {{{pins}}}`{usable}" if "pins" in driver else "None"
 
 
 def driver_row(name):
