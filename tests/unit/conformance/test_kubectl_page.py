@@ -9,46 +9,60 @@ from tests.conftest import ROOT
 from kube32.conformance.scenarios.kubectl import AREAS
 
 PAGE = ROOT / "docs" / "reference" / "kubectl.md"
+SOURCE = "host/kube32/conformance/data/commands.yaml"
+GROUPS = {"auth", "create", "rollout", "set"}
+"""Their second word belongs to the subcommand."""
 
 
 def shown(command: dict) -> str:
     return re.sub(r"\{(\w+)\}", lambda m: m[1].upper(), command["run"].replace("{prefix}", ""))
 
 
+def subcommand(command: dict) -> str:
+    words = re.sub(r"-n \S+", "", command["run"]).split()[1:]
+    return " ".join(words[: 2 if words[0] in GROUPS else 1])
+
+
+def options(command: dict) -> list[str]:
+    return re.findall(r"(?<= )(?:-o [a-z-]+|--[a-z-]+|-[a-zA-Z]\b)", command["run"])
+
+
+def listed(names) -> str:
+    return ", ".join(f"`{name}`" for name in dict.fromkeys(names))
+
+
+def area_row(area: dict) -> str:
+    working = [command for command in area["commands"] if "refused" not in command]
+    flags = (option for command in working for option in options(command))
+    return f"| {area['area']} | {listed(map(subcommand, working))} | {listed(flags)} |"
+
+
 def page() -> str:
     """docs/reference/kubectl.md."""
     commands = [command for area in AREAS for command in area["commands"]]
     refused = [command for command in commands if "refused" in command]
+    needs = [part["needs"] for part in (*AREAS, *commands) if "needs" in part]
     lines = [
         "# kubectl compatibility",
         "",
-        "Generated from `host/kube32/conformance/data/commands.yaml`.",
-        f"`kube32-cli conformance` runs {len(commands)} commands, of which {len(refused)} must fail.",
-        "Repeated ones are listed once.",
-        "`NODE`, `NAMESPACE`, `PORT` and `MANIFESTS` stand for a node, the namespace, a free local port and",
-        "`host/kube32/conformance/data/manifests`.",
+        f"`kube32-cli conformance` runs the {len(commands)} commands of [`commands.yaml`](../../{SOURCE}), "
+        "from which this page is generated.",
+        f"Some are skipped if [the cluster](kubernetes.md#board-profiles) lacks one of these: {listed(needs)}.",
+        "",
+        "## Commands that work",
+        "",
+        "| Area | Subcommands | Tested options |",
+        "|---|---|---|",
+        *map(area_row, AREAS),
         "",
         "## Commands that fail",
+        "",
+        "`NAMESPACE` and `MANIFESTS` stand for the test's namespace and its folder of manifests.",
         "",
         "| Command | Reason |",
         "|---|---|",
         *(f"| `{shown(command)}` | {command['why']} |" for command in refused),
-        "",
-        "## Commands that work",
     ]
-    listed = set()
-    for area in AREAS:
-        lines += ["", f"### {area['area']}", ""]
-        if "needs" in area:
-            lines += [f"Requires the API resource `{area['needs']}`.", ""]
-        lines.append("```text")
-        for command in area["commands"]:
-            if "refused" not in command and command["run"] not in listed:
-                listed.add(command["run"])
-                lines.append(
-                    shown(command) + (f"    # requires {command['needs']}" if "needs" in command else "")
-                )
-        lines.append("```")
     return "\n".join(lines) + "\n"
 
 
