@@ -4,7 +4,7 @@ import click
 import pytest
 from tests.unit.releases import flags
 
-RELEASES = ("9676abcf", "be556544", "cc1eeec1", "a4a57663", "bf2ab460", "1ae0a7d3")
+RELEASES = ("9676abcf", "be556544", "cc1eeec1", "a4a57663", "bf2ab460", "1ae0a7d3", "cd77f52a")
 
 
 @pytest.mark.long

@@ -10,7 +10,17 @@ from tests.unit.releases import names
 
 from kube32 import __version__
 
-RELEASES = ("a57265f", "15019590", "9676abcf", "be556544", "cc1eeec1", "a4a57663", "bf2ab460", "1ae0a7d3")
+RELEASES = (
+    "a57265f",
+    "15019590",
+    "9676abcf",
+    "be556544",
+    "cc1eeec1",
+    "a4a57663",
+    "bf2ab460",
+    "1ae0a7d3",
+    "cd77f52a",
+)
 
 
 def known_breaks(release):
