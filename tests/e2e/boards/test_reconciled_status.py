@@ -162,14 +162,16 @@ def test_a_built_in_driver_loses_no_state_in_a_power_cut(cluster, world, node):
     names = ("away-driver", "counting")
     cluster.until("the driver's pod", lambda: cluster.http("GET", f"{PODS}/away-driver")[0] == 200)
     uids = [world.ready(name)["metadata"]["uid"] for name in names]
-    cluster.processes[node].stop(signal.SIGKILL)
-    start_worker(cluster, node)
 
     def events(reason):
         found = world.json("GET", f"/api/v1/namespaces/default/events?fieldSelector=reason={reason}")["items"]
         own = [event for event in found if event["involvedObject"].get("uid") in uids]
         return [event["involvedObject"]["name"] for event in own for _ in range(event.get("count", 1))]
 
+    # A node writes its Events in the background, and a power cut loses those that still wait.
+    cluster.until("both have started", lambda: set(events("Started")) == set(names))
+    cluster.processes[node].stop(signal.SIGKILL)
+    start_worker(cluster, node)
     cluster.until("both have started again", lambda: all(events("Started").count(name) > 1 for name in names))
     assert cluster.until("the Event", lambda: events("StateLost")) == ["counting"]
 
