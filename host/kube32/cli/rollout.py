@@ -24,6 +24,8 @@ _QUIET_S = 3
 _MEMORY_S = 15
 # How long the API server may refuse the pods, because the controller retries.
 _REFUSED_S = 5
+# The same if the refusal is older than the wait. Between its attempts, the controller pauses for up to 30 s.
+_RETRIED_S = 30 + _REFUSED_S
 _NO_CAPACITY = "NoCapacity"
 _FAILED_CREATE = "FailedCreate"
 _TEMPLATE = "pod-template-hash"
@@ -55,23 +57,29 @@ async def wait(
     `memory_advice` is added if they lack memory. Raises CliError when they cannot start, or take long.
     """
     lacking_since = refused_since = time.monotonic()
+    first_refusal: str | None = None
 
     async def look() -> list[tuple[str, str]] | None:
-        nonlocal lacking_since, refused_since
+        nonlocal lacking_since, refused_since, first_refusal
         deployment = await cluster.client.get("Deployment", name, cluster.namespace)
         if _complete(deployment):
             return None
         refusal = _refusal_of(deployment)
+        if first_refusal is None:
+            first_refusal = refusal
+        if refusal != first_refusal and first_refusal:  # the controller has tried again
+            first_refusal, refused_since = "", time.monotonic()
         if not refusal or await _has_stopping_pods(cluster):
             refused_since = time.monotonic()
-        elif time.monotonic() - refused_since > _REFUSED_S:
+        elif time.monotonic() - refused_since > (_RETRIED_S if first_refusal else _REFUSED_S):
             raise CliError(f"deployment {name} cannot create its pod: {refusal}", 1)
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
         causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
         if memory_advice and causes:
             troubles.append(("", f"hint: {memory_advice}"))
         if refusal:
-            troubles.append(("", f"deployment {name}: its pod is refused: {refusal}"))
+            refused = "was refused earlier, and will be tried again" if first_refusal else "is refused"
+            troubles.append(("", f"deployment {name}: its pod {refused}: {refusal}"))
         if not causes or await _has_stopping_pods(cluster):
             lacking_since = time.monotonic()
         elif time.monotonic() - lacking_since > _MEMORY_S:

@@ -1,5 +1,7 @@
 """A deploy that cannot create the new version leaves the old one running."""
 
+import asyncio
+import time
 from pathlib import Path
 from unittest import mock
 
@@ -7,7 +9,7 @@ import pytest
 
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _sequence
-from kube32.cli.projects._safe_edit import store
+from kube32.cli.projects._safe_edit import restore, store
 from kube32.contract.devices import driver_module
 from kube32.rules.objects import module as rules_module
 from tests.conftest import ROOT
@@ -25,6 +27,7 @@ def index(request):
 """
 PIN = "from machine import Pin\nled = Pin(%d, Pin.OUT)"
 LARGE = ("--memory", "704Ki")  # two such pods do not fit together
+BACKOFF_GROWS_S = 8  # after a refused deploy; the controller then pauses for about 12 s
 
 
 @pytest.fixture
@@ -46,14 +49,32 @@ def serves(devkit, text):
     devkit.cluster.until(f"the program responds with {text}", response)
 
 
+def fill_store(devkit, free_bytes=0):
+    """Waits for the node's periodic report of its modules, which would take 400 bytes of a full store."""
+
+    def is_reported():
+        return "wasm://python-" in str(devkit.items("/api/v1/nodes")["control"]["status"]["images"])
+
+    devkit.cluster.until("the node lists the runtime", is_reported)
+    devkit.fill_store(free_bytes)
+
+
 def without_the_check():
     """As if another client had filled the store after the plan."""
     return mock.patch.object(store, "_usage", mock.AsyncMock(return_value=None))
 
 
+def delayed(function):
+    async def call(*arguments):
+        await asyncio.sleep(BACKOFF_GROWS_S)
+        return await function(*arguments)
+
+    return call
+
+
 def test_an_edit_that_the_store_cannot_take_is_refused_and_one_that_fits_is_not(devkit):
     assert deploy(devkit, 1, *LARGE).exit_code == 0
-    devkit.fill_store()
+    fill_store(devkit)
     before = devkit.snapshot()
     for options in (["--plan"], []):
         done = deploy(devkit, 2, "--env", f"WORD={'x' * 200}", *options)
@@ -61,14 +82,14 @@ def test_an_edit_that_the_store_cannot_take_is_refused_and_one_that_fits_is_not(
         assert "deployment/shed" in done.stderr
     assert deploy(devkit, 1).exit_code == 0
     assert devkit.snapshot() == before
-    devkit.fill_store(free_bytes=1200)
+    fill_store(devkit, free_bytes=1200)
     assert deploy(devkit, 2).exit_code == 0
     serves(devkit, "2 none")
 
 
 def test_a_stopped_program_is_restored_if_its_replacement_is_refused(devkit):
     assert deploy(devkit, 1, *LARGE, "--env", "WORD=old").exit_code == 0
-    devkit.fill_store()
+    fill_store(devkit)
     with without_the_check():
         done = deploy(devkit, 2, "--env", "WORD-", "--env", f"OTHER={'x' * 200}")
     assert done.exit_code == 1 and "cannot create its pod: the store is full" in done.stderr
@@ -76,6 +97,26 @@ def test_a_stopped_program_is_restored_if_its_replacement_is_refused(devkit):
     serves(devkit, "1 old")
     devkit.empty_store()
     assert deploy(devkit, 2, "--env", "WORD-").exit_code == 0
+    serves(devkit, "2 none")
+
+
+def test_a_program_is_restored_although_the_controller_pauses_between_its_attempts(devkit):
+    assert deploy(devkit, 1, *LARGE, "--env", "WORD=old").exit_code == 0
+    fill_store(devkit)
+    with without_the_check(), mock.patch.object(restore, "_restore", delayed(restore._restore)):
+        done = deploy(devkit, 2, "--env", "WORD-", "--env", f"OTHER={'x' * 200}")
+    assert done.stderr.endswith("; the previous version was restored and runs again\n")
+    serves(devkit, "1 old")
+
+
+def test_a_refusal_from_before_the_deploy_is_not_its_result(devkit):
+    assert deploy(devkit, 1).exit_code == 0
+    fill_store(devkit, free_bytes=2500)
+    with without_the_check():
+        assert "cannot create its pod: the store is full" in deploy(devkit, 2).stderr
+    time.sleep(BACKOFF_GROWS_S)
+    devkit.empty_store()
+    assert deploy(devkit, 2).exit_code == 0
     serves(devkit, "2 none")
 
 
@@ -95,7 +136,7 @@ def test_a_program_that_stopped_for_a_new_device_is_restored_with_the_new_secret
 
 def test_a_program_is_not_restored_on_pins_that_it_has_given_up(devkit):
     assert deploy(devkit, 1, code=PIN % 5).exit_code == 0
-    devkit.fill_store()
+    fill_store(devkit)
     with without_the_check():
         done = deploy(devkit, 2, code=PIN % 6)
     assert done.exit_code == 1 and "the store is full" in done.stderr
@@ -105,7 +146,7 @@ def test_a_program_is_not_restored_on_pins_that_it_has_given_up(devkit):
 
 def test_a_rolling_update_names_why_its_pod_is_refused(devkit):
     assert deploy(devkit, 1).exit_code == 0
-    devkit.fill_store(free_bytes=2500)
+    fill_store(devkit, free_bytes=2500)
     assert "nothing was changed: the store is full" in deploy(devkit, 2).stderr
     with without_the_check():
         said = deploy(devkit, 2).stderr

@@ -6,6 +6,7 @@ password or login becomes valid again.
 
 import asyncio
 import sys
+import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
@@ -33,7 +34,6 @@ from kube32.formats.objects import (
 
 NOTHING_RUNS = "; no version is running"
 """The end of the error of a failed rollout, before anything is restored."""
-_WRITE_ATTEMPTS = 20
 
 
 @asynccontextmanager
@@ -126,7 +126,8 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
 
 async def _keep_revisions(cluster: Cluster, original: Obj, hashes: set[str]) -> bool:
     """Deletes the other revisions that want no pod. Returns whether there were any."""
-    for _ in range(_WRITE_ATTEMPTS):
+    deadline = time.monotonic() + rollout._RETRIED_S  # the controller sees the revert with its next attempt
+    while time.monotonic() < deadline:
         current = await _objects.stored(cluster, original)
         status = status_of(current)
         rows = status.get("history", [])
