@@ -15,6 +15,7 @@
 #include "../testing.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 
 using namespace kube32;
 namespace native_code = kubelet::native_code;
@@ -122,6 +123,13 @@ ModulePtr load(uint8_t seed, size_t code_bytes = 20'000, size_t functions = 8) {
 
 std::string path_of(const ModulePtr &module, const std::string &firmware = "first") {
     return native_folder + "/" + hex(module->digest) + "." + firmware;
+}
+
+void restore(MemoryFlash &flash, const std::string &path) {
+    const auto image = platform::read_file(path);
+    REQUIRE(bool(image));
+    REQUIRE(image->size() == flash.content().size());
+    std::ranges::copy(*image, flash.content().begin());
 }
 
 native_code::Engine engine_of(const ModulePtr &module) {
@@ -388,6 +396,25 @@ TEST_CASE("the files of other firmware and of deleted modules are removed") {
     CHECK(platform::exists(path_of(kept, "second")));
     const auto is_current = [](const platform::FolderEntry &file) { return file.name.ends_with(".second"); };
     CHECK(std::ranges::all_of(platform::folder_entries(native_folder), is_current));
+}
+
+TEST_CASE("the flash of 0.7.0 keeps its files, and its native code is replaced") {
+    const char *folder = std::getenv("KUBE32_RELEASED_FLASH");
+    REQUIRE(folder != nullptr);
+    const ModulePtr module = load(1);
+    const std::string expected = Board().run(module);
+    Board board;
+    restore(board.journal, std::string(folder) + "/journal");
+    restore(board.space.memory, std::string(folder) + "/files");
+    board.boot("0.8.0", true);
+    REQUIRE(platform::exists(path_of(module, "0.7.0")));
+    CHECK(board.run(module).empty());
+    board.boot("0.8.0");
+    CHECK(board.run(module) == expected);
+    CHECK(chip.executed.size() == 1);
+    CHECK(!platform::exists(path_of(module, "0.7.0")));
+    const platform::KeptFile log("flash:/volumes/logs/day");
+    CHECK(as_text(log.content()) == std::string(9000, 'x'));
 }
 
 TEST_CASE("nothing is compiled while the heap is short" * doctest::test_suite(tests::needs_counted_heap)) {

@@ -1,4 +1,4 @@
-"""The files that a program stored with 0.6.0 keep their names through an update, a new runtime and a rollback."""
+"""The files that a program stored with a release keep their names through an update, a new runtime and a rollback."""
 
 import json
 from contextlib import closing
@@ -14,9 +14,10 @@ pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.
 PROXY = "/api/v1/namespaces/default/services/files/proxy/"
 
 
-def test_files_survive_an_update_and_a_rollback(tmp_path, control_plane_kind):
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a"])
+def test_files_and_folders_survive_an_update_and_a_rollback(tmp_path, control_plane_kind, commit):
     is_board = control_plane_kind == "firmware"
-    old = release("1ae0a7d3", with_firmware=is_board)
+    old = release(commit, with_firmware=is_board)
     folder = write(tmp_path / "files", {"main.py": file_operations.SERVER, "devices.yaml": "storage: true"})
     options = ["--hardware", "devkit", "--listen", f"127.0.0.1:{own_port()}", "--no-ingress"]
     options += ["--enable-flash"] * is_board
@@ -38,6 +39,10 @@ def test_files_survive_an_update_and_a_rollback(tmp_path, control_plane_kind):
         saves = [("save", name, "w", 1, 900) for name in ("logs/a", "logs/old/b", "top")]
         *results, stored = run(*saves, ("mkdir", "empty"), ("tree",))
         assert results == [None] * 4 and set(stored) == {"logs", "top", "empty"}
+        if commit == "cd77f52a":  # its nodes store folders, which outlive their files
+            emptied = [("save", "empty/day/c", "w", 2, 7), ("remove", "empty/day/c")]
+            *results, stored = run(*emptied, ("rename", "logs/old", "logs/older"), ("tree",))
+            assert results == [None] * 3 and stored["empty"] == {"day": {}} and "b" in stored["logs"]["older"]
 
         assert cluster.processes["control"].stop() == 0
         cluster.start("control", *options, keeps=True)

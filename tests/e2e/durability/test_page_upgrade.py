@@ -1,4 +1,4 @@
-"""A project of 0.6.0 keeps its page's history and its named outputs through an update of its node and a deploy."""
+"""A released project keeps its page's history and its named outputs through an update of its node and a deploy."""
 
 from contextlib import closing
 
@@ -30,9 +30,10 @@ PROJECT = {
 }
 
 
-def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_plane_kind):
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a"])
+def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_plane_kind, commit):
     is_board = control_plane_kind == "firmware"
-    old = release("1ae0a7d3", with_firmware=is_board)
+    old = release(commit, with_firmware=is_board)
     folder = write(tmp_path / "pond", PROJECT)
     options = [
         "--hardware",
@@ -64,5 +65,6 @@ def test_the_history_and_the_named_outputs_survive_an_update(tmp_path, control_p
         cluster.start("control", *options, keeps=True)
         check(series)
         cluster.cli("deploy", folder)
-        chip, lamp, pump = series
-        check([chip, pump, lamp])  # a new page follows the order of the driver's source
+        chip, *outputs = series
+        # A page follows the order of the driver's source, and one of 0.6.0 the alphabet.
+        check([chip, *reversed(outputs)] if commit == "1ae0a7d3" else series)

@@ -90,9 +90,10 @@ def test_a_switch_without_restore_runs_on_a_node_that_cannot_save():
 
 
 @pytest.mark.long
-def test_a_driver_of_the_last_release_is_current_or_counts_as_outdated():
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a"])
+def test_a_driver_of_a_release_is_current_or_counts_as_outdated(commit):
     """Otherwise an upgraded cluster would keep it."""
-    folder = release("1ae0a7d3", with_firmware=False).tree / "host/kube32/contract/drivers"
+    folder = release(commit, with_firmware=False).tree / "host/kube32/contract/drivers"
     released = {file.stem: file.read_bytes() for file in folder.glob("*.wasm")}
     changed = {name: wasm for name, wasm in released.items() if wasm != driver_module(name)}
     assert changed
