@@ -223,11 +223,6 @@ def test_an_i2c_write_without_a_stop_leaves_before_a_sleep(read, sleep):
     assert "main.py:5: this write is sent only with the next transfer" in notes(old)
 
 
-def test_a_long_i2c_transfer_names_the_limit(read):
-    pod = start(read("from machine import I2C\nI2C(0).writeto(1, bytes(8193))"), k32_i2c_setup=lambda *_: 1)
-    assert "an I2C transfer has at most 2048 bytes" in pod.log[-1]
-
-
 def test_spi_has_default_pins_unless_some_call_sets_the_clock(read):
     main = "from machine import SPI\nbus = SPI(1)\n"
     wanted = read(main)

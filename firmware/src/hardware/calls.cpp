@@ -100,11 +100,12 @@ CallResult Call::i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_
     if (!held.settings[bus].has_pins()) {
         return abi::K32_ERR_BADF;
     }
-    if (address > 0x7F || std::max(out_bytes, in_bytes) > i2c_bytes) {
+    const uint32_t bytes = out_bytes + in_bytes;
+    const auto bytes_within = [&](uint32_t ms) { return ms * held.settings[bus].speed / (9 * 1000); };
+    if (address > 0x7F || bytes > std::min<uint32_t>(i2c_bytes, bytes_within(i2c_transfer_ms))) {
         return invalid;
     }
-    // ESP-IDF's timeout applies to each FIFO load, so a long transfer on a slow bus would hold up other pods.
-    if ((out_bytes + in_bytes) * 9 * 1000 > i2c_timeout_ms * held.settings[bus].speed) {
+    if (std::min<uint32_t>(bytes, i2c_fifo_bytes) > bytes_within(i2c_timeout_ms)) {
         return abi::K32_ERR_TIMEOUT;
     }
     const I2cDevice device = is_shared ? *held.device : I2cDevice{int8_t(bus), int8_t(address), -1, -1};

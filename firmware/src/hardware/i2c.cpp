@@ -2,6 +2,7 @@
 #include "i2c.hpp"
 
 #include "kube32/base/array.hpp"
+#include "kube32/base/memory.hpp"
 
 #include <algorithm>
 
@@ -103,7 +104,10 @@ async::Task<bool> I2c::scan(I2cDevice route, BusSettings settings, I2cAddresses 
 
 async::Task<int32_t> I2c::transfer(I2cDevice device, Bytes out, MutableBytes in) {
     const auto job = std::make_shared<Transfer>(*this, device, out.size());
-    if (!job->data.resize(out.size() + in.size())) {
+    const size_t bytes = out.size() + in.size();
+    const bool is_allowed =
+        bytes <= memory::ordinary_text_bytes || memory::has_room(memory::Work::keeps, bytes);
+    if (!is_allowed || !job->data.resize(bytes)) {
         co_return abi::K32_ERR_NOMEM;
     }
     std::copy(out.begin(), out.end(), job->data.begin());

@@ -35,8 +35,10 @@ limits:
   pulse_flood_us: 100000
   shift_bits: 31             # of one k32_shift_in
   i2c_buses: 2
-  i2c_bytes: 2048            # in each direction of one transfer
-  i2c_timeout_ms: 100
+  i2c_bytes: 16384           # written and read in one transfer; the node copies them, and ESP-IDF counts them in 16 bits
+  i2c_transfer_ms: 1000      # of one transfer at the bus's speed; the board's other transfers wait meanwhile
+  i2c_timeout_ms: 100        # for each load of the controller's FIFO
+  i2c_fifo_bytes: 32
   i2c_probe_timeout_ms: 50
   uart_ports: 3              # port 0 is the console
   uart_buffer_bytes: 256     # of sent data that a simulated board shows

@@ -30,6 +30,11 @@ _PULSE_TIMES = struct.Struct("<3Q")
 _RESET_US, _SLOT_US, _ONEWIRE_TIMEOUT_S = 500, 72, 0.1
 
 
+def _i2c_bytes_within(ms: int, hz: int) -> int:
+    """A byte takes nine clock cycles."""
+    return ms * hz // (9 * 1000)
+
+
 class Memory(Protocol):
     """A pod's linear memory."""
 
@@ -301,9 +306,13 @@ class Calls:
             return FAULT
         if settings["sda"] < 0:
             return _DISCONNECTED
-        if address > 0x7F or max(length, count) > HARDWARE_LIMITS.i2c_bytes:
+        most = min(
+            HARDWARE_LIMITS.i2c_bytes, _i2c_bytes_within(HARDWARE_LIMITS.i2c_transfer_ms, settings["hz"])
+        )
+        if address > 0x7F or length + count > most:
             return INVALID
-        if (length + count) * 9 * 1000 > HARDWARE_LIMITS.i2c_timeout_ms * settings["hz"]:
+        fifo_load = min(length + count, HARDWARE_LIMITS.i2c_fifo_bytes)
+        if fifo_load > _i2c_bytes_within(HARDWARE_LIMITS.i2c_timeout_ms, settings["hz"]):
             return TIMEOUT
         found = self._board.transfer(device, self._memory.read(data, length), count)
         if found == TIMEOUT:

@@ -23,6 +23,7 @@ typedef struct {
 
 #define NUMBER(name, signature, grant, call) NUMBER_##name,
 enum { HOST_FUNCTIONS(NUMBER) };
+enum { LAST_I2C_ADDRESS = 0x7F };
 
 #define CASE(name, signature, grant, call)                                                                   \
     case NUMBER_##name:                                                                                      \
@@ -64,6 +65,13 @@ static mp_obj_t imitation_of(mp_obj_t function) {
     return mp_load_attr(module, MP_OBJ_QSTR_VALUE(member->key));
 }
 
+static NORETURN void raise_long_transfer(void) {
+    const mp_obj_t text =
+        mp_obj_exception_get_value(mp_obj_new_exception_msg_varg(&mp_type_OSError, I2C_TOO_LONG));
+    nlr_raise(
+        mp_call_function_2(MP_OBJ_FROM_PTR(&mp_type_OSError), MP_OBJ_NEW_SMALL_INT(-K32_ERR_INVAL), text));
+}
+
 // Returns None for K32_ERR_AGAIN, and raises OSError for the other errors.
 static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp_obj_t *arguments) {
     const HostFunction *function = MP_OBJ_TO_PTR(self);
@@ -96,6 +104,11 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
         result >= 0 && (function->grant == MP_QSTR_display || function->grant == MP_QSTR_keyboard);
     if (function->number == NUMBER_uart_write) { // an RS-485 driver must release its bus next
         extend_slice();
+    }
+    const bool is_i2c_transfer =
+        function->number >= NUMBER_i2c_write && function->number <= NUMBER_i2c_transfer;
+    if (result == K32_ERR_INVAL && is_i2c_transfer && words[1] <= LAST_I2C_ADDRESS) {
+        raise_long_transfer();
     }
     if (result < 0 && result != K32_ERR_AGAIN) {
         raise_host_error(result, function->grant, count, arguments);

@@ -3,7 +3,6 @@
 import ast
 from collections.abc import Collection, Mapping
 
-from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.python import _library, _optional
 from kube32.python._defaults import uses
 from kube32.python._references import References
@@ -55,12 +54,9 @@ def variants(
             options[path][f"_USES_{name}"] = 1
 
     omits_stop = any(uses.may_omit_stop(node) for tree in trees for node in ast.walk(tree))
-    if settings.has("i2c-writes") and _I2C in library:
-        if omits_stop:
-            use("HELD_WRITES", _I2C, _TIME, _SELECT)
-            added.append("_held_writes.py")
-        if "kube32.driver" not in needs.names:  # a driver keeps its compact library
-            options[_I2C]["_USES_LIMIT"] = HARDWARE_LIMITS.i2c_bytes
+    if settings.has("i2c-writes") and _I2C in library and omits_stop:
+        use("HELD_WRITES", _I2C, _TIME, _SELECT)
+        added.append("_held_writes.py")
     if settings.has("wlan"):
         use("STATE", "network.py")
     if settings.has("spi-pins") and "spi-pins" in needs.default_places:

@@ -2,6 +2,7 @@
 
 from kube32.contract import ABI, NAMES
 from kube32.contract.abi import AbiFunction
+from kube32.contract.hardware import HARDWARE_LIMITS
 
 # The port wraps a few others itself.
 _FUNCTIONS = (
@@ -17,6 +18,10 @@ _FUNCTIONS = (
     # host.c imitates these on a node of 0.6.0, and takes them as a range.
     "k32_fs_stat", "k32_fs_rename", "k32_fs_mkdir", "k32_fs_unlink", "k32_fs_list_after", "k32_fs_space",
 )  # fmt: skip
+_I2C_TOO_LONG = (
+    f"I2C transfer exceeds {HARDWARE_LIMITS.i2c_bytes} bytes or {HARDWARE_LIMITS.i2c_transfer_ms / 1000:g} s "
+    "(2048 bytes on older nodes)"
+)
 
 
 def header() -> str:
@@ -24,6 +29,7 @@ def header() -> str:
     return (
         f'#define HANDLER_FAILED_PREFIX "{NAMES.handler_failed_prefix}"\n'
         f'#define NEED_DIRECTORIES "{NAMES.need_directories}"\n'
+        f'#define I2C_TOO_LONG MP_ERROR_TEXT("{_I2C_TOO_LONG}")\n'
         "#define HOST_FUNCTIONS(X) \\\n"
         + " \\\n".join(_row(ABI.functions[name]) for name in _FUNCTIONS)
         + "\n"

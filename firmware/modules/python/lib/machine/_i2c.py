@@ -6,7 +6,6 @@ from micropython import const
 from machine._wiring import IS_FIXED, number_of
 
 _USES_HELD_WRITES = const(0)
-_USES_LIMIT = const(0)  # deploy inserts the bytes of the longest transfer
 
 _set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
 
@@ -50,10 +49,6 @@ class I2C:
         if unsent := self._unsent:
             self._unsent = None
             self._call(_k32.i2c_write, *unsent)
-        if _USES_LIMIT:
-            for buffer in arguments[1:]:
-                if len(memoryview(buffer)) > _USES_LIMIT:
-                    raise OSError(22, f"an I2C transfer has at most {_USES_LIMIT} bytes: send it in parts")
         _set_up(*self._wiring)
         function(self._bus, *arguments)
 
