@@ -170,6 +170,51 @@ def test_requests_has_headers_and_large_bodies_and_follows_redirects_without_the
     assert (second.tls, pod.sockets) == (("b.example", b"", 1), {})
 
 
+LIMITED = """
+    import requests
+    try:
+        response = requests.get("http://a.example/", max_bytes=3000, allow_redirects=True, stream=%s)
+        print(len(%s))
+    except OSError as error:
+        print(error.errno)
+"""
+READS = [
+    (False, "response.content"),
+    (True, "response.content"),
+    (True, "response.raw.read()"),
+    (True, "response.raw.readline()"),
+    (True, "response.raw.read(2000) + response.raw.read(2000)"),
+    (True, "bytes(response.raw.readinto(bytearray(4000)))"),
+]
+
+
+@pytest.mark.parametrize(("stream", "body"), READS)
+@pytest.mark.parametrize("has_length", [False, True])
+def test_requests_stops_reading_at_max_bytes(read, stream, body, has_length):
+    wanted = read(LIMITED % (stream, body))
+
+    def outcome(size):
+        head = b"HTTP/1.0 200 OK\r\n" + b"Content-Length: %d\r\n" % size * has_length + b"\r\n"
+        pod = start(wanted, greeting=[head, b"x" * size, b""]).run(300)
+        return pod.log, len(b"".join(pod.peers[0].incoming)), pod.peers[0].is_closed
+
+    assert outcome(3000)[0] == ["3000"]
+    assert outcome(3001)[0] == ["7"]
+    assert outcome(50000) == (["7"], 50000 if has_length else 50000 - 3001, True)
+
+
+def test_handlers_run_while_requests_waits_for_a_body(read):
+    wanted = read("""
+        import kube32, requests
+        kube32.route("/")(lambda request: "served")
+        print(requests.get("http://a.example/", allow_redirects=True).text)
+    """)
+    pod = start(wanted, greeting=[b"HTTP/1.0 200 OK\r\n\r\n"])
+    assert (pod.request("GET /"), pod.log) == ((200, "served"), [])
+    pod.peers[0].incoming += [b"late", b""]
+    assert pod.run(100).log == ["late"]
+
+
 def test_requests_through_the_node_sends_bytes_and_names_a_redirect(read):
     main = """
         import requests

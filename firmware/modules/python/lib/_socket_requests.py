@@ -1,5 +1,6 @@
 """The module `requests` over a socket, for a program that reads a response's headers or follows redirects."""
 
+import io
 import json as _json
 import socket
 
@@ -28,8 +29,47 @@ class _Headers(dict):
         return super().get(self._spelled(name), default)
 
 
+class _Limited(io.IOBase):
+    """Reads a body from a socket, and never more than one byte beyond `max_bytes`."""
+
+    def __init__(self, link: socket.socket, max_bytes: int) -> None:
+        self._link, self._left = link, max_bytes
+        self.close, self.settimeout = link.close, link.settimeout
+
+    def check(self, count: int) -> None:
+        if count > self._left:
+            self.close()
+            raise OSError(7, "the response is larger than max_bytes")  # E2BIG
+
+    def _allowed(self, size: int) -> int:
+        return size if 0 <= size <= self._left else self._left + 1
+
+    def _count(self, count: int) -> None:
+        self.check(count)
+        self._left -= count
+
+    def _taken(self, method: object, size: int) -> bytes | None:
+        data = method(self._allowed(size))
+        self._count(len(data or b""))
+        return data
+
+    def read(self, size: int = -1) -> bytes | None:
+        return self._taken(self._link.read, size)
+
+    def readline(self, size: int = -1) -> bytes | None:
+        return self._taken(self._link.readline, size)
+
+    def recv(self, size: int) -> bytes:
+        return self._taken(self._link.recv, size)
+
+    def readinto(self, buffer: bytearray, size: int = -1) -> int | None:
+        count = self._link.readinto(buffer, self._allowed(size))
+        self._count(count or 0)
+        return count
+
+
 class Response:
-    """`raw` is the socket, from which `content` reads the body when it is first needed."""
+    """With `stream`, `raw` has the body, and `content` reads it when it is first needed."""
 
     encoding = "utf-8"
 
@@ -46,18 +86,22 @@ class Response:
             self.headers[name] = value.strip()
         if "chunked" in self.headers.get("Transfer-Encoding", ""):
             raise OSError(71, "the response to an HTTP/1.0 request is chunked")
+        self._length = int(self.headers.get("Content-Length", -1))
+
+    def _read(self) -> None:
+        """Not a part of `content`, because the program cannot be suspended in a property."""
+        try:
+            data = self.raw.read(self._length)
+        finally:
+            self.close()
+        if len(data) < self._length:
+            raise OSError(104, "the body is incomplete")  # ECONNRESET
+        self._content = data
 
     @property
     def content(self) -> bytes:
         if self._content is None:
-            length = int(self.headers.get("Content-Length", -1))
-            try:
-                data = self.raw.read(length)
-            finally:
-                self.close()
-            if len(data) < length:
-                raise OSError(104, "the body is incomplete")  # ECONNRESET
-            self._content = data
+            self._read()
         return self._content
 
     @property
@@ -157,8 +201,12 @@ def request(
     if method == "HEAD" or status in (204, 304):
         response._content = b""
         response.close()
-    elif not stream and len(response.content) > (max_bytes or len(response.content)):
-        raise OSError(7, "the response is larger than max_bytes")
+        return response
+    if max_bytes is not None:
+        response.raw = _Limited(response.raw, max_bytes)
+        response.raw.check(response._length)
+    if not stream:
+        response._read()
     return response
 
 
