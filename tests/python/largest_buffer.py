@@ -5,11 +5,15 @@ To measure a release, run this file with that release's `host` folder and root f
 
 import shutil
 import tempfile
+import textwrap
 from pathlib import Path
 
 from kube32.contract import paths
 from kube32.python import program
 from tests.python.project_rig import App, project
+from tests.python.rig import http_server
+from tests.python.socket_programs import SERVERS
+from tests.python.socket_rig import SocketPod
 
 LIMIT = 60 << 10
 _STEP = 64
@@ -33,29 +37,67 @@ _LOGGERS = {
     "logger that iterates": _LOGGER.format(name="log.csv", rotate="[os.remove(e[0]) for e in os.ilistdir()]"),
     "logger without os": "for n in range(40):\n    with open('log.csv', 'a') as f: f.write('1')\nprint('done')",
 }
+_CLIENT = """
+import socket{imports}
+link = socket.socket()
+link.connect(("db.example", 443))
+{wrap}
+link.write("ping")
+print(link.readline().decode().strip())
+"""
+_ASYNCIO_CLIENT = """
+import asyncio
+async def main():
+    reader, writer = await asyncio.open_connection("db.example", 443{options})
+    await writer.awrite("ping")
+    print((await reader.readline()).decode().strip())
+asyncio.run(main())
+"""
+_VERIFIED = """context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+context.verify_mode, context.check_hostname = ssl.CERT_REQUIRED, True
+context.load_verify_locations(cadata=b"root")
+link = context.wrap_socket(link, server_hostname="db.example")"""
+_CLIENTS = {
+    "requests client": "import requests\nprint(requests.get('http://db.example', headers={'A': 'b'}).text)",
+    "tcp client": _CLIENT.format(imports="", wrap=""),
+    "ssl client": _CLIENT.format(imports=", ssl", wrap="link = ssl.wrap_socket(link)"),
+    "verifying client": _CLIENT.format(imports=", ssl", wrap=_VERIFIED),
+    "tls client": _CLIENT.format(
+        imports=", tls", wrap="link = tls.SSLContext(0).wrap_socket(link, server_hostname='db.example')"
+    ),
+    "asyncio client": _ASYNCIO_CLIENT.format(options=""),
+    "asyncio client with ssl": _ASYNCIO_CLIENT.format(options=", ssl=True"),
+}
+_SERVERS = {f"{style} server": textwrap.dedent(source) for style, source in SERVERS.items()}
 _TEMPLATES = ("http", "sensor", "screen", "driver")
-PROGRAMS = (*_TEMPLATES, *_LOGGERS)
+PROGRAMS = (*_TEMPLATES, *_LOGGERS, *_CLIENTS, *_SERVERS)
 
 
-class _Board(App):
+class _Board(App, SocketPod):
     def k32_i2c_setup(self, *_):
         return 1
 
     def k32_i2c_transfer(self, *_):
         return 0
 
+    def k32_http_call(self, *arguments):
+        return http_server([], lambda call: (200, b"done"))(self, *arguments)
+
     esp32_gpio_set_mode = esp32_gpio_read = k32_i2c_transfer
 
 
 def _source_of(name):
-    if name in _LOGGERS:
-        return _LOGGERS[name]
+    if source := (_LOGGERS | _CLIENTS | _SERVERS).get(name):
+        return source
     return (paths.ROOT / f"host/kube32/sdk/templates/projects/python/{name}.py.j2").read_text()
 
 
 def _works(name, app):
-    if name in _LOGGERS:
+    if name in _LOGGERS or name in _CLIENTS:
         return app.run(1000).log == ["done"]
+    if name in _SERVERS:
+        clients = [app.arrive(80, b"GET / HTTP/1.0\r\n\r\n") for _ in range(5)]
+        return not app.run(1000).log and all(client.is_closed for client in clients)
     app.keys += "abc"
     if app.run(1500).log or app.exit_code is not None:
         return False
@@ -79,6 +121,7 @@ def largest_buffer(name, folder):
             folder / "node",
             code=code,
             memory=LIMIT,
+            greeting=[b"done\n"],
             env=env | {"BUFFER": str(size), "DEVICE_ABI": "5"},
         )
         works = _works(name, app)

@@ -17,6 +17,16 @@ RELEASED = {
     "logger that renames": (38912, 37504),
     "logger that iterates": (32896, 37440),
     "logger without os": (46400, 44736),
+    # Measured with 0.7.0 only, the first release with sockets.
+    "requests client": (45696,),
+    "tcp client": (40832,),
+    "ssl client": (38336,),
+    "verifying client": (38144,),
+    "tls client": (38400,),
+    "asyncio client": (29312,),
+    "asyncio client with ssl": (26560,),
+    "socket server": (40000,),
+    "asyncio server": (27776,),
 }
 
 

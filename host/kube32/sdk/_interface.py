@@ -96,11 +96,18 @@ def _function(node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.stmt:
         if isinstance(argument, ast.arg) and argument.annotation:
             text = _BUFFER.sub(r"\1 | bytearray | memoryview", _text_of(argument.annotation))
             argument.annotation = _expression(text.replace("bytearray | bytearray", "bytearray"))
+    node.args.defaults = [_public_default(each) for each in node.args.defaults]
     if node.returns:
         # Whether a result such as that of Pin.value is None depends on the call, so it needs no test.
         node.returns = _expression(re.sub(r"\| None$", "| Any", _text_of(node.returns)))
     node.body = [*node.body[: bool(ast.get_docstring(node))], _statement("...")]
     return node
+
+
+def _public_default(value: ast.expr) -> ast.expr:
+    """A stub lacks the private constants."""
+    is_private = isinstance(value, ast.Name) and not _is_public(value.id)
+    return _expression("...") if is_private else value
 
 
 def _text_of(annotation: ast.expr) -> str:

@@ -1,4 +1,7 @@
-"""The node's sockets. A result below 0 is a negated errno."""
+"""The node's sockets. A result below 0 is a negated errno.
+
+Each name takes heap unless the runtime has it, so the parameters have common ones.
+"""
 
 import gc
 
@@ -27,17 +30,17 @@ spare = []
 """The ids of UDP peers, which are closed when the pod runs out of sockets. The least recently used is first."""
 
 
-def check(result: int) -> int:
-    if result == -1:
+def check(value: int) -> int:
+    if value == -1:
         raise OSError(1, "not granted: see the pod's log, and connect or listen in devices.yaml")
-    if result < 0:
-        raise OSError(-result)
-    return result
+    if value < 0:
+        raise OSError(-value)
+    return value
 
 
-def bytes_of(buffer: object) -> memoryview:
-    """A view whose items are bytes. The caller must keep `buffer` alive."""
-    view = memoryview(buffer)
+def bytes_of(data: object) -> memoryview:
+    """A view whose items are bytes. The caller must keep `data` alive."""
+    view = memoryview(data)
     item_bytes = len(bytes(view[:1]))
     if item_bytes > 1:
         return memoryview(uctypes.bytearray_at(uctypes.addressof(view), item_bytes * len(view)))
@@ -50,16 +53,16 @@ def sleep(ms: int) -> None:
         return
 
 
-def wait(poll: object, mask: int, timeout_ms: int) -> int:
+def wait(poll: object, mask: int, ms: int) -> int:
     """Returns 0 when `poll` gives a bit of the mask, or else the error. A negative timeout is endless."""
-    end = uptime_ms() + timeout_ms
+    end = uptime_ms() + ms
     while True:
         status = poll(mask)
         if status < 0 or status & mask:
             return min(status, 0)
-        left = _LONGEST_WAIT_MS if timeout_ms < 0 else end - uptime_ms()
+        left = _LONGEST_WAIT_MS if ms < 0 else end - uptime_ms()
         if left <= 0:
-            return -_EAGAIN if timeout_ms < _LEAST_TIMEOUT_MS else -_ETIMEDOUT
+            return -_EAGAIN if ms < _LEAST_TIMEOUT_MS else -_ETIMEDOUT
         sleep(min(int(float(left)), _LONGEST_WAIT_MS))  # a small integer, also if the uptime is a long one
 
 
@@ -75,8 +78,9 @@ class Link:
         self.id = _last_link = _last_link + 1
         self.guard = net(_NET_GUARD, self.id)
 
-    def open(self, operation: int, *arguments: object) -> int:
-        while (result := net(operation, self.id, *arguments)) == -_EMFILE and spare:
+    def open(self, key: int, *arguments: object) -> int:
+        """`key` is one of the operations."""
+        while (result := net(key, self.id, *arguments)) == -_EMFILE and spare:
             net(_NET_CLOSE, spare.pop(0))
         return result
 
@@ -98,8 +102,8 @@ class Link:
     def send(self, data: memoryview) -> int:
         return net(_NET_SEND, self.id, data)
 
-    def recv(self, buffer: bytearray) -> int:
-        return net(_NET_RECV, self.id, buffer)
+    def recv(self, data: bytearray) -> int:
+        return net(_NET_RECV, self.id, data)
 
     def close(self) -> None:
         net(_NET_CLOSE, self.id)

@@ -38,16 +38,6 @@ class Response:
         """Does nothing, because the body has already been read."""
 
 
-def _buffer(size: int) -> bytearray:
-    """A fragmented heap gives a smaller one, which still holds a short response."""
-    while size > 256:
-        try:
-            return bytearray(size)
-        except MemoryError:
-            size = size * 3 // 4
-    return bytearray(size)
-
-
 def request(
     method: str,
     url: str,
@@ -56,7 +46,7 @@ def request(
     headers: dict[str, str] | None = None,
     auth: tuple[str, str] | None = None,
     timeout: float = 5,
-    max_bytes: int | None = None,
+    max_bytes: int = _BODY_BYTES,
     # deploy may enable: stream: bool | None = None,
 ) -> Response:
     """Blocks until the response has arrived. Raises OSError if there is none, or if its body exceeds max_bytes."""
@@ -69,18 +59,25 @@ def request(
         fields["Authorization"] = "Basic " + b2a_base64(":".join(auth)).decode().strip()
     fields.update(headers or {})
     lines = ""
-    for name, value in fields.items():
-        line = (b"%s: %s" % (name, value)).decode()
+    for field in fields.items():
+        line = (b"%s: %s" % field).decode()
         if "\r" in line or "\n" in line:
             raise ValueError("a header must be one line")
         lines += line + "\r\n"
     length = bytearray(4)
-    max_bytes = _BODY_BYTES if max_bytes is None else max_bytes
-    body = _buffer(max_bytes)
+    size = max_bytes
+    while True:  # a fragmented heap gives a smaller buffer, which still holds a short response
+        try:
+            body = bytearray(size)
+            break
+        except MemoryError:
+            if size <= 256:
+                raise
+            size = size * 3 // 4
     try:
         status = _k32.http_call(method, url, lines, data or b"", body, length, round(timeout * 1000))
     except OSError as error:
-        if error.errno == 7 and len(body) < max_bytes:
+        if error.errno == 7 and size < max_bytes:
             raise MemoryError("the response does not fit")
         raise OSError(error.errno, _CAUSES[error.errno]) if error.errno in _CAUSES else error
     if _USES_REDIRECT_ERROR and status in (301, 302, 303, 307, 308):

@@ -6,9 +6,12 @@ import _k32
 from micropython import const
 
 _USES_HELD_WRITES = const(0)
-POLLIN, POLLOUT, POLLERR, POLLHUP = 1, 4, 8, 16
-_POLL_REQUEST = 3
-_POLL_MS = 10
+POLLIN = 1
+POLLOUT = 4
+POLLERR = 8
+POLLHUP = 16
+_POLL_REQUEST = const(3)
+_POLL_MS = const(10)
 
 
 class poll:

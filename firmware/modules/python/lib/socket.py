@@ -5,11 +5,21 @@ import io
 import _net
 from micropython import const
 
-AF_INET, AF_INET6 = 2, 10
-SOCK_STREAM, SOCK_DGRAM, SOCK_RAW = 1, 2, 3
-IPPROTO_IP, IPPROTO_TCP, IPPROTO_UDP = 0, 6, 17
-SOL_SOCKET, SO_REUSEADDR, SO_BROADCAST, SO_BINDTODEVICE = 0xFFF, 4, 0x20, 0x100B
-TCP_NODELAY, IP_ADD_MEMBERSHIP = 1, 3
+# One statement for each, because a tuple of constants would stay on the heap.
+AF_INET = 2
+AF_INET6 = 10
+SOCK_STREAM = 1
+SOCK_DGRAM = 2
+SOCK_RAW = 3
+IPPROTO_IP = 0
+IPPROTO_TCP = 6
+IPPROTO_UDP = 17
+SOL_SOCKET = 0xFFF
+SO_REUSEADDR = 4
+SO_BROADCAST = 0x20
+SO_BINDTODEVICE = 0x100B
+TCP_NODELAY = 1
+IP_ADD_MEMBERSHIP = 3
 
 _SO_CALLBACK = const(20)
 _READABLE = const(1)
@@ -37,11 +47,6 @@ def getaddrinfo(
     """The address has the name itself, which the cluster resolves in `connect`."""
     host = str(host or "0.0.0.0", "utf-8")
     return [(AF_INET, type or SOCK_STREAM, proto, host, (host, int(port)))]
-
-
-def _parsed(address: tuple[str, int]) -> tuple[str, int]:
-    host, port = address
-    return getaddrinfo(host, port)[0][-1]
 
 
 class socket(io.IOBase):
@@ -84,7 +89,7 @@ class socket(io.IOBase):
 
     def bind(self, address: tuple[str, int]) -> None:
         """Only the port counts."""
-        self._bound = _parsed(address)[1]
+        self._bound = getaddrinfo(*address)[0][-1][1]
         if self._is_udp:
             self._linked().bind(self._bound)
 
@@ -109,7 +114,7 @@ class socket(io.IOBase):
 
     def connect(self, address: tuple[str, int]) -> None:
         """The destination must be in `connect` of devices.yaml, unless it is a constant."""
-        address = _parsed(address)
+        address = getaddrinfo(*address)[0][-1]
         if self._is_udp:
             self._linked().default = address
             return
@@ -126,8 +131,8 @@ class socket(io.IOBase):
             self._link = None
             _net.check(-_ETIMEDOUT if result == -_EAGAIN else result)
 
-    def _take(self, size: int, taken: bytes = b"") -> bytes | None:
-        """Up to `size` bytes, or None for EAGAIN. After an error, the next read starts with the bytes `taken`."""
+    def _take(self, size: int, data: bytes = b"") -> bytes | None:
+        """Up to `size` bytes, or None for EAGAIN. After an error, the next read starts with the bytes in `data`."""
         if self._ahead or not size:
             data, self._ahead = self._ahead[:size], self._ahead[size:]
             return data
@@ -138,7 +143,7 @@ class socket(io.IOBase):
         if result == -_EAGAIN:
             return None
         if result < 0:
-            self._ahead = bytes(taken)
+            self._ahead = bytes(data)
         _net.check(result)
         return bytes(memoryview(buffer)[:result])
 
@@ -212,7 +217,8 @@ class socket(io.IOBase):
         """Sends a datagram of up to 1,024 bytes."""
         if not self._is_udp:
             return self.send(data)
-        return _net.check(self._linked().send(memoryview(data), _parsed(address)))
+        address = getaddrinfo(*address)[0][-1]
+        return _net.check(self._linked().send(memoryview(data), address))
 
     def makefile(self, mode: str = "rb", buffering: int = 0) -> "socket":
         """The socket itself."""

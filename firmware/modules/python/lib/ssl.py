@@ -14,9 +14,7 @@ if False:  # for editors
 class SSLContext(tls.SSLContext):
     """Set `verify_mode` to CERT_REQUIRED to verify the server."""
 
-    def __init__(self, protocol: int) -> None:
-        super().__init__(protocol)
-        self.verify_mode = CERT_NONE
+    verify_mode = CERT_NONE
 
     def load_verify_locations(
         self, cafile: bytes | str | None = None, cadata: bytes | str | None = None

@@ -1,23 +1,23 @@
 """MicroPython's tls module, for clients. The node does the encryption."""
 
-import gc
-
 import _net
-from _k32 import net
 from micropython import const
 
 if False:  # for editors
     from socket import socket
 
-PROTOCOL_TLS_CLIENT, PROTOCOL_TLS_SERVER = 0, 1
-CERT_NONE, CERT_OPTIONAL, CERT_REQUIRED = 0, 1, 2
+PROTOCOL_TLS_CLIENT = 0
+PROTOCOL_TLS_SERVER = 1
+CERT_NONE = 0
+CERT_OPTIONAL = 1
+CERT_REQUIRED = 2
 
 _NET_TLS = const(5)  # as in port/sockets.c
 _WRITABLE = const(4)
-_EMFILE = const(24)
 _EOPNOTSUPP = const(95)
 _UNTRUSTED = const(129)
-_UNSUPPORTED = const("verify_callback check_hostname verify_flags minimum_version options")
+# A verified connection has the first of these settings.
+_UNSUPPORTED = const("check_hostname verify_callback verify_flags minimum_version options")
 
 
 class SSLContext:
@@ -26,9 +26,11 @@ class SSLContext:
     `wrap_socket` raises NotImplementedError for a setting that the node cannot apply, such as `verify_callback`.
     """
 
+    verify_mode = CERT_REQUIRED
+    _trusted = b""
+
     def __init__(self, protocol: int) -> None:
-        self.verify_mode = CERT_REQUIRED
-        self._trusted = b""
+        pass
 
     def load_verify_locations(self, _roots: bytes | str) -> None:
         """Adds roots in PEM, or sets one in DER."""
@@ -50,22 +52,20 @@ class SSLContext:
         server_hostname: str | None = None,
     ) -> socket:
         """Starts TLS on a connected socket, and returns that socket."""
-        if server_side or sock._is_udp:
-            raise OSError(_EOPNOTSUPP, "a pod has TLS only as a TCP client")
+        if server_side or getattr(sock, "_is_udp", True):
+            raise OSError(_EOPNOTSUPP, "a pod's TLS is for TCP clients")
         verifies = self.verify_mode not in (CERT_NONE, CERT_OPTIONAL)
-        for name in _UNSUPPORTED.split():
-            if getattr(self, name, None) and not (verifies and name == "check_hostname"):
+        for name in _UNSUPPORTED.split()[verifies:]:
+            if getattr(self, name, None):
                 sock.close()
                 raise NotImplementedError(f"a pod's TLS has no {name}: use CERT_REQUIRED")
         if verifies and not server_hostname:
             raise ValueError("CERT_REQUIRED requires server_hostname")
         link = sock._linked()
-        arguments = link.id, server_hostname or "", self._trusted if verifies else b"", int(verifies)
+        roots = self._trusted if verifies else b""
         sock._ahead = b""  # this plain text must not pass for encrypted data
-        result = net(_NET_TLS, *arguments)
-        if result == -_EMFILE:
-            gc.collect()
-            result = net(_NET_TLS, *arguments)
+        _net.gc.collect()  # closes a dropped socket that has the node's TLS session
+        result = _net.net(_NET_TLS, link.id, server_hostname or "", roots, int(verifies))
         if do_handshake_on_connect and not result:
             result = _net.wait(link.poll, _WRITABLE, sock._wait_ms or -1)
         if result:
