@@ -2,6 +2,7 @@
 
 import hashlib
 import textwrap
+from urllib.parse import urldefrag, urljoin
 
 import pytest
 
@@ -168,6 +169,18 @@ def test_requests_has_headers_and_large_bodies_and_follows_redirects_without_the
     assert b"Authorization: Basic YTpi\r\n" in first.received
     assert second.received == b"GET /y HTTP/1.0\r\nHost: b.example\r\nX-Id: 12ab\r\n\r\n"
     assert (second.tls, pod.sockets) == (("b.example", b"", 1), {})
+
+
+@pytest.mark.parametrize(
+    "location", ["g", "./g/", "../g?y=/../z", "../../../g", "..", "?y", "/a/./g#s", "//b/g"]
+)
+def test_requests_resolves_a_relative_redirect_as_cpython_does(read, location):
+    url = "http://a/b/c/d?q"
+    pod = start(read(f"import requests\nrequests.get({url!r}, allow_redirects=True)"))
+    pod.peers[0].incoming.append(f"HTTP/1.0 302 Found\r\nLocation: {location}\r\n\r\n".encode())
+    second = pod.run(300).peers[1]
+    path = second.received.split()[1].decode()
+    assert f"http://{second.address[0]}{path}" == urldefrag(urljoin(url, location)).url
 
 
 LIMITED = """

@@ -152,14 +152,32 @@ def _exchange(method: str, url: str, fields: dict, body: bytes, timeout: float |
         raise
 
 
+def _without_dots(path: str) -> str:
+    """Resolves the segments . and .. as in RFC 3986."""
+    kept = []
+    for segment in path.split("/")[1:]:
+        if segment == "..":
+            del kept[-1:]
+        elif segment != ".":
+            kept.append(segment)
+    if segment in (".", ".."):
+        kept.append("")
+    return "/" + "/".join(kept)
+
+
 def _joined(url: str, location: str) -> str:
     scheme, authority, path = _split(url)
     if "://" in location.partition("?")[0]:
         return location
     if location.startswith("//"):
         return scheme + ":" + location
-    folder = "" if location.startswith("/") else path.partition("?")[0].rpartition("/")[0] + "/"
-    return f"{scheme}://{authority}{folder}{location}"
+    path = path.partition("?")[0]
+    target, mark, query = location.partition("#")[0].partition("?")
+    if target.startswith("/"):
+        path = target
+    elif target:
+        path = path.rpartition("/")[0] + "/" + target
+    return f"{scheme}://{authority}{_without_dots(path)}{mark}{query}"
 
 
 def request(
