@@ -1,5 +1,27 @@
-"""Web servers in the style of MicroPython's tutorials. Each page is the number of requests so far."""
+"""Web servers in the style of MicroPython's tutorials, and functions for tests of the socket library."""
 
+PRELUDE = """
+import errno, select, socket, time
+
+def attempt(function, *arguments):
+    try:
+        print(function(*arguments))
+    except OSError as error:
+        print(errno.errorcode.get(error.errno, error.errno))
+
+def connected():
+    s = socket.socket()
+    s.connect(("db.example", 5432))
+    return s
+
+def listening(port=80):
+    s = socket.socket()
+    s.bind(("", port))
+    s.listen()
+    return s
+"""
+
+# Each page is the number of requests so far.
 BLOCKING_SERVER = r"""
     import socket
 

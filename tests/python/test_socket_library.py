@@ -5,30 +5,10 @@ import textwrap
 import pytest
 
 from tests.python.rig import Pod, packed
-from tests.python.socket_programs import SERVERS
+from tests.python.socket_programs import PRELUDE, SERVERS
 from tests.python.socket_rig import UDP, SocketPod
 
 REQUEST = b"GET / HTTP/1.1\r\nHost: a\r\n\r\n"
-PRELUDE = """
-import errno, select, socket, time
-
-def attempt(function, *arguments):
-    try:
-        print(function(*arguments))
-    except OSError as error:
-        print(errno.errorcode.get(error.errno, error.errno))
-
-def connected():
-    s = socket.socket()
-    s.connect(("db.example", 5432))
-    return s
-
-def listening(port=80):
-    s = socket.socket()
-    s.bind(("", port))
-    s.listen()
-    return s
-"""
 
 
 def start(source, **options):

@@ -16,6 +16,7 @@ rows:
   requests:         {since: 0.8.0, note: "requests has headers, reason and larger bodies, and never returns a redirect in silence"}
   wlan:             {since: 0.8.0, note: WLAN is disconnected until the next connect}
   listener:         {since: 0.8.0, note: a TCP listener gets sockets for two clients}
+  stream-errors:    {since: 0.8.0, note: "sockets, TLS, select and data files raise the errors of a board"}
   i2c-writes:       {since: 0.8.0, note: an I2C write without a stop is sent before a sleep}
   spi-pins:         {since: 0.8.0, note: SPI has the default pins of the ESP32-S3}
   rtc:              {since: 0.8.0, note: RTC.datetime reads and sets the program's clock}

@@ -4,6 +4,10 @@ import binascii
 import io
 
 import _k32
+from micropython import const
+
+_USES_STREAM_ERRORS = const(0)
+_EBADF = const(9)
 
 
 class DataFile(io.IOBase):
@@ -13,6 +17,16 @@ class DataFile(io.IOBase):
         self._is_text = is_text
         self._chunk = b""
         self._chunk_at = 0
+
+    if _USES_STREAM_ERRORS:
+        _is_closed = False
+
+        def _check(self) -> None:
+            if self._is_closed:
+                raise OSError(_EBADF)
+
+        def write(self, data: bytes | str) -> int:
+            raise OSError(_EBADF)
 
     def _fill(self) -> int:
         """Returns the index of the position in the chunk."""
@@ -26,11 +40,15 @@ class DataFile(io.IOBase):
                 raise OSError(5)
         return self._at - self._chunk_at
 
-    def readinto(self, buffer: bytearray) -> int:
+    def readinto(self, buffer: bytearray, size: int = -1) -> int:
+        if _USES_STREAM_ERRORS:
+            self._check()
         count = 0
-        while count < len(buffer) and self._at < self._end:
+        if not 0 <= size < len(buffer):
+            size = len(buffer)
+        while count < size and self._at < self._end:
             index = self._fill()
-            piece = self._chunk[index : index + len(buffer) - count]
+            piece = self._chunk[index : index + size - count]
             buffer[count : count + len(piece)] = piece
             count += len(piece)
             self._at += len(piece)
@@ -52,6 +70,8 @@ class DataFile(io.IOBase):
         return text + self.read(size - len(text)) if self._at < self._end and len(text) < size else text
 
     def readline(self, size: int = -1) -> str | bytes:
+        if _USES_STREAM_ERRORS:
+            self._check()
         line = b""
         while self._at < self._end and len(line) != size and not line.endswith(b"\n"):
             index = self._fill()
@@ -71,6 +91,8 @@ class DataFile(io.IOBase):
         raise StopIteration
 
     def seek(self, offset: int, whence: int = 0) -> int:
+        if _USES_STREAM_ERRORS:
+            self._check()
         self._at = max(self._start, (self._start, self._at, self._end)[whence] + offset)
         return self.tell()
 
@@ -79,6 +101,8 @@ class DataFile(io.IOBase):
 
     def close(self, *_: object) -> None:
         self._chunk = b""
+        if _USES_STREAM_ERRORS:
+            self._is_closed = True
 
     def _store(self, *arguments: object) -> None:
         """Copies itself to the file that `open` gives for these arguments. A partial copy would hide it."""

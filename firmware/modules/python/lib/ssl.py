@@ -1,6 +1,7 @@
 """MicroPython's ssl module, for clients. As there, the default is not to verify the server."""
 
 import tls
+from micropython import const
 from tls import CERT_NONE as CERT_NONE
 from tls import CERT_OPTIONAL as CERT_OPTIONAL
 from tls import CERT_REQUIRED as CERT_REQUIRED
@@ -9,6 +10,11 @@ from tls import PROTOCOL_TLS_SERVER as PROTOCOL_TLS_SERVER
 
 if False:  # for editors
     from socket import socket
+
+_USES_STREAM_ERRORS = const(0)
+
+if _USES_STREAM_ERRORS:
+    MBEDTLS_VERSION = tls.MBEDTLS_VERSION
 
 
 class SSLContext(tls.SSLContext):

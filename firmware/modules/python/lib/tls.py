@@ -12,12 +12,17 @@ CERT_NONE = 0
 CERT_OPTIONAL = 1
 CERT_REQUIRED = 2
 
+_USES_STREAM_ERRORS = const(0)
 _NET_TLS = const(5)  # as in port/sockets.c
 _WRITABLE = const(4)
+_DER_SEQUENCE = const(0x30)
 _EOPNOTSUPP = const(95)
 _UNTRUSTED = const(129)
 # A verified connection has the first of these settings.
 _UNSUPPORTED = const("check_hostname verify_callback verify_flags minimum_version options")
+
+if _USES_STREAM_ERRORS:
+    MBEDTLS_VERSION = "Mbed TLS (the node's)"  # without it, programs expect a TLS that cannot verify
 
 
 class SSLContext:
@@ -32,10 +37,21 @@ class SSLContext:
     def __init__(self, protocol: int) -> None:
         pass
 
+    if _USES_STREAM_ERRORS:
+        verify_callback = None  # a program that tests for it must not go on without it
+
+        def __setattr__(self, name: str, value: object) -> None:
+            """As on a board, only the class of `ssl` takes any attribute."""
+            if type(self) is SSLContext and name not in ("verify_mode", "verify_callback", "_trusted"):
+                raise AttributeError("a pod's TLS has no " + name)
+            object.__setattr__(self, name, value)
+
     def load_verify_locations(self, _roots: bytes | str) -> None:
         """Adds roots in PEM, or sets one in DER."""
         roots = bytes(memoryview(_roots))
         if not roots:  # it would stand for the cluster's
+            raise ValueError("invalid cert")
+        if _USES_STREAM_ERRORS and not (roots[0] == _DER_SEQUENCE or b"-----BEGIN" in roots):
             raise ValueError("invalid cert")
         are_both_pem = b"-----BEGIN" in roots and b"-----BEGIN" in self._trusted
         self._trusted = self._trusted + b"\n" + roots if are_both_pem else roots
@@ -61,6 +77,9 @@ class SSLContext:
                 raise NotImplementedError(f"a pod's TLS has no {name}: use CERT_REQUIRED")
         if verifies and not server_hostname:
             raise ValueError("CERT_REQUIRED requires server_hostname")
+        if _USES_STREAM_ERRORS and sock._link is None and not do_handshake_on_connect:
+            sock._tls = self, server_hostname
+            return sock
         link = sock._linked()
         roots = self._trusted if verifies else b""
         sock._ahead = b""  # this plain text must not pass for encrypted data

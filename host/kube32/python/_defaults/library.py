@@ -13,6 +13,16 @@ _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.
 _REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
+_STREAMS = (
+    "socket.py",
+    "_net.py",
+    "_listener.py",
+    "tls.py",
+    "ssl.py",
+    _SELECT,
+    "_select.py",
+    "_data_file.py",
+)
 _LARGE_BODY_BYTES = 16 << 10
 
 
@@ -57,6 +67,8 @@ def variants(
     if settings.has("i2c-writes") and _I2C in library and omits_stop:
         use("HELD_WRITES", _I2C, _TIME, _SELECT)
         added.append("_held_writes.py")
+    if settings.has("stream-errors") and "kube32.driver" not in needs.names:
+        use("STREAM_ERRORS", *_STREAMS)
     if settings.has("wlan"):
         use("STATE", "network.py")
     if settings.has("spi-pins") and "spi-pins" in needs.default_places:
