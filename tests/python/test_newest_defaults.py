@@ -13,6 +13,7 @@ from kube32.cli.python import installing
 from kube32.contract import paths
 from kube32.contract._release_defaults import NEWEST
 from kube32.contract.data import load
+from kube32.python import _limits
 from kube32.sdk.new import new_project
 from tests.python.project_rig import App, project
 from tests.python.rig import http_server
@@ -181,6 +182,12 @@ def test_requests_resolves_a_relative_redirect_as_cpython_does(read, location):
     second = pod.run(300).peers[1]
     path = second.received.split()[1].decode()
     assert f"http://{second.address[0]}{path}" == urldefrag(urljoin(url, location)).url
+
+
+def test_only_the_default_memory_of_requests_over_a_socket_holds_a_large_body(read):
+    program = read("import requests\nprint(requests.get('http://a/').headers)").program.script.program
+    assert installing.default_memory(program, is_device=False) == "128Ki"
+    assert _limits.for_code(program, is_device=False) <= 64 << 10
 
 
 LIMITED = """

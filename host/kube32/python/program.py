@@ -235,6 +235,8 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = defaults_library.compiled(replaced)
     heap_bytes += _memory.code_heap_bytes(replacements.values())
+    body_bytes = defaults_library.body_heap_bytes(replaced)
+    heap_bytes += body_bytes
     heap_bytes += _large.further_heap_bytes(modules)
     warnings += [
         _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
@@ -257,7 +259,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         heap_bytes,
         (*warnings, *notes),
         files=tuple(trees),
-        unused_heap_bytes=_memory.unused_output_bytes(trees.values()),
+        unused_heap_bytes=_memory.unused_output_bytes(trees.values()) + body_bytes,
         words=_words_in(references),
         settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),

@@ -48,6 +48,11 @@ def compiled(replaced: Mapping[str, str]) -> dict[str, bytes]:
     return {path: _library.compiled_text(path, _library.sources()[each]) for path, each in replaced.items()}
 
 
+def body_heap_bytes(replaced: Collection[str]) -> int:
+    """What `requests` over a socket needs for a body that the other one holds. Reading copies the body."""
+    return 2 * _LARGE_BODY_BYTES * ("requests.py" in replaced)
+
+
 def variants(
     library: Collection[str],
     enabled: Collection[str],
