@@ -7,7 +7,7 @@ import threading
 import urllib.error
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import suppress
 from datetime import UTC, datetime
 
 import pytest
@@ -18,13 +18,13 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.conformance.broker import self_signed
-from tests.conftest import SimCluster, own_port
+from tests.conftest import own_port
 from tests.e2e.support.newcomer import Newcomer
 from tests.patience import PATIENCE_S
 from tests.python.cluster import ask, pod_of, write
+from tests.python.desk import NODES, started
 from tests.python.socket_programs import SERVERS
 
-LOOPBACK = "127.0.0.1/32"
 CLIENTS = """
     import socket, ssl
     from kube32 import route
@@ -63,19 +63,11 @@ GREETER = """
 
 @pytest.fixture(scope="module")
 def desk(tmp_path_factory):
-    with closing(SimCluster(tmp_path_factory.mktemp("desk"), long_leases=True)) as cluster:
-        if cluster.control_plane_kind == "firmware":
-            cluster.control_plane()
-            allow = f"--from-literal=allow={LOOPBACK}"
-            cluster.kubectl("-n", "kube-system", "create", "configmap", "kube32-egress", allow)
-        else:
-            cluster.control_plane("control", "--egress-allow", LOOPBACK)
-        cluster.worker("simulator", "--profile", "sim", "--egress-allow", LOOPBACK)
-        cluster.board("firmware", "--profile", "board-psram")
+    with started(tmp_path_factory.mktemp("desk")) as cluster:
         yield cluster
 
 
-@pytest.fixture(params=["simulator", "firmware"])
+@pytest.fixture(params=NODES)
 def node(request):
     return request.param
 
