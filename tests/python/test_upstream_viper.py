@@ -1,0 +1,34 @@
+"""MicroPython's own tests of viper, with `defaults: 0.8.0`. What is not translated must fail, and not differ."""
+
+from kube32.cli.errors import CliError
+from tests.python import upstream
+from tests.python.project_rig import App, project
+
+REFUSED = {
+    "args": "SyntaxError: invalid micropython decorator",  # CPython cannot parse its `def f(*)`
+    "const": "a pod cannot run @micropython.viper with a nested function or class",
+    "error": "NameError: name 'ViperTypeError' isn't defined",  # it passes wrong code to `exec`
+    "globals": "SyntaxError: invalid micropython decorator",  # it passes its function to `exec`
+}
+
+
+def log_of(source, folder):
+    try:
+        wanted = project(folder / "app", source, "defaults: 0.8.0")
+    except CliError as error:
+        return [str(error)]
+    return App(wanted, folder / "node", memory=128 << 10).run(100).log
+
+
+def test_each_test_agrees_or_ends_with_a_refusal(tmp_path):
+    prefix = "micropython/viper_"
+    paths = [path for path in upstream.files() if path.startswith(prefix) and path.endswith(".py")]
+    failed = {}
+    for path in paths:
+        name = path.removeprefix(prefix).removesuffix(".py")
+        log = log_of(upstream.files()[path], tmp_path / name)
+        if "".join(log) != upstream.expected(path):
+            failed[name] = log[-1]
+    assert failed.keys() == REFUSED.keys(), failed
+    assert all(failed[name].endswith(text) for name, text in REFUSED.items()), failed
+    assert len(paths) == 33

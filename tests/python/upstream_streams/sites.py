@@ -1,0 +1,78 @@
+"""Servers on loopback that take the place of the public ones which MicroPython's tests name."""
+
+import socket
+import socketserver
+import ssl
+import threading
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass
+
+from kube32.conformance.broker import self_signed
+from tests.conftest import own_port
+from tests.patience import PATIENCE_S
+
+HOST = "127.0.0.1"
+_PAGE = (
+    b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 6\r\nConnection: close\r\n\r\nhello\n"
+)
+_REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
+
+
+@dataclass(frozen=True)
+class Sites:
+    """`root` is the certificate of the HTTPS server, in PEM. The silent port never completes a connection."""
+
+    http_port: int
+    https_port: int
+    silent_port: int
+    root: str
+
+
+class _Handler(socketserver.BaseRequestHandler):
+    def handle(self):
+        self.request.settimeout(PATIENCE_S)
+        with suppress(OSError):
+            if self.server.context:
+                with self.server.context.wrap_socket(self.request, server_side=True) as secure:
+                    self.respond(secure)
+                    secure.unwrap()
+            else:
+                self.respond(self.request)
+
+    def respond(self, link):
+        link.sendall(_PAGE if link.recv(16384).startswith(b"GET ") else _REFUSAL)
+
+
+@contextmanager
+def _web_server(context=None):
+    with socketserver.ThreadingTCPServer((HOST, own_port()), _Handler) as server:
+        server.context, server.daemon_threads = context, True
+        thread = threading.Thread(target=server.serve_forever)
+        thread.start()
+        try:
+            yield server.server_address[1]
+        finally:
+            server.shutdown()
+            thread.join()
+
+
+@contextmanager
+def _silent_server():
+    """Linux drops a connection's first packet while the listener's queue is full."""
+    with socket.create_server((HOST, own_port()), backlog=0) as listener:
+        address = listener.getsockname()
+        with socket.create_connection(address):
+            yield address[1]
+
+
+@contextmanager
+def serving(folder):
+    root, key = self_signed(HOST)
+    (folder / "pair.pem").write_text(root + key)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(folder / "pair.pem")
+    with ExitStack() as servers:
+        ports = [
+            servers.enter_context(each) for each in (_web_server(), _web_server(context), _silent_server())
+        ]
+        yield Sites(*ports, root)
