@@ -23,3 +23,7 @@ rows:
   sha1:             {since: 0.8.0, note: hashlib has sha1}
   viper:            {since: 0.8.0, note: viper functions run as bytecode}
   stored-modules:   {since: 0.8.0, note: the log names each stored file that import ignores}
+  thread:           {since: 0.8.0, note: a program other than a driver can start one thread}
+  complex:          {since: 0.8.0, note: there are complex numbers}
+  soft-i2c:         {since: 0.8.0, note: an I2C without an id has start and stop}
+  placeholders:     {since: 0.8.0, note: deploy follows the pins that replace a list's placeholders}

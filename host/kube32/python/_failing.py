@@ -25,7 +25,7 @@ def call_note(name: str, call: Call) -> Note | None:
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
         cause = f"a pod has no {name}: {advice}" + f"; {remedy('rtc')}" * (name == "machine.RTC")
     elif name == "_thread.start_new_thread":
-        cause = advice_for("_thread")
+        cause = f"{advice_for('_thread')}; {remedy('thread')}"
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
     else:

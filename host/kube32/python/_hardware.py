@@ -105,7 +105,7 @@ class Hardware:
                 self._needs.grants.add("spi")
                 self._pins(call, call.get(None, "miso"))
                 self._drive(call, _numbers(self._pins(call, call.get(None, "sck") | call.get(None, "mosi"))))
-                if name == _SPI and call.get(0, "id") and not self._sets_spi_clock():
+                if name == _SPI and call.get(0, "id") and not self._may_get_clock(call):
                     self._default_spi(call)
             case "machine.Pin.irq" | "?.irq":
                 self._needs.grants.add("edges")
@@ -116,10 +116,10 @@ class Hardware:
             case "esp32.RMT":
                 self._transmitter(call)
 
-    def _sets_spi_clock(self) -> bool:
-        """Objects with one id share their pins, so any call may set those of another."""
+    def _may_get_clock(self, bus: Call) -> bool:
+        """Objects with one id share their pins, so a call may set those of another, unless only one of them runs."""
         calls = (call for name, call in self._flow.calls if name in (_SPI, f"{_SPI}.init", "?.init"))
-        return any(call.get(None, "sck") for call in calls)
+        return any(call.get(None, "sck") and not self._flow.are_alternatives(bus, call) for call in calls)
 
     def _default_spi(self, call: Call) -> None:
         self._needs.default_places.setdefault("spi-pins", call.place)

@@ -32,7 +32,11 @@ _NATIVE = {
         ULONGLONG USHORT VOID addressof bytearray_at bytes_at sizeof struct""",
 }
 # The further files whose names a module of the library passes on.
-_PARTS = {"os": ("_files.py", "_folders.py"), "asyncio": ("asyncio/core.py",)}
+_PARTS = {
+    "os": ("_files.py", "_folders.py"),
+    "asyncio": ("asyncio/core.py",),
+    "_thread": ("_second_thread.py",),
+}
 _PLACEHOLDERS = ("typing", "__future__")
 
 

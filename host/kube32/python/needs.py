@@ -117,7 +117,9 @@ def needs_of(
     def result_of(name: str, call: Call) -> Values:
         return _socket_calls.result_of(flow, name, call) or _result_of(name, call)
 
-    flow: Flow = Flow(trees, main, result_of, _socket_calls.star_names())
+    flow: Flow = Flow(
+        trees, main, result_of, _socket_calls.star_names(), skips_placeholders=settings.has("placeholders")
+    )
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
     hardware = _hardware.Hardware(
@@ -144,7 +146,8 @@ def needs_of(
             needs.local_time = needs.local_time or call.place
         if _urls.is_request(name) and call.is_live:
             needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
-        is_provided = name == "machine.RTC" and settings.has("rtc")
+        has_thread = settings.has("thread") and "kube32.driver" not in needs.names
+        is_provided = {"machine.RTC": settings.has("rtc"), "_thread.start_new_thread": has_thread}.get(name)
         if (
             not is_provided
             and (note := _failing.call_note(name, call))

@@ -38,7 +38,7 @@ from kube32.python import (
     runtime,
 )
 from kube32.python._advice import advice_for
-from kube32.python._defaults import computed_imports, stored_modules, uses
+from kube32.python._defaults import computed_imports, expressions, stored_modules, uses
 from kube32.python._defaults import library as defaults_library
 from kube32.python._references import References, references_of
 from kube32.python._settings import Settings
@@ -306,9 +306,9 @@ def _sources_of(
     else:
         cause = f"only a computed import can reach it; {remedy('computed-imports')}"
         warnings += [_findings.Note(f"{each} is left out: {cause}") for each in computed.values()]
-    return sources, warnings + _adapting.adapt(
-        sources, runs_viper=settings.has("viper"), has_sha1=settings.has("sha1")
-    )
+    warnings += _adapting.adapt(sources, runs_viper=settings.has("viper"), has_sha1=settings.has("sha1"))
+    expressions.rewrite(sources, settings)
+    return sources, warnings
 
 
 def _imported_as_main(sources: dict[str, _loader.Source]) -> list[str]:

@@ -10,6 +10,7 @@ from kube32.python._settings import Settings
 from kube32.python.needs import Needs
 
 _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.py"}
+_THREAD = {"_thread.py": "_second_thread.py"}
 _REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
@@ -40,6 +41,8 @@ def replacements(program: Mapping[str, References], needs: Needs, settings: Sett
     names_sha1 = any("sha1" in file.words for file in program.values())
     if settings.has("sha1") and names_sha1 and "hashlib" in imported - own:
         found |= _HASHLIB
+    if settings.has("thread") and uses.starts_thread(program):
+        found |= _THREAD
     return found
 
 
@@ -78,6 +81,9 @@ def variants(
         use("STATE", "network.py")
     if settings.has("spi-pins") and "spi-pins" in needs.default_places:
         use("DEFAULT_PINS", "machine/_spi.py")
+    if settings.has("soft-i2c") and _I2C in library and uses.needs_soft_bus(trees):
+        use("SOFT_BUS", _I2C)
+        added.append("machine/_soft_i2c.py")
     if settings.has("rtc") and "machine.RTC" in needs.names:
         options.setdefault(_TIME, {})
         use("RTC", "machine/_system.py", _TIME, _optional.LOCAL_TIME)

@@ -35,18 +35,24 @@ def translated(function: ast.FunctionDef, tree: ast.Module, lines: list[str]) ->
     signature = function.args
     if signature.vararg or signature.kwarg or signature.kwonlyargs or signature.defaults:
         raise UntranslatedError("an optional argument")
-    if ast.unparse(function.decorator_list[-1]) != "micropython.viper":
-        raise UntranslatedError("a further decorator below it")
     types = {each.arg: _annotated(each.annotation) for each in (*signature.posonlyargs, *signature.args)}
     listed = " ".join([_annotated(function.returns), *types.values()])
     # MicroPython's decorator is a name with at most one call.
     decorator = f'getattr(__import__("_k32viper").Signature(globals(), "{listed}"), "decorate")'
-    edits: list[_Edit] = [(function.decorator_list[-1], decorator)]
-    edits += _Function(types, _constants_in(tree)).edits(function.body)
+    edits = list(_Function(types, _constants_in(tree)).edits(function.body))
     result = [line.encode() for line in lines]
     for node, text in sorted(edits, key=lambda edit: (edit[0].lineno, edit[0].col_offset), reverse=True):
         _replace(result, node, text)
+    _put_innermost(decorator, function, result)
     return [line.decode() for line in result]
+
+
+def _put_innermost(decorator: str, function: ast.FunctionDef, lines: list[bytes]) -> None:
+    """Replaces viper's decorator. That one applies to the function itself, wherever it stands among the others."""
+    viper = next(each for each in function.decorator_list if ast.unparse(each) == "micropython.viper")
+    first, last = viper.lineno - 1, function.lineno - 1
+    indent = lines[first].partition(b"@")[0]
+    lines[first:last] = [*lines[first + 1 : last], indent + b"@" + decorator.encode()]
 
 
 def _annotated(annotation: ast.expr | None) -> str:

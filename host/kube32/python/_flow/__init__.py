@@ -17,6 +17,7 @@ from kube32.python._flow.calls import Calls, computed
 from kube32.python._flow.store import Function, decorators_of
 from kube32.python._values import (
     ANYTHING,
+    MOST_VALUES,
     UNKNOWN,
     Call,
     Container,
@@ -43,6 +44,23 @@ _OPERATORS: dict[type, Callable[[Any, Any], object]] = {
     ast.Mult: operator.mul,
     ast.FloorDiv: operator.floordiv,
 }
+_PLACEHOLDERS = ("0", "-1", "255")
+
+
+def _placeholders_in(node: ast.expr) -> list[int]:
+    """The items of a list that only reserves its places, such as `[0, 0]` or `[-1] * 4`. Otherwise it is empty."""
+    match node:
+        case ast.BinOp(ast.List([item]), ast.Mult(), ast.Constant(int(count))) if count <= MOST_VALUES:
+            items = [item] * count
+        case ast.List(items) if len(items) <= MOST_VALUES:
+            pass
+        case _:
+            return []
+    if not all(isinstance(each, ast.Constant | ast.UnaryOp) for each in items):
+        return []
+    texts = [ast.unparse(each) for each in items]
+    is_reserved = len(texts) > 1 and len(set(texts)) == 1 and texts[0] in _PLACEHOLDERS
+    return list(map(int, texts)) if is_reserved else []
 
 
 class Flow(Calls):
@@ -54,6 +72,8 @@ class Flow(Calls):
         main: Path,
         result_of: Callable[[str, Call], Values],
         star_names: Mapping[str, Collection[str]] | None = None,
+        *,
+        skips_placeholders: bool = False,
     ) -> None:
         """`star_names` are those that `import *` gets from modules outside the program."""
         super().__init__(trees, main, result_of)
@@ -61,6 +81,7 @@ class Flow(Calls):
         self._loose_attributes: set[str] = set()  # those of unknown objects
         self._skipped_nodes: set[ast.AST] = set()  # those in the branches for other platforms
         self._star_names = star_names or {}
+        self._skips_placeholders = skips_placeholders
 
     def run(self) -> None:
         """Evaluates the program."""
@@ -77,6 +98,16 @@ class Flow(Calls):
             self.calls = [(name, call) for name, call in self.calls if call.file not in unreachable]
         finally:
             sys.setrecursionlimit(limit)
+
+    def are_alternatives(self, first: Call, second: Call) -> bool:
+        """Whether the calls are in different branches of one `if`."""
+        trees = (scope.node for scope in self._files if scope.file == first.file == second.file)
+        pair = {first.node, second.node}
+        for node in (node for tree in trees for node in ast.walk(tree) if isinstance(node, ast.If)):
+            branches = (ast.Module(body, []) for body in (node.body, node.orelse))
+            if len(pair) == 2 and all(pair.intersection(ast.walk(branch)) for branch in branches):
+                return True
+        return False
 
     # --- statements ---
 
@@ -279,6 +310,9 @@ class Flow(Calls):
                 return self._call(node, scope)
             case ast.Subscript(base, index):
                 return self._subscript(self._evaluate(base, scope), self._evaluate(index, scope))
+            case ast.List() | ast.BinOp() if self._skips_placeholders and (numbers := _placeholders_in(node)):
+                self._placeholders[Container(node)] = one(numbers[0])
+                return self._container(node, dict(enumerate(map(one, numbers))))
             case ast.Tuple(items) | ast.List(items) | ast.Set(items):
                 return self._container(node, self._arguments(items, (), scope))
             case ast.Dict(keys, items):

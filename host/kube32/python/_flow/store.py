@@ -42,6 +42,7 @@ class Store:
         self._slots: dict[object, dict[object, dict[object, Values]]] = {}  # by owner, name and assignment
         self._loop_values: dict[_Slot, Values] = {}
         self._has_changed = False
+        self._placeholders: dict[object, Values] = {}  # the number with which each such list starts
 
     def _parts(self, file: Path, root: str = "lib") -> list[str]:
         relative = file.relative_to(self._main.parent) if file.is_relative_to(self._main.parent) else file
@@ -115,10 +116,18 @@ class Store:
             if not isinstance(value, Container):
                 found.append(ANYTHING)
             elif key is UNKNOWN:
-                found += [union(self._stored(value, each)) for each in self._slots.get(value, ())]
+                found += [union(self._items(value, each)) for each in self._slots.get(value, ())]
             else:
-                found.append(either(self._stored(value, key) + self._stored(value, UNKNOWN)))
+                found.append(either(self._items(value, key) + self._stored(value, UNKNOWN)))
         return union(found)
+
+    def _items(self, container: Container, key: object) -> list[Values]:
+        """What is stored at a key. A placeholder does not count if the program assigns anything else there."""
+        stored = self._stored(container, key)
+        placeholder = self._placeholders.get(container)
+        if not placeholder:
+            return stored
+        return [values - placeholder for values in stored if values != placeholder] or stored
 
     def _subscript(self, values: Values, keys: Values) -> Values:
         if all(isinstance(key, int | str) for key in keys):

@@ -6,6 +6,7 @@ from micropython import const
 from machine._wiring import IS_FIXED, number_of
 
 _USES_HELD_WRITES = const(0)
+_USES_SOFT_BUS = const(0)
 
 _set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
 
@@ -17,6 +18,17 @@ def _bytes_of(buf: bytes) -> bytes:
 
 class I2C:
     """A bus. Pins and a speed that are left out are as deployed."""
+
+    if _USES_SOFT_BUS:
+
+        def __new__(cls, *arguments: object, **keywords: object) -> "I2C":
+            """With the id -1, or with pins and no id, it is a SoftI2C."""
+            has_only_pins = not arguments and "id" not in keywords and "scl" in keywords and "sda" in keywords
+            if cls is I2C and (has_only_pins or arguments[:1] == (-1,)):
+                from machine._soft_i2c import SoftI2C
+
+                return SoftI2C(*arguments[1:], **keywords)
+            return object.__new__(cls)
 
     def __init__(
         self, id: int = 0, scl: object = None, sda: object = None, freq: int = 0, timeout: int = 0
