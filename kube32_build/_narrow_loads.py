@@ -13,7 +13,7 @@ from kube32_build import _symbols
 _INSTRUCTION_BUS = range(0x40000000, 0x50000000)
 _EXECUTABLE = 0x4
 # The values of the field op0, which selects an instruction's format.
-_QRST, _L32R, _LSAI, _LSCI, _CALL, _SI = 0, 1, 2, 3, 5, 6
+_QRST, _L32R, _LSAI, _LSCI, _CALL, _SI, _B = 0, 1, 2, 3, 5, 6, 7
 _L32I_N, _ADD_N, _ADDI_N, _ST2, _ST3 = 8, 10, 11, 12, 13
 # By op0 and the field r.
 _FAULTING_LOADS = {(_LSAI, 0): "l8ui", (_LSAI, 1): "l16ui", (_LSAI, 9): "l16si", (_LSCI, 0): "lsi"}
@@ -104,14 +104,31 @@ def _loads(code: _Code, start: int, size: int) -> Iterator[tuple[int, str]]:
 def _instructions(body: bytes, start: int) -> Iterator[tuple[int, int]]:
     """The address and the bits of each instruction of a function."""
     at = 0
+    targets: set[int] = set()
     while at < len(body):
         length = 2 if _L32I_N <= body[at] & 15 <= _ST3 else 3
         word = int.from_bytes(body[at : at + length], "little")
         yield start + at, word
+        if (distance := _branch_distance(word)) is not None:
+            targets.add(at + distance)
         at += length
-        if _never_continues(word):  # zeros may follow, to align the next branch target
-            while at < len(body) and body[at] == 0 and (start + at) % 4:
+        if _never_continues(word):  # zeros may follow, and the linker does not keep their end aligned
+            while at < len(body) and body[at] == 0 and at not in targets:
                 at += 1
+
+
+def _branch_distance(word: int) -> int | None:
+    """How far ahead a jump or a branch leads. None for other instructions, and for those that lead back."""
+    op0, n = word & 15, word >> 4 & 3
+    is_entry = word & 0xFF == 0x36
+    is_narrow_branch = op0 == _ST2 and word & 0x80 != 0
+    if is_narrow_branch:
+        return 4 + (n << 4 | word >> 12)
+    if op0 not in (_SI, _B) or is_entry:
+        return None
+    offset_at = (6, 12, 16, 16)[n] if op0 == _SI else 16
+    is_backward = word >> 23 != 0
+    return None if is_backward else 4 + (word >> offset_at)
 
 
 def _is_call(word: int) -> bool:

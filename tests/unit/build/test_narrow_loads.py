@@ -54,6 +54,20 @@ def test_an_overwritten_register_is_not_followed(tmp_path, instruction):
     assert _narrow_loads.find(link(tmp_path, CODE, instruction + L16SI)) == []
 
 
+def test_padding_that_ends_unaligned_is_not_decoded(tmp_path):
+    # Read from the second zero, these bytes are an l32r of the literal into a8, and an lsi through it.
+    padded = RETURN + "3df0" * 4 + RETURN + "000000" + "2281fa" + "ff0308"
+    assert _narrow_loads.find(link(tmp_path, CODE, padded)) == []
+
+
+@pytest.mark.parametrize("branch", ["8c22", "162200", "271302", "860000"], ids=["beqz.n", "beqz", "beq", "j"])
+def test_a_branch_target_may_begin_with_a_zero(tmp_path, branch):
+    padding = "00" * (4 - len(branch) // 2)
+    ssl, l32r_a8 = "001940", "81fcff"
+    body = branch + RETURN + padding + ssl + l32r_a8 + L16SI
+    assert [load.mnemonic for load in _narrow_loads.find(link(tmp_path, CODE, body))] == ["l16si"]
+
+
 def test_data_may_be_read_at_any_width(tmp_path):
     assert _narrow_loads.find(link(tmp_path, DATA, L16SI)) == []
 
