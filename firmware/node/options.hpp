@@ -42,12 +42,13 @@ struct Options {
     // Of the control plane.
     std::string server;
     net::Place place;
-    std::string ca;          // PEM; empty: it is asked for, and known by its fingerprint
-    std::string fingerprint; // SHA-256 of its certificate, in hex
-    std::string secret;      // what joins
-    bool is_plain = false;   // without TLS; `secret` is the node's own token
-    std::string update_key;  // then proves firmware; it never travels
-    bool is_patient = false; // it waits for a control plane that is away
+    std::string ca;                 // PEM; empty: it is asked for, and known by its fingerprint
+    std::string fingerprint;        // SHA-256 of its certificate, in hex
+    std::string secret;             // what joins
+    bool is_plain = false;          // without TLS; `secret` is the node's own token
+    std::string update_key;         // then proves firmware; it never travels
+    std::string_view seal_key = {}; // for the seals of translated code; it outlives the node
+    bool is_patient = false;        // it waits for a control plane that is away
 
     // Only on the control plane's own node, which does not join: `secret` is its token.
     net::PipePort *kubelet_pipe = nullptr;

@@ -102,6 +102,7 @@ kubelet::Options kubelet_options(const Options &options, std::string proof) {
     made.hardware = options.hardware;
     made.card = options.card;
     made.update_key = options.update_key;
+    made.seal_key = options.seal_key;
     made.is_safe_boot = options.is_safe_boot;
     return made;
 }

@@ -58,6 +58,7 @@ constexpr uint16_t kubelet_port = 7000;
 constexpr uint32_t beat_ms = 500;
 constexpr const char *node_task = "k32_node";
 constexpr std::string_view access_point_setting = "wifi_last_ap";
+constexpr std::string_view seal_key_setting = "code_seal_key";
 
 RTC_NOINIT_ATTR node::SafeBoot safe_boot;
 
@@ -187,6 +188,20 @@ async::Task<void> beat(async::Loop &loop, node::Supervisor &supervisor, node::Co
     }
 }
 
+// It is a setting because nothing that reads or writes files reaches those. Empty if it cannot be stored.
+std::string seal_key() {
+    std::string key = setting(seal_key_setting);
+    if (key.empty()) {
+        Digest secret{};
+        platform::random(secret);
+        key = hex(secret);
+        if (set_setting(seal_key_setting, key)) {
+            key.clear();
+        }
+    }
+    return key;
+}
+
 node::Options options() {
     node::Options made;
     made.name = "kube32-" + mac().substr(6);
@@ -241,6 +256,9 @@ void live(void *argument) {
     node::Options told = options();
     told.is_safe_boot = chip.supervisor().is_safe_boot();
     told.firmware = &updates;
+    // Without PSRAM, a module's tables must be allocated in the order for which the heap has reserved a gap.
+    const std::string key = platform::has_external_ram() ? seal_key() : std::string();
+    told.seal_key = key;
     told.hardware = &start_hardware(loop, chip, commands);
     told.card = start_card(loop, *told.hardware);
     chip.supervisor().hold_network(); // until the role has turned off the strips

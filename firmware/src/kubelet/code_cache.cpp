@@ -16,6 +16,8 @@
 #include "kube32/wasm/pod_abi.hpp"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 
 namespace kube32::kubelet {
 
@@ -42,14 +44,6 @@ class ComparingSink final : public wasm::CodeSink {
     bool is_equal_ = true;
 };
 
-class FileSink final : public wasm::CodeSink {
-  public:
-    FileSink(std::string place, size_t bytes) : file(std::move(place), bytes) {}
-    Error take(Bytes piece) override { return file.write(piece); }
-
-    platform::NewFile file;
-};
-
 class RamSink final : public wasm::CodeSink {
   public:
     Error take(Bytes piece) override {
@@ -67,17 +61,39 @@ void run_from(MappedModule &into, const void *code) {
 
 } // namespace
 
+class CodeCache::FileSink final : public wasm::CodeSink {
+  public:
+    FileSink(std::string place, size_t bytes, bool is_sealed)
+        : file(std::move(place), bytes), hash(is_sealed ? std::make_unique<Sha256>() : nullptr) {}
+    Error take(Bytes piece) override {
+        if (hash != nullptr) {
+            hash->update(piece);
+        }
+        return file.write(piece);
+    }
+    Error take_number(size_t number) {
+        std::array<uint8_t, sizeof(uint32_t)> bytes{};
+        store_le<uint32_t>(bytes.data(), uint32_t(number));
+        return take(bytes);
+    }
+
+    platform::NewFile file;
+    // Of what the translator has produced, not of what the flash holds.
+    const std::unique_ptr<Sha256> hash;
+};
+
 std::string CodeCache::name_of(const std::string &digest) const {
     return digest + "." + options_.firmware.substr(0, firmware_digits);
 }
 
 // In slices, so that pods, the Lease and requests continue. The module's tables must leave the heap usable.
-async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink) {
+async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink *sink) {
     into.module = wasm::Module();
     const wasm::AbiImports imports;
     wasm::LoadOptions options;
     options.imports = &imports;
-    options.sink = &sink;
+    options.sink = sink;
+    options.translates = sink != nullptr;
     wasm::MemorySource source(into.file.content(), true);
     wasm::ModuleReader reader(source, options, into.module);
     uint64_t begun_ns = platform::monotonic_ns();
@@ -103,13 +119,42 @@ async::Task<Error> CodeCache::translate(MappedModule &into, wasm::CodeSink &sink
 
 async::Task<Error> CodeCache::look_up(MappedModule &into, const std::string &digest) {
     platform::KeptFile stored(options_.folder.empty() ? std::string() : file_of(digest));
+    const auto sealed = CodeSeal(options_.seal_key, options_.firmware, digest).open(stored.content());
     ComparingSink sink(stored.content());
-    Error error = co_await translate(into, sink);
-    if (!error && sink.is_equal()) {
+    Error error = co_await translate(into, sealed ? nullptr : &sink);
+    if (error || hex(into.module.digest) != digest) {
+        co_return error;
+    }
+    if (sealed) {
+        if (!sealed->place_functions(into.module)) {
+            co_return Error(ErrorKind::memory, words(text::statuses::no_memory_now));
+        }
+        into.has_code = true;
+    } else if (sink.is_equal()) {
         run_from(into, stored.content().data());
+    }
+    if (into.has_code) {
         into.code_file = std::move(stored);
     }
-    co_return error;
+    co_return Error();
+}
+
+// Appends the seal of a module whose code has just passed through `sink`, and has not been placed.
+async::Task<Error> CodeCache::seal(const wasm::Module &module, FileSink &sink) {
+    constexpr size_t offsets_per_step = wasm::CodeSink::piece_bytes / sizeof(uint32_t);
+    for (size_t index = 0; index < module.functions.size(); index++) {
+        if (index % offsets_per_step == 0) {
+            co_await loop_.turn_of_others();
+        }
+        if (Error error = sink.take_number(reinterpret_cast<uintptr_t>(module.functions[index]))) {
+            co_return error;
+        }
+    }
+    if (Error error = sink.take_number(module.functions.size())) {
+        co_return error;
+    }
+    const auto tag = CodeSeal(options_.seal_key, options_.firmware, hex(module.digest)).tag_of(*sink.hash);
+    co_return tag ? sink.file.write(*tag) : Error(ErrorKind::memory, words(text::statuses::no_memory_now));
 }
 
 async::Task<Error> CodeCache::produce(MappedModule &into, const std::string &digest) {
@@ -155,12 +200,19 @@ async::Task<Error> CodeCache::store(MappedModule &into, const std::string &diges
     if constexpr (board::has_native_code) { // which needs a large gap
         is_after_update_ = remove_other_firmware() || is_after_update_;
     }
-    FileSink sink(options_.folder + std::string(is_after_update_ ? retranslated_ending : ".part"), bytes);
-    Error error = co_await translate(into, sink);
+    const size_t sealed_bytes = bytes + CodeSeal::bytes_for(into.module.functions.size());
+    const bool is_sealed = !options_.seal_key.empty() && sealed_bytes <= platform::free_file_bytes();
+    const size_t file_bytes = is_sealed ? sealed_bytes : bytes;
+    const std::string_view ending = is_after_update_ ? retranslated_ending : ".part";
+    FileSink sink(options_.folder + std::string(ending), file_bytes, is_sealed);
+    Error error = co_await translate(into, &sink);
+    if (!error && is_sealed) {
+        error = co_await seal(into.module, sink);
+    }
     error = error ? std::move(error) : sink.file.keep(file_of(digest));
     if (!error) {
         into.code_file = platform::KeptFile(file_of(digest)); // on flash, this checks the CRC
-        if (into.code_file.content().size() != into.code_bytes()) {
+        if (into.code_file.content().size() != file_bytes) {
             error = Error::of(ErrorKind::io, text::code::differs);
         }
     }
@@ -184,7 +236,7 @@ async::Task<Error> CodeCache::keep_in_ram(MappedModule &into, size_t bytes) {
         co_return Error::of(ErrorKind::memory, text::statuses::no_memory_piece, platform::heap_largest_free(),
                             uint64_t(bytes));
     }
-    Error error = co_await translate(into, sink);
+    Error error = co_await translate(into, &sink);
     if (!error) {
         into.module.own_code = std::move(sink.code);
         run_from(into, into.module.own_code.data());

@@ -1,10 +1,11 @@
 // Translated code in files, which pods run in place. A file is named after the digests of module and
 // firmware.
 //
-// The interpreter checks nothing, so a file is never trusted. Each load translates the module, one function
-// at a time, and uses the file only if it holds exactly that code. The cache saves RAM and erases, not CPU
-// time.
+// The interpreter checks nothing, so a file is never trusted. Unless it has this board's seal, a load
+// translates the module, one function at a time, and uses the file only if it holds exactly that code.
 #pragma once
+
+#include "code_seal.hpp"
 
 #include "kube32/async/loop.hpp"
 #include "kube32/platform/system.hpp"
@@ -29,6 +30,8 @@ class CodeCache {
     struct Options {
         std::string folder;   // empty: all code is in RAM
         std::string firmware; // its digest, in hex
+        // A secret that no file contains, and that outlives the cache. Empty: files get no seal.
+        std::string_view seal_key = {};
     };
     CodeCache(async::Loop &loop, Options options) : loop_(loop), options_(std::move(options)) {}
 
@@ -42,7 +45,10 @@ class CodeCache {
     void prune(const std::string &newest, const std::function<Need(const std::string &digest)> &need);
 
   private:
-    async::Task<Error> translate(MappedModule &into, wasm::CodeSink &sink);
+    class FileSink;
+    // Without a sink, it skips the function bodies.
+    async::Task<Error> translate(MappedModule &into, wasm::CodeSink *sink);
+    async::Task<Error> seal(const wasm::Module &module, FileSink &sink);
     bool remove_other_firmware();
     async::Task<Error> store(MappedModule &into, const std::string &digest, size_t bytes);
     async::Task<Error> keep_in_ram(MappedModule &into, size_t bytes);

@@ -63,7 +63,8 @@ struct FlashNode {
         REQUIRE(bool(opened));
         log.emplace(std::move(*opened));
         platform::mount(&files.emplace(*log, space));
-        modules.emplace(loop, api, "flash:/modules", false, CodeCache::Options{"flash:/code", firmware});
+        modules.emplace(loop, api, "flash:/modules", false,
+                        CodeCache::Options{"flash:/code", firmware, seal_key});
     }
     async::Task<void> load_into(const Generated &program, ModulePtr &into) {
         server.says = [&program](auto, auto) {
@@ -97,6 +98,7 @@ struct FlashNode {
     kubelet::testing::ApiServer server{loop};
     client::Api api{loop, server.place(), "", "test"};
     std::optional<Modules> modules;
+    std::string_view seal_key; // from the next boot on
     Obstacle obstacle;
 };
 
@@ -171,6 +173,108 @@ TEST_CASE("code cache: a planted or damaged file is replaced, though its checksu
     const auto offset = Generated::code_of(*node.load(program)).data() - as_text(node.space.image()).data();
     node.space.chip.content()[size_t(offset) + 5'000] ^= 4;
     CHECK(node.runs_from_flash(program));
+}
+
+TEST_CASE("code cache: sealed code is used without a translation") {
+    FlashNode node;
+    node.seal_key = "secret";
+    node.boot();
+    const Generated program(9'000, 1);
+    REQUIRE(node.runs_from_flash(program));
+    const unsigned erases = node.space.all_erases();
+    node.boot();
+    CHECK(node.runs_from_flash(program));
+    CHECK(node.space.all_erases() == erases);
+
+    // Only the holder of the key can show this: a translation would find that the code differs.
+    const std::string path = "/code/" + program.digest + ".first";
+    std::vector<uint8_t> file = node.files->read(path).value();
+    file[program.code.size() - 1] ^= 1;
+    Sha256 hash;
+    hash.update(Bytes(file).first(file.size() - sizeof(Digest)));
+    const Digest tag = CodeSeal("secret", "first", program.digest).tag_of(hash).value();
+    std::ranges::copy(tag, file.end() - sizeof(Digest));
+    REQUIRE(!node.files->write(path, file));
+    const ModulePtr module = node.load(program);
+    REQUIRE(module != nullptr);
+    CHECK(Generated::code_of(*module) == as_text(file).substr(0, program.code.size()));
+}
+
+TEST_CASE("code cache: a seal holds only for its bytes, its module, its firmware and its key") {
+    const Generated program(9'000, 1), other(9'000, 2);
+    // Two names of firmware that a file's name does not tell apart.
+    const std::string firmware = "0123456789abcdef-1", twin = "0123456789abcdef-2";
+    const auto sealed = [](const Generated &of, std::string_view key, const std::string &by) {
+        FlashNode maker;
+        maker.seal_key = key;
+        maker.boot(by);
+        REQUIRE(maker.runs_from_flash(of));
+        return maker.files->read("/code/" + of.digest + ".0123456789abcdef").value();
+    };
+    const std::vector<uint8_t> genuine = sealed(program, "secret", firmware);
+    std::vector<std::vector<uint8_t>> planted{sealed(other, "secret", firmware),
+                                              sealed(program, "secret", twin),
+                                              sealed(program, "another", firmware)};
+    const size_t count_at = genuine.size() - sizeof(Digest) - 4;
+    for (const size_t at : {size_t(5'000), program.code.size(), count_at, genuine.size() - 1}) {
+        planted.push_back(genuine);
+        planted.back()[at] ^= 2;
+    }
+    planted.emplace_back(genuine.begin(), genuine.end() - 1);
+    planted.emplace_back(3, 0);
+
+    FlashNode node;
+    node.seal_key = "secret";
+    node.boot(firmware);
+    const std::string path = "/code/" + program.digest + ".0123456789abcdef";
+    for (const std::vector<uint8_t> &file : planted) {
+        REQUIRE(!node.files->write(path, file));
+        CHECK(node.runs_from_flash(program));
+        CHECK(node.files->read(path) == genuine);
+    }
+}
+
+TEST_CASE("code cache: sealed code does not stand in for a damaged module") {
+    FlashNode node;
+    node.seal_key = "secret";
+    node.boot();
+    const Generated program(9'000, 1), other(9'000, 2);
+    REQUIRE(node.runs_from_flash(program));
+    REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(other.wasm)));
+    CHECK(node.load(program) == nullptr);
+    CHECK(node.runs_from_flash(program));
+}
+
+TEST_CASE("code cache: a seal has the offsets of more functions than one sector holds") {
+    FlashNode node;
+    node.seal_key = "secret";
+    node.boot();
+    const Generated program(60'000, 1, 1'500);
+    std::vector<const wasm::Unit *> translated;
+    {
+        const ModulePtr module = node.load(program);
+        REQUIRE(program.is(module));
+        translated.assign(module->functions.begin(), module->functions.end());
+    }
+    node.boot();
+    const ModulePtr module = node.load(program);
+    REQUIRE(program.is(module));
+    CHECK(std::ranges::equal(module->functions, translated));
+}
+
+TEST_CASE("code cache: code is stored without a seal if only the seal does not fit") {
+    FlashNode node(64);
+    node.seal_key = "secret";
+    node.boot();
+    const Generated program(60'000, 1, 1'500);
+    REQUIRE(!node.files->write("/modules/" + program.digest + ".wasm", as_bytes(program.wasm)));
+    const size_t code_sectors = (program.code.size() + 4095) / 4096;
+    const std::vector<uint8_t> filler(node.files->free_bytes() - code_sectors * 4096, 7);
+    REQUIRE(!node.files->write("/pods/state", filler));
+    for (int load = 0; load < 2; load++) {
+        CHECK(node.runs_from_flash(program));
+        CHECK(as_text(node.files->read("/code/" + program.digest + ".first").value()) == program.code);
+    }
 }
 
 TEST_CASE("code cache: other firmware translates again, and deletes the old code") {

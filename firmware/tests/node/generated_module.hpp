@@ -25,11 +25,14 @@ struct Generated {
         while (body.size() < code_bytes / functions) { // local.get 0, local.get 0, i32.store offset=...
             body += "\x20\0\x20\0\x36\2"s + char(0x80 | seed) + char(1 + (seed >> 7));
         }
-        std::string bodies(1, char(functions));
+        const std::string count = functions < 0x80
+                                      ? std::string{char(functions)}
+                                      : std::string{char(0x80 | functions), char(functions >> 7)};
+        std::string bodies = count;
         for (size_t i = 0; i < functions; i++) {
             bodies += with_size(body + "\x0B");
         }
-        wasm = "\0asm\1\0\0\0\1\4\1\x60\0\0\3"s + with_size(char(functions) + std::string(functions, '\0')) +
+        wasm = "\0asm\1\0\0\0\1\4\1\x60\0\0\3"s + with_size(count + std::string(functions, '\0')) +
                "\5\3\1\0\1\7\x0A\1\6_start\0\0\x0A"s + with_size(bodies);
         Sha256 hash;
         hash.update(as_bytes(wasm));

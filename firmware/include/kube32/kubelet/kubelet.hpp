@@ -42,7 +42,8 @@ struct Options {
     std::string architecture;
     // What the API server proves itself with, where there is no TLS.
     std::string proof;
-    std::string update_key; // and what proves firmware there: it never travels
+    std::string update_key;         // and what proves firmware there: it never travels
+    std::string_view seal_key = {}; // see CodeCache::Options
     Firmware *firmware = nullptr;
     hardware::Board *hardware = nullptr;
     hardware::Card *card = nullptr;
