@@ -33,6 +33,7 @@ class Container final : public Patient {
     // Who gets memory first (container_admission.cpp).
     enum class Precedence : uint8_t { none, has_hardware, has_run, has_run_with_hardware };
     Precedence precedence() const;
+    bool outranks(Precedence other) const;
     // What it will take from the pod budget, if it has none now and is going to start.
     uint64_t promised_bytes() const;
     bool is_translating() const { return is_translating_; }

@@ -40,6 +40,13 @@ Container::Precedence Container::precedence() const {
     return has_hardware && !is_blocked ? Precedence::has_hardware : Precedence::none;
 }
 
+// Every start asks this of every container, and `precedence` parses the pod's hardware request.
+bool Container::outranks(Precedence other) const {
+    const Precedence most =
+        has_run_ || is_kept_ ? Precedence::has_run_with_hardware : Precedence::has_hardware;
+    return most > other && precedence() > other;
+}
+
 uint64_t Container::promised_bytes() const {
     if (run_ != nullptr || is_charged_ || over_.is_set()) {
         return 0;

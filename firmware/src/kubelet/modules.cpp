@@ -253,15 +253,6 @@ void Modules::reserve_if_large(const std::string &digest, LoadReservation &reser
     }
 }
 
-uint64_t Modules::stored_bytes(std::string_view digest) const {
-    for (const platform::FolderEntry &entry : platform::folder_entries(folder_)) {
-        if (before_first(entry.name, '.') == digest) {
-            return entry.bytes;
-        }
-    }
-    return 0;
-}
-
 // A digest that is empty is filled in.
 async::Task<ModulePtr> Modules::obtain(const std::string &image, std::string &digest, Obstacle &obstacle,
                                        [[maybe_unused]] hardware::Card *card) {

@@ -35,8 +35,8 @@ class Modules {
     async::Task<Obstacle> preload(std::string image, std::string digest, hardware::Card *card);
     // Makes `program` the stored Python program with this digest, or nullptr if the digest is empty.
     async::Task<Obstacle> load_program(std::string digest, ProgramPtr &program);
-    // The size of a module's file, or 0 if it is not stored.
-    uint64_t stored_bytes(std::string_view digest) const;
+    // The modules' files, whose names begin with the digest. On flash, this reads every key of the journal.
+    std::vector<platform::FolderEntry> stored() const { return platform::folder_entries(folder_); }
     // A module of this size takes long to load, and its tables need large blocks of the heap.
     static constexpr uint64_t large_bytes = 65536;
     // The Node's status.images: the largest first.

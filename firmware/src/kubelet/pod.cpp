@@ -149,7 +149,7 @@ uint64_t PodWorker::memory_bytes() const {
 uint64_t PodWorker::promised_bytes(Container::Precedence above) const {
     uint64_t sum = 0;
     for (const auto &container : containers_) {
-        sum += container->precedence() > above ? container->promised_bytes() : 0;
+        sum += container->outranks(above) ? container->promised_bytes() : 0;
     }
     return sum == 0 || hold || is_away || is_stopping() || is_finished() ? 0 : sum;
 }
@@ -394,6 +394,9 @@ async::Task<PodWorker::Written> PodWorker::send_status() {
     // The request would be refused, and cancelled when the worker goes, which closes its TLS connection.
     if (is_away && is_stopping_) {
         co_return Written::not_ours;
+    }
+    if (is_early && !node_.roster->known.is_set()) { // building a patch in vain would delay other early pods
+        co_return Written::again;
     }
     const bool is_starting = pod_->has_annotation(names::ann_restore_from) && !record_.is_named();
     const bool is_shared = is_starting || (*pod_)["spec"]["readinessGates"].size() != 0;

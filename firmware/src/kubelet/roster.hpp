@@ -57,6 +57,8 @@ class Roster final : public client::Watcher {
     async::Task<void> remove_unread(client::ObjectPtr summary);
 
     async::Task<void> load_early(std::vector<EarlyPod> pods);
+    async::Task<void> preload_and_start(EarlyPod early);
+    async::Task<void> wait_for_early_rules();
     async::Task<void> start_after_inputs(EarlyPod early);
 
     void put_offline(const PodPtr &pod);

@@ -425,6 +425,7 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         progress = co_await finish(progress);
         const uint64_t now = loop_.now_ms();
         const uint64_t again = pod_->next_tick_ms();
+        has_caught_up_ = has_caught_up_ || again == 0;
         next_tick_ms_ = again != 0 ? now + again : std::max(next_tick_ms_ + settings_.tick_ms, now);
     } else {
         served_ = requests_.front();

@@ -115,6 +115,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool has_begun() const { return begun_.is_set(); }
     async::Signal &begun() { return begun_; }
     bool has_ended() const { return ended_; }
+    // Whether a tick has ended without asking for the next one early. Rules have then sent their first
+    // commands.
+    bool has_caught_up() const { return has_caught_up_; }
     bool is_starting() const { return settings_.restored && (!has_begun() || (holders_ & start)); }
     std::string_view entry_point() const { return wasm::entry_point(*module_); }
     bool takes_requests() const { return pod_ && (pod_->takes_requests() || request_port() != nullptr); }
@@ -291,6 +294,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     size_t first_events_ = 0; // held ones, which go before everything else
     bool events_turn_ = false;
     bool has_just_ticked_ = false; // no other call has followed the last tick
+    bool has_caught_up_ = false;
     uint64_t next_tick_ms_ = 0;
     uint64_t awaited_since_ms_ = 0; // a freeze or a stop waits for the socket's requests accepted since then
     uint8_t holders_ = 0;

@@ -1,6 +1,7 @@
 """A control plane's Devices and rules after a power cut, while its Wi-Fi is still connecting."""
 
 import http.client
+import re
 import signal
 from contextlib import closing
 
@@ -11,6 +12,16 @@ from tests.e2e.support.wired_devkit import DEVICES, FAN, HEATER, IDLE, LAMP, RUL
 from tests.patience import PATIENCE_S
 
 EARLY = "starting Devices and rules before the network"
+RELAY = """import time
+from kube32 import driver
+
+print("began", time.time_ns())
+
+
+@driver.outputs("coil")
+def switch(index, on):
+    pass
+"""
 OFFLINE = text.statuses.resumed_offline(node="card")
 
 
@@ -109,3 +120,23 @@ def test_rules_with_a_schedule_wait_for_the_clock_instead_of_their_failsafe(own_
     board.clocks.set(wall_ahead_s=0)
     own_cluster.until("the rules act", has_rules)
     assert OFFLINE not in board.process.log
+
+
+def test_a_python_driver_that_rules_need_starts_before_the_others(own_cluster):
+    board = Board(own_cluster, "control plane")
+    (own_cluster.folder / "house" / "relay.py").write_text(RELAY)
+    relays = "  a-spare: {driver: relay.py}\n  z-needed: {driver: relay.py}\n"
+    _deploy(board, devices=DEVICES + relays, rules=RULES + "- {while: demand > 3, then: z-needed.coil on}\n")
+    before = _restarts(board)
+    _cut_power(board)
+    board.chip.set_access_point(True)
+    board.boot()
+    board.await_ready()
+    restarted = {name: count + 1 for name, count in before.items()}
+    own_cluster.until("all pods are Ready", lambda: _restarts(board) == restarted)
+
+    def began(device):
+        return int(re.findall(r"began (\d+)", own_cluster.kubectl("logs", f"{device}-driver"))[-1])
+
+    assert EARLY in board.process.log
+    assert began("z-needed") < began("a-spare")

@@ -13,6 +13,9 @@ struct EarlyPod {
     // The names of the pods that must serve before this one starts. They precede it in the list.
     std::vector<std::string> drivers;
     bool needs_clock = false;
+    // The kubelet sets these.
+    bool has_large_module = false;
+    bool is_awaited = false; // by rules
 };
 
 } // namespace kube32::kubelet
