@@ -21,36 +21,42 @@ std::string outcome_of(const Value &report) {
 
 } // namespace
 
-HealthChecks::HealthChecks(Cluster &cluster, Controller &controller)
-    : cluster_(cluster), controller_(controller) {
+HealthChecks::HealthChecks(Cluster &in, Controller &devices) : Controller(in), devices_(devices) {
     cluster.device_listener = this;
 }
 
 HealthChecks::~HealthChecks() {
-    cluster_.device_listener = nullptr;
+    cluster.device_listener = nullptr;
 }
 
 Value HealthChecks::follow(const Value &device, const Value &pod) {
     const std::string key = key_of(device);
     const std::string run = cat(uid_of(pod), pod.at("status.containerStatuses").item(0)["restartCount"]);
-    const auto now_ms = int64_t(cluster_.loop.now_ms());
     Value &entry = known_.edit(key);
     if (!entry.is("run", run)) {
         entry = make_json("{run:$}", run);
     }
-    if (entry["busy"] || !device.is("status.phase", "Running")) {
-        return entry;
+    add(key);
+    return entry;
+}
+
+Failure HealthChecks::reconcile(std::string_view key) {
+    Value *entry = known_.edit_if(key);
+    if (entry == nullptr || (*entry)["busy"]) {
+        return {};
     }
-    const int64_t due_ms =
-        std::min<int64_t>(entry["due"].integer(), entry["quiet_since"].integer() + devices::report_quiet_ms);
-    if (const int64_t left_ms = due_ms - now_ms; left_ms > 0) {
-        controller_.add_after(key, uint64_t(left_ms));
-        return entry;
+    const auto now_ms = int64_t(cluster.loop.now_ms());
+    const int64_t quiet_ms = (*entry)["quiet_since"].integer() + devices::report_quiet_ms;
+    if (const int64_t left_ms = std::min((*entry)["due"].integer(), quiet_ms) - now_ms; left_ms > 0) {
+        add_after(key, uint64_t(left_ms));
+        return {};
     }
-    entry.update(make_json("{busy:true,last:$,due:$}", now_ms, now_ms + devices::report_check_ms));
-    Value found = entry;
-    cluster_.tasks.spawn(check(device, run));
-    return found;
+    Value device = cluster.get(Kind::Device, key);
+    if (device.is("status.phase", "Running")) { // else `follow` is called again when it is
+        entry->update(make_json("{busy:true,last:$,due:$}", now_ms, now_ms + devices::report_check_ms));
+        cluster.tasks.spawn(check(std::move(device), cat((*entry)["run"])));
+    }
+    return {};
 }
 
 void HealthChecks::heard(std::string_view key, std::string_view payload) {
@@ -59,7 +65,7 @@ void HealthChecks::heard(std::string_view key, std::string_view payload) {
     if (entry == nullptr) {
         return;
     }
-    entry->set("quiet_since", int64_t(cluster_.loop.now_ms()));
+    entry->set("quiet_since", int64_t(cluster.loop.now_ms()));
     if (payload.size() > devices::report_max_bytes || Value::parse(payload, report) ||
         !report["ok"].is_bool()) {
         report = make_json("{ok:false,error:$}", text::devices::invalid_report);
@@ -67,7 +73,7 @@ void HealthChecks::heard(std::string_view key, std::string_view payload) {
     if (!entry->is("seen", outcome_of(report))) {
         entry->set("seen", outcome_of(report));
         entry->set("due", (*entry)["last"].integer() + devices::report_recheck_ms);
-        controller_.add(key);
+        add(key);
     }
 }
 
@@ -77,8 +83,8 @@ std::shared_ptr<HealthChecks::NodeQueue> HealthChecks::queue_of(std::string_view
             return queue;
         }
     }
-    std::erase_if(queues_, [this](const auto &queue) { return !cluster_.get(Kind::Node, queue->node); });
-    return queues_.emplace_back(std::make_shared<NodeQueue>(cluster_.loop, node));
+    std::erase_if(queues_, [this](const auto &queue) { return !cluster.get(Kind::Node, queue->node); });
+    return queues_.emplace_back(std::make_shared<NodeQueue>(cluster.loop, node));
 }
 
 async::Task<void> HealthChecks::check(Value device, std::string run) {
@@ -88,34 +94,40 @@ async::Task<void> HealthChecks::check(Value device, std::string run) {
     if (!known_[key].is("run", run)) {
         co_return;
     }
-    const uint64_t deadline_ms = cluster_.loop.now_ms() + devices::report_timeout_ms;
-    const Value report = co_await read_device_report(cluster_, device);
+    const uint64_t deadline_ms = cluster.loop.now_ms() + devices::report_timeout_ms;
+    const Value report = co_await read_device_report(cluster, device);
     if (known_[key].is("run", run)) {
         record(key, report);
     }
-    if (report || cluster_.loop.now_ms() < deadline_ms) {
+    if (report || cluster.loop.now_ms() < deadline_ms) {
         queue->pause_ms = 0;
         co_return;
     }
     queue->pause_ms = std::clamp(2 * queue->pause_ms, devices::report_pause_ms, devices::report_pause_max_ms);
-    co_await cluster_.loop.sleep(queue->pause_ms);
+    co_await cluster.loop.sleep(queue->pause_ms);
 }
 
 void HealthChecks::record(const std::string &key, const Value &report) {
     Value *entry = &known_.edit(key);
     entry->erase("busy");
-    entry->set("quiet_since", int64_t(cluster_.loop.now_ms()));
-    controller_.add(key);
+    entry->set("quiet_since", int64_t(cluster.loop.now_ms()));
+    add(key);
     if (!report) {
-        entry->set("due", int64_t(cluster_.loop.now_ms()) + devices::report_quiet_ms);
+        entry->set("due", int64_t(cluster.loop.now_ms()) + devices::report_quiet_ms);
         return;
     }
     const bool is_ok = bool(report["ok"]);
     const std::string_view error = report_text(report["error"]), wiring = report_text(report["wiring"]);
     entry->set("seen", outcome_of(report));
-    if (is_ok || error != devices::no_reading) {
-        entry->set("health", is_ok ? "Healthy" : "Unhealthy");
-        entry->set("message", is_ok ? std::string() : cat(error, wiring.empty() ? "" : ": ", wiring));
+    if (!is_ok && error == devices::no_reading) {
+        return;
+    }
+    const char *health = is_ok ? "Healthy" : "Unhealthy";
+    const std::string message = is_ok ? std::string() : cat(error, wiring.empty() ? "" : ": ", wiring);
+    if (!entry->is("health", health) || !entry->is("message", message)) {
+        entry->set("health", health);
+        entry->set("message", message);
+        devices_.add(key);
     }
 }
 

@@ -7,14 +7,17 @@
 
 namespace kube32::controllers::device {
 
-class HealthChecks final : public api::DeviceListener {
+// It is a controller of its own, so that a check with the same result costs the Device's controller nothing.
+class HealthChecks final : public Controller, public api::DeviceListener {
   public:
-    // `controller` gets the key of a Device when a check is due, and when it has ended.
-    HealthChecks(api::Cluster &cluster, Controller &controller);
-    ~HealthChecks();
+    // `devices` gets the key of a Device whose health or message has changed.
+    HealthChecks(api::Cluster &in, Controller &devices);
+    ~HealthChecks() override;
 
-    // The members "health" and "message", as far as they are known. Starts a check if one is due.
+    // The members "health" and "message", as far as they are known. The Device is checked from now on.
     Value follow(const Value &device, const Value &pod);
+    // Starts a check if one is due.
+    api::Failure reconcile(std::string_view key) override;
     void forget(std::string_view key) { known_.erase(key); }
     // An event only makes a check due, so a lost or forged one cannot leave a wrong status.
     void heard(std::string_view key, std::string_view payload) override;
@@ -33,8 +36,7 @@ class HealthChecks final : public api::DeviceListener {
     async::Task<void> check(Value device, std::string run);
     void record(const std::string &key, const Value &report);
 
-    api::Cluster &cluster_;
-    Controller &controller_;
+    Controller &devices_;
     // By key: the container's run, the last outcome seen, the times of the last and next check, the result.
     Value known_;
     std::vector<std::shared_ptr<NodeQueue>> queues_;
