@@ -34,6 +34,9 @@ Forwarding::Forwarding(Cluster &cluster) : cluster_(cluster), slot_queue_(cluste
 }
 
 void Forwarding::changed(Kind kind, const Value &old, const Value &now) {
+    if (kind == Kind::Pod) {
+        listeners = Value();
+    }
     if (kind == Kind::Checkpoint && is_open(old) && !is_open(now) &&
         cluster_.get(Kind::Pod, pod_key_of(old))) {
         moved_until_.set(pod_key_of(old), cluster_.loop.now_ms() + limits::proxy_hold_ms);

@@ -34,6 +34,7 @@ class Forwarding final : public Component {
     size_t held_requests = 0, held_bytes = 0;
     size_t followed_logs = 0; // on other nodes
     Value turns;              // the number of the next pod, by the Service's key
+    Value listeners;          // the pods that may receive events, by namespace; cleared when a pod changes
 
   private:
     Cluster &cluster_;

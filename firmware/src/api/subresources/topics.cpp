@@ -31,10 +31,11 @@ bool may_open_channels(const Value &container) {
     return false;
 }
 
-bool subscribes_to(const Value &pod, std::string_view topic) {
+// `listener` is a result of `listener_of`.
+bool subscribes_to(const Value &listener, std::string_view topic) {
     // In the deprecated annotation, a topic may contain spaces.
-    const Value &current = annotation(pod, names::ann_topics);
-    std::string_view rest = (current.is_null() ? annotation(pod, "kube32.io/topics") : current).str();
+    const Value &current = listener["topics"];
+    std::string_view rest = (current.is_null() ? listener["old_topics"] : current).str();
     while (!rest.empty()) {
         const std::string_view part =
             rest.substr(0, rest.find_first_of(current.is_null() ? "," : ", \t\r\n"));
@@ -46,10 +47,7 @@ bool subscribes_to(const Value &pod, std::string_view topic) {
     return false;
 }
 
-bool hears_topic(const Value &pod, std::string_view topic) {
-    if (subscribes_to(pod, topic)) {
-        return true;
-    }
+bool hears_all_topics(const Value &pod) {
     for (const Value &container : pod.at("spec.containers")) {
         // A built-in driver only publishes. Otherwise each reading would go to each node with a Device.
         const bool is_driver = controller_of(pod).is("kind", "Device") &&
@@ -61,6 +59,51 @@ bool hears_topic(const Value &pod, std::string_view topic) {
     return false;
 }
 
+Value listener_of(const Value &pod) {
+    return make_json("{node:$,name:$,topics:$,old_topics:$,hears_all:$}", node_of(pod), name_of(pod),
+                     annotation(pod, names::ann_topics), annotation(pod, "kube32.io/topics"),
+                     hears_all_topics(pod));
+}
+
+// The pods that may receive an event: the one named `only`, or else those that listen to any topic. The
+// latter are cached, because each reading of a Device would otherwise parse every pod.
+Value listeners_in(Cluster &cluster, std::string_view ns, std::string_view only) {
+    Value &cache = cluster.forwarding->listeners;
+    if (only.empty() && cache.has(ns)) {
+        return cache[ns];
+    }
+    Value found;
+    for (const Value &pod : cluster.list(Kind::Pod, ns)) {
+        if ((!only.empty() && name_of(pod) != only) || is_finished(pod)) {
+            continue;
+        }
+        Value listener = listener_of(pod);
+        if (!only.empty() || listener["topics"] || listener["old_topics"] || listener["hears_all"]) {
+            found.push(std::move(listener));
+        }
+    }
+    if (only.empty() && cluster.count(Kind::Pod, ns) != 0) {
+        cache.set(ns, found);
+    }
+    return found;
+}
+
+bool is_valid_topic(std::string_view topic, size_t most_bytes) {
+    return !topic.empty() && topic.size() <= most_bytes && !WordList(". ..").has(topic);
+}
+
+// A pod of the legacy ABI allows longer topics in its namespace.
+Failure check_topic(const Cluster &cluster, std::string_view ns, std::string_view topic) {
+    size_t most_bytes = limits::pod_topic_bytes;
+    if (!is_valid_topic(topic, most_bytes)) {
+        for (const Value &pod : cluster.list(Kind::Pod, ns)) {
+            most_bytes = annotation(pod, "kube32.io/legacy-abi") ? legacy_topic_bytes : most_bytes;
+        }
+    }
+    return is_valid_topic(topic, most_bytes) ? Failure()
+                                             : bad_request(say(text::answers::topic_invalid, most_bytes));
+}
+
 class Publication {
   public:
     explicit Publication(Call &call) : call_(call), only_(call.q("pod")) {}
@@ -68,26 +111,24 @@ class Publication {
     // `body_failure` is that of reading the payload.
     Failure start(Failure body_failure, TaskGroup &deliveries) {
         Cluster &cluster = call_.cluster;
-        size_t topic_bytes = limits::pod_topic_bytes;
+        K32_TRY(check_topic(cluster, call_.ns, call_.name));
         // With ?local=,A,B, a node says that it has served its channels and the pods A and B; with * all its
         // pods.
         const std::string_view local = only_.empty() ? call_.q("local") : "", origin = call_.user.node();
         // A pod may have migrated since. On the nodes `by_pod`, the remaining subscribers get the event one
         // by one.
         Value pods, by_pod = local.empty() ? Value() : make_json("[$]", origin);
-        for (const Value &pod : cluster.list(Kind::Pod, call_.ns)) {
-            topic_bytes = annotation(pod, "kube32.io/legacy-abi") ? legacy_topic_bytes : topic_bytes;
-            if (!(only_.empty() ? hears_topic(pod, call_.name) : name_of(pod) == only_) || is_finished(pod)) {
+        for (const Value &listener : listeners_in(cluster, call_.ns, only_)) {
+            const bool is_subscribed = subscribes_to(listener, call_.name);
+            if (only_.empty() && !is_subscribed && !listener["hears_all"]) {
                 continue;
             }
-            if (local == "*" ? node_of(pod) == origin : contains(local, cat(",", name_of(pod), ","))) {
-                push_unique(by_pod, node_of(pod));
+            const Value &node = listener["node"], &name = listener["name"];
+            if (local == "*" ? node == origin : contains(local, cat(",", name, ","))) {
+                push_unique(by_pod, node);
             } else {
-                pods.push(make_json("[$,$,$]", node_of(pod), name_of(pod), subscribes_to(pod, call_.name)));
+                pods.push(make_json("[$,$,$]", node, name, is_subscribed));
             }
-        }
-        if (call_.name.empty() || call_.name.size() > topic_bytes || WordList(". ..").has(call_.name)) {
-            return bad_request(say(text::answers::topic_invalid, topic_bytes));
         }
         if (!cluster.get(Kind::Namespace, call_.ns)) {
             return not_found(resource_of(Kind::Namespace), call_.ns);
@@ -109,10 +150,10 @@ class Publication {
         Value nodes;
         for (const Value &pod : pods) {
             const std::string_view name = pod.item(0).str();
-            const Value node = cluster.get(Kind::Node, name);
             const bool is_single = by_pod.contains(name);
-            if (node && (!only_.empty() || !condition(node, "Ready") || is_true(node, "Ready")) &&
-                (is_single ? bool(pod.item(2)) : !nodes.contains(name))) {
+            const bool is_needed = is_single ? bool(pod.item(2)) : !nodes.contains(name);
+            const Value node = is_needed ? cluster.get(Kind::Node, name) : Value();
+            if (node && (!only_.empty() || !condition(node, "Ready") || is_true(node, "Ready"))) {
                 nodes.push(name);
                 const std::string_view to = is_single ? pod.item(1).str() : only_;
                 deliveries.spawn(deliver(cluster.forwarding->traffic_of(name),
