@@ -8,9 +8,34 @@ namespace kube32 {
 namespace {
 
 constexpr size_t most_packed_bytes = 0xFFFFFF;
-// The search for an equal string is quadratic, so it ends here. Pods are smaller.
+// Strings are shared only within this many bytes. Pods are smaller.
 constexpr size_t most_searched_bytes = 4096;
 constexpr size_t least_repeated_bytes = 4;
+
+// The words, and the strings that are already packed, are found in hash tables with linear probing.
+constexpr size_t slots = 256;
+constexpr size_t most_shared_strings = slots - slots / 16;
+
+constexpr uint8_t slot_of(std::string_view text) {
+    uint32_t hash = 0;
+    for (const char c : text) {
+        hash = hash * 31 + uint8_t(c);
+    }
+    return uint8_t(hash ^ hash >> 8);
+}
+
+// The tags of the words; 0 in an empty slot.
+constexpr auto word_tags = [] {
+    std::array<uint8_t, slots> tags{};
+    for (size_t tag = tokens::first_word; tag < tokens::yes + tokens::word_count; tag++) {
+        uint8_t slot = slot_of(tokens::word(tag - tokens::yes));
+        while (tags[slot] != 0) {
+            slot++;
+        }
+        tags[slot] = uint8_t(tag);
+    }
+    return tags;
+}();
 
 class Packer {
   public:
@@ -60,19 +85,25 @@ class Packer {
         if (text.is_escaped()) {
             return put_text(tokens::escaped_string | flag, written);
         }
-        for (size_t index = tokens::first_word - tokens::yes; index < tokens::word_count; index++) {
-            if (tokens::word(index) == written) {
-                return put((tokens::yes + index) | flag);
+        const uint8_t first_slot = slot_of(written);
+        for (uint8_t slot = first_slot; word_tags[slot] != 0; slot++) {
+            if (tokens::word(word_tags[slot] - tokens::yes) == written) {
+                return put(word_tags[slot] | flag);
             }
         }
         if (is_whole_ && written.size() >= least_repeated_bytes && into_.size() < most_searched_bytes) {
-            for (const uint8_t *token = into_.begin(); token != into_.end(); token = tokens::after(token)) {
-                if (tokens::kind(token) == tokens::string && tokens::text(token).written() == written) {
-                    const auto distance = size_t(into_.end() - token);
+            uint8_t slot = first_slot;
+            for (; string_starts_[slot] != 0; slot++) {
+                if (tokens::text(&into_[string_starts_[slot]]).written() == written) {
+                    const size_t distance = into_.size() - string_starts_[slot];
                     put(tokens::reference | flag);
                     put(distance);
                     return put(distance >> 8);
                 }
+            }
+            if (shared_strings_ < most_shared_strings) {
+                shared_strings_++;
+                string_starts_[slot] = uint16_t(into_.size());
             }
         }
         put_text(tokens::string | flag, written);
@@ -116,6 +147,9 @@ class Packer {
     Array<uint8_t, ScratchAllocator> &into_;
     size_t open_ = 0; // the innermost open container
     bool is_whole_ = true;
+    std::array<uint16_t, slots>
+        string_starts_{}; // 0 in an empty slot; a string there would be the only token
+    size_t shared_strings_ = 0;
 };
 
 } // namespace

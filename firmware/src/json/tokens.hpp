@@ -63,7 +63,7 @@ inline constexpr auto word_starts = [] {
     return starts;
 }();
 
-inline std::string_view word(size_t index) {
+constexpr std::string_view word(size_t index) {
     return {words.data() + word_starts[index], size_t(word_starts[index + 1] - word_starts[index] - 1)};
 }
 

@@ -59,11 +59,13 @@ bool JsonView::is_object() const {
 }
 
 JsonView JsonView::member(JsonView of, StringArg name) {
-    if (of.is_object()) {
-        for (const JsonView each : of) {
-            if (tokens::text(each.token_) == std::string_view(name)) {
-                return each;
-            }
+    if (!of.is_object()) {
+        return {};
+    }
+    const uint8_t *token = of.value() + tokens::container_head_bytes;
+    for (; *token != tokens::end_object; token = after_value(tokens::after(token))) {
+        if (tokens::text(token) == std::string_view(name)) {
+            return JsonView(token);
         }
     }
     return {};
@@ -79,7 +81,8 @@ std::string JsonView::text(StringArg otherwise) const {
 }
 
 bool JsonView::is(StringArg text) const {
-    return has_text(value()) && tokens::text(value()) == std::string_view(text);
+    const uint8_t *const own = value();
+    return has_text(own) && tokens::text(own) == std::string_view(text);
 }
 
 int64_t JsonView::number(int64_t otherwise) const {

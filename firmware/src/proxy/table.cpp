@@ -91,11 +91,16 @@ template <class Fits> std::optional<ServicePort> RouteTable::first(Fits fits) co
 
 std::optional<ServicePort> RouteTable::find(std::string_view space, std::string_view service,
                                             uint16_t port) const {
-    return first([&](JsonView one, JsonView row) {
+    for (const JsonView one : table_ != nullptr ? (*table_)["services"] : JsonView()) {
         const bool is_it = space.empty() ? one["address"].is(service)
-                                         : one["namespace"].is(space) && one["name"].is(service);
-        return is_it && (port == 0 || port_of(row["port"]) == port);
-    });
+                                         : one["name"].is(service) && one["namespace"].is(space);
+        for (const JsonView row : is_it ? one["ports"] : JsonView()) {
+            if (port == 0 || port_of(row["port"]) == port) {
+                return read(one, row);
+            }
+        }
+    }
+    return std::nullopt;
 }
 
 std::optional<ServicePort> RouteTable::find_device(std::string_view space, std::string_view device,
