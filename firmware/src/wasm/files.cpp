@@ -17,17 +17,25 @@ constexpr uint32_t access = K32_FS_O_WRONLY | K32_FS_O_RDWR;
 constexpr uint32_t known_flags = access | K32_FS_O_CREAT | K32_FS_O_EXCL | K32_FS_O_TRUNC | K32_FS_O_APPEND;
 constexpr uint64_t largest = 0x7FFFFFFF;
 
-// The names of a path without empty ones and ".".
-std::vector<std::string_view> split(std::string_view path) {
-    std::vector<std::string_view> names;
+// Removes the next name from a path, skipping empty ones and ".". It is empty at the path's end.
+std::string_view take_name(std::string_view &path) {
     while (!path.empty()) {
-        const size_t end = std::min(path.find('/'), path.size());
-        if (end != 0 && path.substr(0, end) != ".") {
-            names.push_back(path.substr(0, end));
+        const std::string_view name = path.substr(0, path.find('/'));
+        path.remove_prefix(std::min(name.size() + 1, path.size()));
+        if (!name.empty() && name != ".") {
+            return name;
         }
-        path.remove_prefix(std::min(end + 1, path.size()));
     }
-    return names;
+    return {};
+}
+
+bool consists_of(std::string_view path, std::span<const std::string_view> names) {
+    for (const std::string_view name : names) {
+        if (take_name(path) != name) {
+            return false;
+        }
+    }
+    return take_name(path).empty();
 }
 
 } // namespace
@@ -43,17 +51,18 @@ const std::string *FileTable::claim() const {
 
 // The innermost mount that the path is in. `..` never leaves one.
 FileTable::Place FileTable::resolve(std::string_view path) const {
+    constexpr size_t usual_depth = 4;
     std::vector<std::string_view> names;
+    names.reserve(usual_depth);
     const auto mount_at = [&](size_t depth) -> const Mount * {
         for (const Mount &mount : mounts_) {
-            const auto own = split(mount.path);
-            if (own.size() == depth && std::equal(own.begin(), own.end(), names.begin())) {
+            if (consists_of(mount.path, std::span(names).first(depth))) {
                 return &mount;
             }
         }
         return nullptr;
     };
-    for (const std::string_view name : split(path)) {
+    for (std::string_view name = take_name(path); !name.empty(); name = take_name(path)) {
         if (name != "..") {
             names.push_back(name);
         } else if (mount_at(names.size()) != nullptr) {
