@@ -84,6 +84,8 @@ void Waiters::take_all(Waiters &from) {
 
 struct Loop::Poll {
     std::vector<pollfd> sockets;
+    // No timer is due before this. One that is cancelled leaves it too early, which costs an empty turn.
+    uint64_t timers_due_ms = UINT64_MAX;
 };
 
 Loop::Loop() : poll_(std::make_unique<Poll>()), wakes_(loopback()) {
@@ -146,6 +148,7 @@ void Loop::deliver() {
 void Loop::at(uint64_t ms, Timer &timer) {
     timer.at_ms = ms;
     timers_.add(timer);
+    poll_->timers_due_ms = std::min(poll_->timers_due_ms, ms);
 }
 
 int Loop::wait_ms() const {
@@ -153,9 +156,7 @@ int Loop::wait_ms() const {
         return 0;
     }
     const uint64_t now = now_ms();
-    uint64_t until = now + (wakes_ >= 0 ? longest_wait_ms : 1000);
-    const_cast<Waiters &>(timers_).each(
-        [&](Waiter &waiter) { until = std::min(until, static_cast<Timer &>(waiter).at_ms); });
+    const uint64_t until = std::min(now + (wakes_ >= 0 ? longest_wait_ms : 1000), poll_->timers_due_ms);
     return until <= now ? 0 : int(until - now);
 }
 
@@ -191,12 +192,17 @@ void Loop::turn() {
         }
     }
     deliver();
-    const uint64_t now = now_ms();
-    timers_.each([&](Waiter &waiter) {
-        if (static_cast<Timer &>(waiter).at_ms <= now) {
-            ready_.add(waiter);
-        }
-    });
+    if (const uint64_t now = now_ms(); now >= poll_->timers_due_ms) {
+        uint64_t next_ms = UINT64_MAX;
+        timers_.each([&](Waiter &waiter) {
+            if (const uint64_t at_ms = static_cast<Timer &>(waiter).at_ms; at_ms <= now) {
+                ready_.add(waiter);
+            } else if (at_ms < next_ms) {
+                next_ms = at_ms;
+            }
+        });
+        poll_->timers_due_ms = next_ms;
+    }
     // Who is woken may make others ready: they have to wait for the next turn, so that sockets are looked at
     // between.
     Waiters now_ready;

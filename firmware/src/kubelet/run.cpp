@@ -385,6 +385,13 @@ Run::Next Run::pick() const {
     return events_.empty() ? Next::nothing : Next::event;
 }
 
+// Whether the next step of `live` is certain to wait.
+bool Run::is_idle() const {
+    const bool is_undisturbed = holders_ == 0 && !stopping_ && !has_lost_memory_;
+    const bool may_have_news = signals_ != nullptr || sockets_ != nullptr;
+    return is_undisturbed && !may_have_news && pick() == Next::nothing;
+}
+
 // Goes on with a call until it ends.
 async::Task<Run::Progress> Run::finish(Progress progress) {
     used_us_ = 0;
@@ -524,7 +531,7 @@ async::Task<Exit> Run::live() {
             continue;
         }
         co_await serve_one(exit);
-        if (!exit) {
+        if (!exit && !is_idle()) { // an idle pod yields in `pause`, without a further turn of the loop
             co_await loop_.turn_of_others();
         }
     }

@@ -255,6 +255,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool is_allowed();
     Next pick() const;
     async::Task<void> pause();
+    bool is_idle() const;
     async::Task<Progress> finish(Progress progress);
     async::Task<bool> wait_for(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
     async::Task<bool> wait_for_answer(const wasm::Wish &wish, wasm::Outcome &outcome, std::string &body);
