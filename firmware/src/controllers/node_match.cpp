@@ -175,6 +175,9 @@ bool lacks_sockets(const Value &node, const Value &pod) {
 
 // Only a node with a pod budget charges for them. A simulated board keeps a part of its capacity back.
 Value with_socket_charge(const Value &requested, const Value &node) {
+    if (!requested.has(names::resource_sockets) && !requested.has(names::resource_tls_sessions)) {
+        return requested;
+    }
     const Value offered = allocatable(node);
     const bool keeps_memory_back =
         amounts(node.at("status.capacity"))["memory"].integer() > offered["memory"].integer();
