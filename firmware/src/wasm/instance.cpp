@@ -205,7 +205,8 @@ Error Instance::initialise() {
     return trap == Trap::none ? Error() : Error(ErrorKind::trap, trap_text(trap, 0));
 }
 
-Trap Instance::run(uint32_t function) {
+// Inlined, because each level of calls costs an Xtensa core a spill of its register window.
+[[gnu::always_inline]] inline Trap Instance::run(uint32_t function) {
     const uint32_t imports = uint32_t(module_->imports.size());
     entry_[0] = function < imports ? host_call_code_ : call_code_;
     entry_[1] = 0;
@@ -323,7 +324,9 @@ Error Instance::ended(Trap trap, std::span<Value> results) {
     if (paused_) {
         return {};
     }
-    memory::give_back(std::exchange(saved_stack_, nullptr));
+    if (saved_stack_ != nullptr) {
+        memory::give_back(std::exchange(saved_stack_, nullptr));
+    }
     host_->call_ended();
     if (std::exchange(grow_refused_, false) && explains_oom_ &&
         (trap == Trap::unreachable || trap == Trap::memory_bounds)) {

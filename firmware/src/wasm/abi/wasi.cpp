@@ -77,7 +77,9 @@ void PodHost::call_ended() {
         if (!pending.empty()) {
             services_.log(pending);
         }
-        std::string().swap(pending);
+        if (!pending.empty() || pending.capacity() > std::string().capacity()) {
+            std::string().swap(pending);
+        }
     }
 }
 
