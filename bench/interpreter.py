@@ -241,8 +241,12 @@ def _emulated(report: Report, programs: list[Program]) -> None:
         executed = _instructions(program.path, xtensa.program())
         each.append(executed / program.instructions)
         report.add(f"{program.path.stem} on Xtensa", each[-1], "per instruction")
-        compiled.append(_instructions(program.path, xtensa.program(), " engine=native") / executed)
-        report.add(f"{program.path.stem} as native code", compiled[-1] * each[-1], "per instruction")
+        as_native = _instructions(program.path, xtensa.program(), " engine=native")
+        compiled.append(as_native / executed)
+        beside = f"{as_native:,} instead of {executed:,} as bytecode: {executed / as_native:.2f}x as fast"
+        report.add(
+            f"{program.path.stem} as native code", compiled[-1] * each[-1], "per instruction", note=beside
+        )
         if program.path.stem in native.NAMES:
             in_c = _instructions_in_c(program.path.stem) / program.instructions
             report.add(f"{program.path.stem} as native C", in_c, "per instruction")
@@ -250,7 +254,7 @@ def _emulated(report: Report, programs: list[Program]) -> None:
             ratios.append(executed / _instructions(program.path, Path(baseline).absolute()))
             report.add(f"{program.path.stem} on Xtensa / baseline", ratios[-1], "x")
     report.add("geomean on Xtensa", statistics.geometric_mean(each), "per instruction")
-    report.add("geomean of native code / bytecode", statistics.geometric_mean(compiled), "x", aim=0.33)
+    report.add("geomean of native code / bytecode", statistics.geometric_mean(compiled), "x", aim=0.30)
     if baseline:
         report.add("geomean on Xtensa / baseline", statistics.geometric_mean(ratios), "x", aim=0.75)
 

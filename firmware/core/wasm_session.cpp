@@ -40,6 +40,8 @@ std::span<const Session::Command> Session::commands() {
         {"heap", "", "heap BYTES in use", 0, 0, false, true, &Session::heap},
         {"entries", "", "entries COUNT: how often a call has begun or resumed in native code", 0, 0, false,
          true, &Session::entries},
+        {"clock", "", "clock NANOSECONDS; on an emulator that counts them, instructions", 0, 0, false, true,
+         &Session::clock},
         {"begin", "", "k32_init or k32_restored: ok", 0, 0, true, false, &Session::begin},
         {"request", "METHOD TARGET BODY [NAME=VALUE ...]", "response STATUS BODY [NAME=VALUE ...] [trap WHY]",
          3, any, true, false, &Session::request},
@@ -211,6 +213,10 @@ std::string Session::close(Words) {
 
 std::string Session::heap(Words) {
     return "heap" + spaced(platform::heap_used());
+}
+
+std::string Session::clock(Words) {
+    return "clock" + spaced(platform::monotonic_ns());
 }
 
 std::string Session::entries(Words) {

@@ -53,6 +53,7 @@ class Session {
     std::string close(Words words);
     std::string heap(Words words);
     std::string entries(Words words);
+    std::string clock(Words words);
     std::string call(Words words);
     std::string get(Words words);
     std::string begin(Words words);

@@ -199,6 +199,11 @@ def test_interpreter() -> None:
     found.has_or_skips("Xtensa", "c_device as native code", "c_device as native C")
 
 
+@pytest.mark.nightly
+def test_operations() -> None:
+    outcome("operations").has_or_skips("Xtensa", "i64.shl", "memory.copy of 12", "slower as native code")
+
+
 def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: Path) -> None:
     etcd = tmp_path / "etcd"
     etcd.write_text("#!/bin/sh\necho 'no room on the disk' >&2\nexit 3\n")

@@ -28,7 +28,7 @@ extern int host_error;
 
 // Instructions that have run when QEMU counts them (-icount shift=0): the processor's counter ticks once
 // in 25. Without -icount it ticks 40 million times a second, and these are nanoseconds. To be asked at least
-// once in 2^32 ticks.
+// once in 2^32 ticks. An instruction that start.S emulates counts as one, as on a chip.
 uint64_t instructions();
 
 // To standard error, without the heap.

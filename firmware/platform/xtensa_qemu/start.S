@@ -125,7 +125,8 @@ spilled_caller:
 
 /* Pods' native code is generated for an ESP32-S3, which has MULUH and unaligned loads and stores. This core has
    neither, so they are emulated, but only in that code. a0 points at the saved registers, a3 at the instruction, and
-   a4 holds its first three bytes. */
+   a4 holds its first three bytes. a15 counts this handler's instructions, which `instructions()` leaves out;
+   tests/contract/native/test_counts.py checks the numbers. */
         .literal_position
 emulate:
         movi    a0, saved_registers
@@ -152,7 +153,9 @@ unknown:
         addi    a3, a3, 3
         rsr     a2, exccause
         addi    a2, a2, -9
+        movi    a15, 64                 /* up to the next branch, and from `emulated` */
         beqz    a2, unaligned
+        addi    a15, a15, 27
         extui   a2, a4, 16, 8
         movi    a8, 0xa2
         bne     a2, a8, unknown
@@ -183,27 +186,38 @@ unaligned:
         extui   a6, a7, 0, 1
         slli    a6, a6, 2
         addi    a6, a6, 2
-1:      rsr     a9, excvaddr
+        addi    a15, a15, 5
+1:      addi    a15, a15, 5             /* one less, because QEMU has not counted the access itself */
+        rsr     a9, excvaddr
         extui   a10, a6, 0, 2           /* 1 or 2, so twice that is the width */
         addx2   a10, a10, a9
         bbsi.l  a6, 2, 3f
         movi    a8, 0
-2:      addi    a10, a10, -1
+        addi    a15, a15, 5
+2:      addi    a15, a15, 6
+        addi    a10, a10, -1
         l8ui    a2, a10, 0
         slli    a8, a8, 8
         or      a8, a8, a2
         bne     a10, a9, 2b
         bbci.l  a6, 3, emulated_result
         sext    a8, a8, 15
+        addi    a15, a15, 2
 emulated_result:
         s32i    a8, a5, 0
         j       emulated
 3:      l32i    a8, a5, 0
-4:      s8i     a8, a9, 0
+        addi    a15, a15, 2
+4:      addi    a15, a15, 5
+        s8i     a8, a9, 0
         srli    a8, a8, 8
         addi    a9, a9, 1
         bne     a9, a10, 4b
 emulated:
+        movi    a2, emulation_instructions
+        l32i    a4, a2, 0
+        add     a4, a4, a15
+        s32i    a4, a2, 0
         wsr     a3, epc1
         .irp    n, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 0
         l32i    a\n, a0, 4 * \n
@@ -211,6 +225,7 @@ emulated:
         rfe
 
         .lcomm  saved_registers, 64
+        .comm   emulation_instructions, 4, 4
 
         .section .text.start, "ax"
         .align  4

@@ -12,7 +12,8 @@ int main(int argc, char **argv);
 using Constructor = void (*)();
 extern Constructor constructors_start[];
 extern Constructor constructors_end[];
-extern volatile uint32_t stack_bottom[]; // memory.ld
+extern volatile uint32_t stack_bottom[];         // memory.ld
+extern volatile uint32_t emulation_instructions; // start.S
 [[noreturn]] void begin();
 }
 
@@ -77,7 +78,16 @@ uint64_t instructions() {
     asm volatile("rsr %0, ccount" : "=r"(now));
     turns += now < last ? uint64_t(1) << 32 : 0;
     last = now;
-    return (turns + now) * 25;
+    static uint64_t emulation = 0;
+    emulation += emulation_instructions;
+    emulation_instructions = 0;
+    // Without -icount, the emulation can take less time than its number of instructions says.
+    static uint64_t latest = 0;
+    const uint64_t all = (turns + now) * 25;
+    if (all > latest + emulation) {
+        latest = all - emulation;
+    }
+    return latest;
 }
 
 void say_error(const char *text) {
