@@ -69,9 +69,10 @@ set_property(SOURCE src/wasm/interpreter.cpp APPEND PROPERTY
   COMPILE_DEFINITIONS KUBE32_INTERPRETER_IN_IRAM=$<BOOL:${KUBE32_INTERPRETER_IN_IRAM}>)
 sources_of(DRIVER core)
 sources_of(TESTS tests)
-set(NATIVE_CHECKER core/native_checker.cpp core/session_native.cpp core/xtensa_decoder.cpp)
+set(NATIVE_CHECKER core/native_checker.cpp core/native_thunks.cpp core/session_native.cpp core/xtensa_decoder.cpp)
 # These use the compiler's short names, which would clash with those of other files.
-set_source_files_properties(${NATIVE_CHECKER} tests/native_code_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(${NATIVE_CHECKER} tests/native_checker_test.cpp tests/native_code_test.cpp
+  PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 if(CMAKE_CROSSCOMPILING)
   include(platform/xtensa_qemu/program.cmake)

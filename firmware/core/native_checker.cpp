@@ -3,6 +3,7 @@
 #include "native_checker.hpp"
 
 #include "../src/wasm/native/generator.hpp"
+#include "native_thunks.hpp"
 #include "xtensa_decoder.hpp"
 
 #include <algorithm>
@@ -18,6 +19,9 @@ using namespace wasm::native;
 using Machine = MachineInstruction;
 
 constexpr uint32_t longest_hop = 24;
+// Where a register is saved, if not at an offset in the frame.
+constexpr int32_t unsaved = -1;
+constexpr int32_t in_record = -2;
 
 struct Known {
     enum Kind : uint8_t {
@@ -26,9 +30,8 @@ struct Known {
         pointer,  // `amount` bytes after a place in memory or in the globals
         limit,    // LIMIT plus `amount`
         frame_end,
-        case_index,  // at most `amount`
-        case_offset, // three times that
-        callers,     // the caller's value of the register `amount`
+        lost,    // a call or another path has overwritten the register
+        callers, // the caller's value of the register `amount`
     };
     Kind kind = number;
     bool is_nonzero = false;
@@ -38,6 +41,7 @@ struct Known {
     int32_t proven = 0; // so many bytes follow the number as an address, or the pointer's place
     int32_t low = 0;    // the bytes after that place which the last check has covered
     int32_t high = 0;
+    int32_t cases = 0; // unless it is 0, the number is below this
 
     bool is_data() const { return kind == number || kind == constant; }
     bool operator==(const Known &) const = default;
@@ -93,6 +97,7 @@ class FunctionChecker {
         return address - entry_ < marks_.size() ? marks_[address - entry_] : 0;
     }
     Known fresh() { return {Known::number, false, false, ++ids_}; }
+    Known constant(int32_t value) { return {Known::constant, value != 0, false, ++ids_, value}; }
 
     void find_instructions();
     void forget_all();
@@ -104,13 +109,20 @@ class FunctionChecker {
     void add_constant(const Machine &instruction);
     void add(const Machine &instruction);
     void access(const Machine &instruction);
+    void access_record(const Machine &instruction);
+    void save(unsigned which, int32_t place);
     void access_frame(const Machine &instruction);
     void access_context(const Machine &instruction);
     void check_stack(const Machine &instruction);
     void check_fuel(const Machine &instruction);
+    void check_fuel_of_branch();
+    bool check_stack_frame(uint32_t address, const Machine *skip);
+    void leave_block();
     void check_bounds(const Machine &instruction);
     bool is_epilogue(uint32_t address) const;
     void branch(const Machine &instruction);
+    void check_table();
+    void check_slow_op(uint32_t routine);
     void call(const Machine &instruction);
     void ret();
 
@@ -125,12 +137,16 @@ class FunctionChecker {
     uint32_t end_ = 0;
     uint32_t ids_ = 0;
     Knowledge now_;
+    // A check before the first jump can cover a register or slot at every label. It points into `now_`.
+    Known *stack_frame_ = nullptr;
+    int32_t stack_frame_bytes_ = 0;
+    bool has_jumped_ = false;
     // The prologue establishes these.
     bool is_in_body_ = false;
     bool has_record_ = false;
     int32_t frame_bytes_ = -1;
     int32_t body_record_ = 0;
-    std::array<int32_t, 16> saved_at_{}; // the offset in the frame for each register, or -1
+    std::array<int32_t, 16> saved_at_{}; // the offset in the frame for each register
 };
 
 // --- the sweeps
@@ -138,7 +154,8 @@ class FunctionChecker {
 void FunctionChecker::find_instructions() {
     marks_.assign(bound_ - entry_, 0);
     uint32_t furthest = entry_;
-    int32_t last_constant = 0;
+    int32_t last_number = 0;
+    int32_t cases_left = 0;
     for (at_ = entry_; at_ <= furthest && violation_ == nullptr; at_ = end_) {
         const Machine instruction = file_.at(at_);
         end_ = at_ + instruction.length;
@@ -146,10 +163,17 @@ void FunctionChecker::find_instructions() {
             return;
         }
         marks_[at_ - entry_] |= start;
-        last_constant = instruction.kind == Machine::constant ? instruction.number : last_constant;
-        if (instruction.kind == Machine::call && instruction.target == file_.routines.table_jump) {
-            furthest = std::max(furthest, end_ + 3 * uint32_t(last_constant));
-        } else if (file_.continues(instruction)) {
+        if (instruction.kind == Machine::constant || instruction.kind == Machine::branch_if_below_number) {
+            last_number = instruction.number;
+        }
+        if (cases_left > 0) {
+            require(instruction.kind == Machine::jump, "a table is too short");
+            cases_left--;
+            end_ = at_ + case_bytes;
+        } else if (instruction.kind == Machine::call && instruction.target == file_.routines.table_jump) {
+            cases_left = last_number;
+        }
+        if (cases_left > 0 || file_.continues(instruction)) {
             furthest = std::max(furthest, end_);
         }
         const bool jumps = instruction.is_branch() || instruction.kind == Machine::jump;
@@ -163,13 +187,16 @@ void FunctionChecker::find_instructions() {
 
 const char *FunctionChecker::run() {
     find_instructions();
-    saved_at_.fill(-1);
+    saved_at_.fill(unsaved);
     forget_all();
     now_.registers[SPARE] = {Known::callers, false, false, 0, SPARE};
     bool is_entered = true;
     for (at_ = violation_ == nullptr ? entry_ : at_; at_ < end_ && violation_ == nullptr;) {
         const Machine instruction = file_.at(at_);
         next_ = at_ + instruction.length;
+        if (marks(next_) == 0) { // the unused byte of a table's entry
+            next_ = std::min(next_ + 1, end_);
+        }
         arrive(is_entered);
         execute(instruction);
         is_entered = file_.continues(instruction);
@@ -180,7 +207,7 @@ const char *FunctionChecker::run() {
 
 void FunctionChecker::forget_all() {
     for (unsigned index = 0; index < now_.registers.size(); index++) {
-        const bool is_callers = index >= FIRST_PINNED && index < FRAME && saved_at_[index] < 0;
+        const bool is_callers = index >= FIRST_PINNED && index < FRAME && saved_at_[index] == unsaved;
         now_.registers[index] = is_callers ? Known{Known::callers, false, false, 0, int32_t(index)} : fresh();
     }
     for (const Register fixed : {CONTEXT, FRAME, RECORD, FUEL}) {
@@ -188,17 +215,34 @@ void FunctionChecker::forget_all() {
     }
     now_.registers[MEMORY] = {Known::pointer, false, true, 0, 0, int32_t(file_.layout.memory_bytes)};
     now_.registers[LIMIT] = {Known::limit};
+    now_.registers[SPARE] = now_.registers[TEMP] = {Known::lost};
     std::generate(now_.slots.begin(), now_.slots.end(), [this] { return fresh(); });
     now_.frame = 0;
     now_.record = body_record_;
+    if (stack_frame_ != nullptr) {
+        stack_frame_->proven = stack_frame_bytes_;
+    }
+}
+
+// On the way to a label.
+void FunctionChecker::leave_block() {
+    has_jumped_ = true;
+    require(stack_frame_ == nullptr ||
+                (stack_frame_->is_data() && stack_frame_->proven >= stack_frame_bytes_),
+            "the address of the stack frame has changed");
 }
 
 void FunctionChecker::merge(Known &into, const Known &other) {
     if (into.is_data() && other.is_data() && into.id == other.id) {
         into.proven = std::min(into.proven, other.proven);
         into.is_nonzero = into.is_nonzero && other.is_nonzero;
+        into.cases = into.cases == other.cases ? into.cases : 0;
+    } else if (into.kind == Known::lost || other.kind == Known::lost) {
+        into = {Known::lost};
     } else if (!(into == other)) {
+        const int32_t proven = into.is_data() && other.is_data() ? std::min(into.proven, other.proven) : 0;
         into = fresh();
+        into.proven = proven;
     }
 }
 
@@ -223,6 +267,9 @@ void FunctionChecker::arrive(bool is_entered) {
     }
     std::erase_if(hops_, [this](const Hop &hop) { return hop.target <= at_; });
     if (!is_entered || (marks(at_) & label) != 0) {
+        if (is_entered) {
+            leave_block();
+        }
         forget_all();
     }
 }
@@ -242,42 +289,44 @@ template <class Change> void FunctionChecker::learn(uint32_t id, Change change) 
 
 void FunctionChecker::write(unsigned to, Known value) {
     const bool is_scratch = to == SPARE || to == ACC || to == TEMP;
-    require(is_scratch || saved_at_[to] >= 0, "a reserved or unsaved register is written");
+    require(is_scratch || saved_at_[to] != unsaved, "a reserved or unsaved register is written");
     now_.registers[to] = value;
 }
 
 void FunctionChecker::execute(const Machine &instruction) {
     const Known &s = now_.registers[instruction.s];
     const Known &t = now_.registers[instruction.t];
+    for (const Register scratch : {SPARE, TEMP}) {
+        const bool is_read = (instruction.reads >> scratch & 1) != 0;
+        require(!is_read || now_.registers[scratch].kind != Known::lost,
+                "a register is read after its value was lost");
+    }
+    if (instruction.kind == Machine::constant && check_stack_frame(at_, nullptr)) {
+        return;
+    }
     switch (instruction.kind) {
     case Machine::no_effect:
         return;
     case Machine::constant:
-        return write(instruction.to,
-                     {Known::constant, instruction.number != 0, false, ++ids_, instruction.number});
+        return write(instruction.to, constant(instruction.number));
     case Machine::literal:
-        require(instruction.target < entry_ - exits_bytes, "a literal is outside the file");
-        return write(instruction.to, fresh());
+        if (require(instruction.target < entry_ - exits_bytes, "a literal is outside the file")) {
+            write(instruction.to, constant(load_le<int32_t>(file_.bytes.data() + instruction.target)));
+        }
+        return;
     case Machine::move:
         return write(instruction.to, s);
     case Machine::add_constant:
         return add_constant(instruction);
     case Machine::add:
         return add(instruction);
-    case Machine::min_unsigned:
-        return write(instruction.to, t.kind == Known::constant && instruction.to == TEMP
-                                         ? Known{Known::case_index, false, false, ++ids_, t.amount}
-                                         : fresh());
-    case Machine::add_twice:
-        return write(instruction.to, s.kind == Known::case_index && s == t
-                                         ? Known{Known::case_offset, false, false, ++ids_, s.amount}
-                                         : fresh());
     case Machine::divide:
         require(t.is_nonzero, "a divisor may be zero");
         return write(instruction.to, fresh());
     case Machine::load:
     case Machine::store:
         return access(instruction);
+    case Machine::subtract:
     case Machine::other:
         return write(instruction.to, fresh());
     case Machine::call:
@@ -303,7 +352,7 @@ void FunctionChecker::add_constant(const Machine &instruction) {
     }
     sum.amount = int32_t(uint32_t(sum.amount) + uint32_t(instruction.number));
     if (sum.kind == Known::constant) {
-        sum = {Known::constant, sum.amount != 0, false, ++ids_, sum.amount};
+        sum = constant(sum.amount);
     } else if (sum.kind == Known::pointer) {
         sum.id = 0;
     } else if (sum.kind != Known::limit && sum.kind != Known::frame_end) {
@@ -329,14 +378,8 @@ void FunctionChecker::access(const Machine &instruction) {
     if (instruction.s == CONTEXT) {
         return access_context(instruction);
     }
-    const Known return_address{Known::callers, false, false, 0, SPARE};
     if (instruction.s == RECORD) {
-        const bool is_own =
-            frame_bytes_ >= 0 && now_.record + instruction.number == 0 && instruction.bytes == 4;
-        require(is_own && (is_store ? now_.registers[instruction.t] == return_address : has_record_),
-                "a call record is misused");
-        has_record_ = true;
-        return is_store ? void() : write(instruction.to, return_address);
+        return access_record(instruction);
     }
     const Known &base = now_.registers[instruction.s];
     const int32_t first = base.amount + instruction.number;
@@ -349,6 +392,31 @@ void FunctionChecker::access(const Machine &instruction) {
     } else {
         write(instruction.to, fresh());
     }
+}
+
+// Its first word is for the return address, and its second for the first pinned register.
+void FunctionChecker::access_record(const Machine &instruction) {
+    const int32_t offset = now_.record + instruction.number;
+    const bool is_own =
+        frame_bytes_ >= 0 && instruction.bytes == 4 && (offset == 0 || offset == record_save_offset);
+    const Register which = offset == 0 ? SPARE : FIRST_PINNED;
+    const Known callers{Known::callers, false, false, 0, which};
+    if (instruction.kind == Machine::load) {
+        const bool is_written = offset == 0 ? has_record_ : saved_at_[which] == in_record;
+        require(is_own && is_written, "a call record is misused");
+        return write(instruction.to, callers);
+    }
+    require(is_own && !is_in_body_ && now_.registers[instruction.t] == callers, "a call record is misused");
+    if (offset == 0) {
+        has_record_ = true;
+    } else {
+        save(which, in_record);
+    }
+}
+
+void FunctionChecker::save(unsigned which, int32_t place) {
+    saved_at_[which] = place;
+    now_.registers[which] = fresh();
 }
 
 void FunctionChecker::access_frame(const Machine &instruction) {
@@ -371,8 +439,7 @@ void FunctionChecker::access_frame(const Machine &instruction) {
     require(saved == saved_at_.end(), "a saved register is overwritten");
     if (!is_in_body_ && value.kind == Known::callers && value.amount == instruction.t &&
         instruction.t != SPARE) {
-        saved_at_[instruction.t] = offset;
-        now_.registers[instruction.t] = fresh();
+        save(instruction.t, offset);
     } else if (require(value.is_data(), "an address of the firmware is stored") && slot < tracked_slots) {
         now_.slots[slot] = value;
     }
@@ -384,6 +451,9 @@ void FunctionChecker::access_context(const Machine &instruction) {
         const auto bytes = int32_t(file_.module.globals.size() * sizeof(uint64_t));
         return write(instruction.to, {Known::pointer, false, true, 0, 0, bytes});
     }
+    if (is_load && instruction.number == offsetof(Context, far_operands) && instruction.bytes == 4) {
+        return write(instruction.to, {Known::pointer, false, true, 0, 0, 2 * sizeof(uint64_t)});
+    }
     require(size_t(instruction.number) + instruction.bytes <= offsetof(Context, memory),
             "the context is misused");
     if (is_load) {
@@ -391,27 +461,34 @@ void FunctionChecker::access_context(const Machine &instruction) {
     }
 }
 
-// A branch over a call to a thunk.
+// A branch over a call to a thunk. Two moves around that call may keep SPARE in ACC.
 void FunctionChecker::check_bounds(const Machine &instruction) {
-    const Machine slow = file_.at(next_);
-    const bool is_thunk = slow.kind == Machine::call && slow.target >= file_.first_thunk &&
-                          (slow.target - file_.first_thunk) % thunk_bytes == 0;
-    const Machine offset = file_.at(slow.target);
-    const Machine onward = file_.at(slow.target + offset.length);
-    const auto &exact = file_.routines.exact;
-    const auto kind = unsigned(std::find(exact.begin(), exact.end(), onward.target) - exact.begin());
-    const bool is_sound = is_thunk && instruction.target == next_ + slow.length && marks(next_) == start &&
-                          offset.kind == Machine::constant && offset.to == LIMIT && offset.number >= 0 &&
-                          onward.kind == Machine::jump && kind < exact.size();
+    uint32_t after = next_;
+    const auto take = [&](const Machine &found, bool is_expected) {
+        const bool is_taken = is_expected && marks(after) == start;
+        after += is_taken ? found.length : 0;
+        return is_taken;
+    };
+    const auto take_move = [&](Register to, Register from) {
+        const Machine found = file_.at(after);
+        return take(found, found.kind == Machine::move && found.to == to && found.s == from);
+    };
+    const bool keeps_spare = take_move(ACC, SPARE);
+    const Machine slow = file_.at(after);
+    const bool calls = take(slow, slow.kind == Machine::call && slow.target >= file_.first_thunk);
+    const bool restores_spare = !keeps_spare || take_move(SPARE, ACC);
+    const std::optional<Thunk> thunk = read_thunk(file_.bytes, slow.target, file_.routines);
+    const bool is_sound = calls && restores_spare && instruction.target == after && thunk.has_value();
     if (!require(is_sound, "a bounds check has no thunk")) {
         return;
     }
+    const unsigned kind = thunk->kind;
     const Known address = now_.registers[instruction.s];
     Known &pointer = now_.registers[TEMP];
     require(address.is_data() && pointer.kind == Known::pointer && pointer.id == address.id,
             "a bounds check is of another address");
     const int32_t reduction = -now_.registers[instruction.t].amount;
-    const int32_t end = offset.number + (1 << kind / 4);
+    const int32_t end = thunk->offset + (1 << kind / 4);
     require(reduction == 0 || (reduction > 0 && reduction + margin <= file_.layout.memory_bytes),
             "LIMIT may wrap");
     require(end <= reduction + int32_t(margin), "an offset exceeds the margin");
@@ -423,10 +500,51 @@ void FunctionChecker::check_bounds(const Machine &instruction) {
     pointer.proven = is_in_memory ? now_.registers[instruction.s].proven : 0;
     pointer.is_writable = is_in_memory;
     pointer.id = is_in_memory ? pointer.id : 0;
-    pointer.low = offset.number;
+    pointer.low = thunk->offset;
     pointer.high = end;
-    now_.registers[SPARE] = fresh();
+    now_.registers[keeps_spare ? ACC : SPARE] = keeps_spare ? fresh() : Known{Known::lost};
     next_ = instruction.target;
+}
+
+// Returns whether the code at the address calls `frame_check`. `skip` is a branch over that code.
+bool FunctionChecker::check_stack_frame(uint32_t address, const Machine *skip) {
+    const uint32_t first = address;
+    const Machine move = file_.at(address);
+    const bool moves = move.kind == Machine::move && move.to == ACC;
+    address += moves ? move.length : 0;
+    const Machine size = file_.at(address);
+    address += size.length;
+    const Machine check = file_.at(address);
+    if (size.kind != Machine::constant || check.kind != Machine::call ||
+        check.target != file_.routines.frame_check) {
+        return false;
+    }
+    next_ = address + check.length;
+    for (uint32_t inner = skip != nullptr ? first : first + 1; inner < next_; inner++) {
+        require(marks(inner) <= start, "a jump into the check of the stack frame");
+    }
+    const unsigned source = moves ? move.s : unsigned(ACC);
+    const Known checked = now_.registers[source];
+    const bool skips_soundly = skip == nullptr || (skip->s == source && skip->t == LIMIT &&
+                                                   skip->target == next_ && size.number <= int32_t(margin));
+    require(size.to == TEMP && checked.is_data() && skips_soundly, "the stack frame is not checked");
+    require(is_in_body_ && !has_jumped_ && stack_frame_ == nullptr,
+            "a path avoids the check of the stack frame");
+    require(now_.frame == 0 && now_.record == body_record_, "the stack is displaced at a check");
+    learn(checked.id, [&size](Known &known) { known.proven = std::max(known.proven, size.number); });
+    const auto is_copy = [&checked](const Known &known) { return known.is_data() && known.id == checked.id; };
+    const auto pinned = std::span(now_.registers).subspan(FIRST_PINNED, pinned_registers);
+    if (const auto found = std::ranges::find_if(pinned, is_copy); found != pinned.end()) {
+        stack_frame_ = &*found;
+    } else if (const auto slot = std::ranges::find_if(now_.slots, is_copy); slot != now_.slots.end()) {
+        stack_frame_ = &*slot;
+    }
+    stack_frame_bytes_ = size.number;
+    now_.registers[SPARE] = now_.registers[TEMP] = {Known::lost};
+    if (moves) {
+        now_.registers[ACC] = fresh();
+    }
+    return true;
 }
 
 // --- control
@@ -446,22 +564,50 @@ void FunctionChecker::check_stack(const Machine &instruction) {
 // A decrement, and a branch to a poll that leads back to it.
 void FunctionChecker::check_fuel(const Machine &instruction) {
     const Machine test = file_.at(next_);
+    require(instruction.s == FUEL && instruction.number == -1 && test.s == FUEL && marks(next_) == start,
+            "fuel is not checked");
+    if (test.kind == Machine::branch_unless_zero || test.target > at_) {
+        return check_fuel_of_branch();
+    }
     const Machine poll = file_.at(test.target);
     const uint32_t after_poll = test.target + poll.length;
     const Machine back = file_.at(after_poll);
     const bool returns = is_in_body_ ? after_poll == at_ && marks(test.target) != 0
                                      : back.kind == Machine::jump && back.target == at_;
-    require(instruction.s == FUEL && instruction.number == -1 && test.kind == Machine::branch_if_zero &&
-                test.s == FUEL && marks(next_) == start && poll.kind == Machine::call &&
+    require(test.kind == Machine::branch_if_zero && poll.kind == Machine::call &&
                 poll.target == file_.routines.poll && returns,
             "fuel is not checked");
     require(has_record_ && now_.frame == 0, "the prologue is incomplete");
     if (!std::exchange(is_in_body_, true)) {
         body_record_ = now_.record;
+    } else {
+        leave_block();
     }
     require(now_.record == body_record_, "the stack is displaced at a poll");
     next_ += test.length;
     forget_all();
+}
+
+// After the decrement: a branch back while there is fuel, or else a poll and a jump to the decrement.
+void FunctionChecker::check_fuel_of_branch() {
+    const Machine test = file_.at(next_);
+    Machine back = test;
+    next_ += test.length;
+    bool needs_fuel = test.kind == Machine::branch_unless_zero;
+    if (test.kind == Machine::branch_if_zero) { // it skips a jump, which reaches further
+        back = file_.at(next_);
+        needs_fuel =
+            back.kind == Machine::jump && marks(next_) == start && test.target == next_ + back.length;
+        next_ += back.length;
+    }
+    const Machine poll = file_.at(next_);
+    const Machine again = file_.at(next_ + poll.length);
+    const bool polls = poll.kind == Machine::call && poll.target == file_.routines.poll;
+    require(needs_fuel && polls && again.kind == Machine::jump && again.target == at_, "fuel is not checked");
+    require(back.target <= at_ && (marks(back.target) & start) != 0, "a jump does not reach an instruction");
+    require(is_in_body_ && now_.frame == 0 && now_.record == body_record_,
+            "the stack is displaced at a poll");
+    leave_block();
 }
 
 bool FunctionChecker::is_epilogue(uint32_t address) const {
@@ -479,28 +625,65 @@ void FunctionChecker::branch(const Machine &instruction) {
         return check_stack(instruction);
     }
     if (instruction.kind == Machine::branch_if_below && now_.registers[instruction.t].kind == Known::limit) {
-        return check_bounds(instruction);
+        return check_stack_frame(next_, &instruction) ? void() : check_bounds(instruction);
     }
     require((marks(instruction.target) & start) != 0, "a jump does not reach an instruction");
     require(now_.frame == 0 && now_.record == body_record_, "the stack is displaced at a jump");
+    if ((marks(instruction.target) & label) != 0) {
+        leave_block();
+    }
     if (instruction.target <= at_) {
         const Machine head = file_.at(instruction.target);
         const bool uses_fuel = head.kind == Machine::add_constant && head.to == FUEL;
         require(uses_fuel || is_epilogue(instruction.target), "a loop uses no fuel");
     } else if ((marks(instruction.target) & label) == 0) {
         hops_.push_back({instruction.target, now_});
+        Known &tested = hops_.back().knowledge.registers[instruction.s];
+        const Known &bound = now_.registers[instruction.t];
         if (instruction.kind == Machine::branch_unless_zero) {
-            hops_.back().knowledge.registers[instruction.s].is_nonzero = true;
+            tested.is_nonzero = true;
+        } else if (instruction.kind == Machine::branch_if_below_number) {
+            tested.cases = instruction.number;
+        } else if (instruction.kind == Machine::branch_if_below && bound.kind == Known::constant) {
+            tested.cases = bound.amount;
         }
     }
+}
+
+void FunctionChecker::check_table() {
+    const Known &index = now_.registers[ACC];
+    require(index.is_data() && index.cases > 0 && now_.frame == 0, "a table is unbounded");
+    for (int32_t number = 0; number < index.cases && violation_ == nullptr; number++) {
+        const uint32_t entry = next_ + case_bytes * uint32_t(number);
+        require((marks(entry) & start) != 0 && file_.at(entry).kind == Machine::jump, "a table is too short");
+    }
+}
+
+void FunctionChecker::check_slow_op(uint32_t routine) {
+    const Routines &routines = file_.routines;
+    const bool is_bulk = routine == routines.copy || routine == routines.fill;
+    const Known &op = now_.registers[TEMP];
+    const bool is_slow =
+        op.kind == Known::constant && op.amount >= wasm::op_memory_size && op.amount < wasm::OPS;
+    const bool grows = op.amount == wasm::op_memory_grow || op.amount == wasm::op_table_grow;
+    require(is_bulk || is_slow, "an unknown request");
+    require(routine != routines.slow || !grows, "a moved memory or table is not found again");
+    const Known &slot = now_.registers[ACC];
+    const int32_t end = 4 * (slot.amount + (is_bulk ? 3 : 0));
+    const bool is_in_frame = slot.kind == Known::constant && slot.amount >= 0 && end <= frame_bytes_;
+    require(now_.frame == 0 && is_in_frame, "operands are outside the frame");
 }
 
 void FunctionChecker::call(const Machine &instruction) {
     const Routines &routines = file_.routines;
     const uint32_t target = instruction.target;
-    const Known &request = now_.registers[TEMP];
     require(is_in_body_ && now_.record == body_record_, "a call precedes the fuel check");
-    if (target == routines.indirect ||
+    if (target == routines.host) {
+        const Known &import = now_.registers[ACC];
+        require(import.kind == Known::constant && uint32_t(import.amount) < file_.module.imports.size(),
+                "an unknown import");
+    }
+    if (target == routines.indirect || target == routines.host ||
         std::binary_search(file_.callable.begin(), file_.callable.end(), target)) {
         require(body_record_ == -int32_t(record_bytes), "a call overwrites the call record");
         require(now_.frame > *std::max_element(saved_at_.begin(), saved_at_.end()) &&
@@ -510,28 +693,20 @@ void FunctionChecker::call(const Machine &instruction) {
             now_.slots[slot] = fresh();
         }
     } else if (target == routines.table_jump) {
-        require(request.kind == Known::case_offset && request.amount >= 0 && now_.frame == 0,
-                "a table is unbounded");
-        for (int32_t index = 0; index <= request.amount && violation_ == nullptr; index++) {
-            const uint32_t entry = next_ + 3 * uint32_t(index);
-            require((marks(entry) & start) != 0 && file_.at(entry).kind == Machine::jump,
-                    "a table is too short");
-        }
-    } else if (target == routines.serve || target == routines.compute) {
-        require(request.kind == Known::constant && uint32_t(request.amount) < wasm::OPS,
-                "an unknown request");
-        const Known &slot = now_.registers[ACC];
-        const bool is_in_frame =
-            slot.kind == Known::constant && slot.amount >= 0 && slot.amount * 4 <= frame_bytes_;
-        require(now_.frame == 0 && (request.amount < wasm::op_memory_size || is_in_frame),
-                "operands are outside the frame");
+        check_table();
+    } else if (target == routines.compute) {
+        require(now_.registers[ACC].kind == Known::constant && now_.frame == 0, "an unknown request");
+    } else if (target == routines.slow || target == routines.grow || target == routines.copy ||
+               target == routines.fill) {
+        check_slow_op(target);
     } else {
         require(file_.is_trap(target) || target == routines.poll, "a call does not reach a function");
     }
     // The memory may have moved.
     for (unsigned index = 0; index < now_.registers.size(); index++) {
-        const bool is_scratch = index == SPARE || index == ACC || index == TEMP;
-        if (is_scratch || (saved_at_[index] >= 0 && !now_.registers[index].is_data())) {
+        if (index == SPARE || index == TEMP) {
+            now_.registers[index] = {Known::lost};
+        } else if (index == ACC || (saved_at_[index] != unsaved && !now_.registers[index].is_data())) {
             now_.registers[index] = fresh();
         }
     }
@@ -559,10 +734,8 @@ bool read_entries(File &file) {
     if (file.entries.size() != count + 1 || file.entries.back() >= file.bytes.size()) {
         return false;
     }
-    Assembler out;
-    out.begin(file.entries.back());
-    file.routines.emit(out, constant_segment(file.module) != nullptr);
-    file.first_thunk = out.here() + uint32_t(imports) * import_stub_bytes;
+    file.routines = Routines::at(file.entries.back());
+    file.first_thunk = uint32_t(file.entries.back() + Routines::code().size() + imports * import_stub_bytes);
     file.callable.assign(file.entries.begin(), file.entries.end() - 1);
     std::sort(file.callable.begin(), file.callable.end());
     for (size_t import = 0; import < imports; import++) {

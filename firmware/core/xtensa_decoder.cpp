@@ -45,10 +45,7 @@ void decode_registers(XtensaFields fields, Machine &found) {
         found.kind = Machine::no_effect;
     } else if (is_in_set(writing[op1], op2)) {
         const bool divides = op1 == 2 && op2 >= 12;
-        found.kind = divides      ? Machine::divide
-                     : op == 0x63 ? Machine::min_unsigned
-                     : op == 0x90 ? Machine::add_twice
-                                  : Machine::other;
+        found.kind = divides ? Machine::divide : op == 0xC0 ? Machine::subtract : Machine::other;
     }
 }
 
@@ -74,7 +71,8 @@ void decode_branch(XtensaFields fields, uint32_t address, Machine &found) {
     int32_t displacement = fields.signed_bits(16, 8);
     if (fields.bits(0, 4) == 7) {
         found.kind = fields.r() == 3                 ? Machine::branch_if_below
-                     : is_in_set(0x0E06, fields.r()) ? Machine::branch
+                     : fields.r() == 11              ? Machine::branch_unless_below
+                     : is_in_set(0xC7C7, fields.r()) ? Machine::branch
                                                      : Machine::illegal;
     } else if (n == 0) {
         found.kind = Machine::jump;
@@ -84,6 +82,11 @@ void decode_branch(XtensaFields fields, uint32_t address, Machine &found) {
                      : m == 1 ? Machine::branch_unless_zero
                               : Machine::branch;
         displacement = fields.signed_bits(12, 12);
+    } else if (n == 3 && m == 2) {
+        static constexpr std::array<int32_t, 16> bounds{32768, 65536, 2,  3,  4,  5,  6,   7,
+                                                        8,     10,    12, 16, 32, 64, 128, 256};
+        found.kind = Machine::branch_if_below_number;
+        found.number = bounds[fields.r()];
     } else if (n == 2 || m >= 2) {
         found.kind = Machine::branch;
     }
@@ -113,6 +116,28 @@ void decode_narrow(XtensaFields fields, uint32_t address, Machine &found) {
     } else if (fields.word == 0xF00D) {
         found.kind = Machine::ret;
     }
+}
+
+// Bit 0 is set if the instruction reads the register s, and bit 1 if it reads t.
+unsigned fields_read(XtensaFields fields, Machine::Kind kind) {
+    // For each op1, the values of op2 that read each.
+    static constexpr std::array<uint16_t, 16> reading_s{0x1F0E, 0x0503, 0xF5C0, 0x2344, 0,     0,
+                                                        0,      0,      0,      0,      0x3000};
+    static constexpr std::array<uint16_t, 16> reading_t{0x1F4E, 0x0B1C, 0xF5C0, 0x0340, 0xFFFF, 0xFFFF};
+    const uint32_t op0 = fields.bits(0, 4);
+    if (op0 == 0) {
+        const uint32_t op1 = fields.bits(16, 4);
+        const uint32_t op2 = fields.bits(20, 4);
+        const bool counts_or_sets_shift = fields.bits(16, 8) == 0x40 && fields.r() != 4;
+        const bool writes_float = fields.bits(16, 8) == 0xFA && fields.t() == 5;
+        const bool reads_s = counts_or_sets_shift || writes_float || is_in_set(reading_s[op1], op2);
+        return (reads_s ? 1 : 0) | (is_in_set(reading_t[op1], op2) ? 2 : 0);
+    }
+    const bool compares_registers = op0 == 7 && fields.r() % 8 < 6;
+    if (compares_registers || kind == Machine::store || kind == Machine::add) {
+        return 3;
+    }
+    return kind == Machine::constant || kind == Machine::literal || kind >= Machine::jump ? 0 : 1;
 }
 
 } // namespace
@@ -149,6 +174,8 @@ MachineInstruction decode_xtensa(Bytes file, uint32_t address) {
     } else if (op0 >= 8) {
         decode_narrow(fields, address, found);
     }
+    const unsigned read = fields_read(fields, found.kind);
+    found.reads = uint16_t((read & 1) << found.s | (read >> 1) << found.t);
     return found;
 }
 

@@ -18,14 +18,15 @@ struct MachineInstruction {
         add_constant,    // to = s + number
         move,            // to = s
         add,             // to = s + t
-        min_unsigned,    // to = min(s, t)
-        add_twice,       // to = 2 * s + t
+        subtract,        // to = s - t
         divide,          // by t
         load,            // to = `bytes` at s + number
         store,           // `bytes` of t to s + number
         branch,          // to `target`, under a condition that is not one of the next
         branch_if_below, // s < t, unsigned
-        branch_if_zero,  // s
+        branch_unless_below,
+        branch_if_below_number,
+        branch_if_zero, // s
         branch_unless_zero,
         jump,
         call,
@@ -37,6 +38,7 @@ struct MachineInstruction {
     uint8_t s = 0;
     uint8_t t = 0;
     uint8_t bytes = 0;
+    uint16_t reads = 0; // a bit for each address register among its operands
     int32_t number = 0;
     uint32_t target = 0;
 

@@ -132,11 +132,11 @@ TEST_CASE("the checker notices damaged code") {
         expected = "an access is not covered by a bounds check";
     }
     SUBCASE("a branch into an instruction") {
-        compiled.at(loop).branch_constant(Condition::unequal, ACC, 0, back.target + fuel_check_bytes + 1);
+        compiled.at(loop).branch_constant(Condition::unequal, FUEL, 0, back.target + 1);
         expected = "a jump does not reach an instruction";
     }
     SUBCASE("a loop that skips its poll") {
-        compiled.at(loop).branch_constant(Condition::unequal, ACC, 0, back.target + fuel_check_bytes);
+        compiled.at(loop + back.length - fuel_check_bytes).add_constant(ACC, ACC, -1);
         expected = "a loop uses no fuel";
     }
     SUBCASE("a write to the memory's address") {

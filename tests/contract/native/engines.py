@@ -7,6 +7,7 @@ BYTECODE = "slice=1"
 NATIVE = "slice=1 engine=native"
 NATIVE_OFTEN_PAUSED = f"{NATIVE} fuel=3"
 ALTERNATING = "slice=1 engine=alternating"
+OUTSIDE = "trap out of bounds memory access"
 
 
 def run(lines, options, folder):
@@ -26,3 +27,7 @@ def differences(lines, answers, expected):
         for line, ours, theirs in zip(lines, answers, expected, strict=True)
         if ours != theirs
     ]
+
+
+def call(export, argument):
+    return f"call {export} i32:{argument % 2**32:08x}"

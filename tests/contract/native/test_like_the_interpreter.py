@@ -4,47 +4,13 @@ Both engines run on the emulated Xtensa, because the depth of a stack depends on
 """
 
 import pytest
-from wasmtime import wat2wasm
 
 from kube32.python import archive, runtime
 from tests.contract import constant_segments
 from tests.contract.differential.trap_bodies import BODIES
 from tests.contract.firmware import word
 from tests.contract.modules_gen import ABI, MEMORIES, command, generate
-from tests.contract.native.engines import ALTERNATING, BYTECODE, NATIVE, differences, run
-
-OUTSIDE = "trap out of bounds memory access"
-
-
-@pytest.fixture
-def load(tmp_path):
-    """Writes a module, and returns the command that loads it."""
-
-    def write(module, options=""):
-        path = tmp_path / f"{len(list(tmp_path.iterdir()))}.wasm"
-        path.write_bytes(wat2wasm(module) if isinstance(module, str) else module)
-        return f"module {word(path)} mapped {options}"
-
-    return write
-
-
-@pytest.fixture
-def agreed(tmp_path):
-    """The answers of both engines, and how often native code was entered."""
-
-    def compare(lines, options="", engine=NATIVE):
-        expected, _ = run(lines, f"{BYTECODE} {options}", tmp_path)
-        answers, entries = run(lines, f"{engine} {options}", tmp_path)
-        assert differences(lines, answers, expected) == []
-        assert not any(answer.startswith(("error", "refused")) for answer in answers[:1])
-        return answers, entries
-
-    return compare
-
-
-def call(export, argument):
-    return f"call {export} i32:{argument % 2**32:08x}"
-
+from tests.contract.native.engines import ALTERNATING, NATIVE, OUTSIDE, call
 
 ACCESSES = {
     "i32.load8_u": 1,
@@ -214,8 +180,8 @@ def test_a_paused_leaf_returns_after_another_pod_has_used_the_stack(load, agreed
         (loop (local.set 1 (i32.add (local.get 1) (local.get 0)))
             (br_if 0 (local.tee 0 (i32.sub (local.get 0) (i32.const 1)))))
         (local.get 1)))"""
-    answers, entries = agreed([load(module), call("f", 9)], "fuel=3")
-    assert answers[1] == "values i32:0000002d"
+    answers, entries = agreed([load(module), call("f", 17)], "fuel=3")
+    assert answers[1] == "values i32:00000099"
     assert entries > 2
 
 

@@ -7,11 +7,15 @@ namespace kube32::wasm::native {
 
 namespace {
 
-// A register costs a store and a load in each call, and two more instructions for a parameter.
+// A register costs a store and a load in each call, and another load for a parameter.
 constexpr uint32_t least_uses = 4;
-constexpr uint32_t parameter_cost = 2;
+constexpr uint32_t parameter_cost = 1;
 // A use in a loop counts four times, up to this depth.
 constexpr uint32_t deepest_counted_loop = 4;
+// A fuel check at a branch back saves a jump. In a longer function, several such branches share one check.
+constexpr uint32_t most_units_with_own_checks = 1024;
+// A loop this short is unrolled once, which halves its fuel checks.
+constexpr uint32_t most_short_loop_units = 32;
 
 // Calls `visit` with each unit that the step can branch to.
 template <class Visit> void each_target(const Decoder &decoder, const Step &step, Visit visit) {
@@ -33,12 +37,19 @@ Analysis::Outcome Analysis::run(Decoder &decoder) {
     if (!find_labels(decoder)) {
         return Outcome::unsupported;
     }
+    // The finder has seen every branch forwards, but not the head of a loop.
+    for (uint32_t unit = 0; unit <= stack_frame_.unit; unit++) {
+        if (facts_[unit].is_loop) {
+            stack_frame_ = {};
+        }
+    }
     const FuncType &type = decoder.type();
     uses_.fill(0);
     in_memory_ = 0;
     loop_depth_ = 0;
     is_leaf_ = true;
     keep_in_memory(0, type.results > 1 ? type.result_slots : 0);
+    temporaries_.begin(decoder);
     sweep_backwards(decoder);
     choose_pinned(type);
     return Outcome::done;
@@ -51,13 +62,19 @@ bool Analysis::add_edge(uint32_t from, uint32_t to) {
     if (to >= facts_.size() - 1 || (is_back && !facts_[to].is_start)) {
         return false;
     }
-    facts_[to].is_label = true;
-    facts_[to].is_loop = facts_[to].is_loop || is_back;
+    UnitFacts &target = facts_[to];
+    target.is_label = true;
+    if (is_back) {
+        target.shares_check = target.is_loop && facts_.size() > most_units_with_own_checks;
+        target.is_loop = true;
+    }
     return true;
 }
 
 // After an instruction that does not continue, the next one is at a label. The units between may be none.
 bool Analysis::find_labels(Decoder &decoder) {
+    StackFrameFinder finder;
+    uint32_t block = Decoder::first_unit; // no short loop begins before it
     bool continues = true;
     uint32_t next = Decoder::first_unit;
     for (uint32_t unit = next; unit < decoder.units(); unit++) {
@@ -78,9 +95,22 @@ bool Analysis::find_labels(Decoder &decoder) {
         if (!is_valid) {
             return false;
         }
+        const Step &last = instruction.last();
+        block = facts_[unit].is_label ? unit : block;
+        const bool repeats = last.action == Action::branch && last.target <= unit;
+        if (repeats && last.target >= block && unit - last.target <= most_short_loop_units) {
+            facts_[unit].ends_short_loop = true;
+            facts_[instruction.next].is_label = true;
+        }
+        const bool is_plain = last.action < Action::slow || (last.action == Action::branch && !repeats);
+        block = is_plain ? block : instruction.next;
+        for (const Step &step : instruction) {
+            finder.pass(step, unit);
+        }
         continues = instruction.continues();
         next = instruction.next;
     }
+    stack_frame_ = finder.found();
     return !continues;
 }
 
@@ -93,6 +123,7 @@ bool Analysis::follow_edge(uint32_t from, uint32_t to) {
         target.is_loop_open = true;
         loop_depth_++;
     }
+    temporaries_.add_live(target.place);
     return target.is_live;
 }
 
@@ -104,19 +135,29 @@ void Analysis::sweep_backwards(Decoder &decoder) {
         }
         const Instruction &instruction = decoder.decode(unit);
         bool is_live = instruction.continues() && facts_[instruction.next].is_live;
+        if (!instruction.continues()) {
+            temporaries_.end_block();
+            cases_ = instruction.last().action == Action::table ? instruction.last().number + 1 : 1;
+        }
         each_target(decoder, instruction.last(),
                     [&](uint32_t to) { is_live = follow_edge(unit, to) || is_live; });
         for (unsigned index = instruction.count; index-- != 0;) {
             const Step &step = instruction.steps[index];
+            const bool is_temporary = temporaries_.pass(step, is_live) && index == instruction.count - 1;
+            facts.is_temporary = facts.is_temporary || is_temporary;
             is_live = step.reads_accumulator() || (is_live && !step.writes_accumulator());
-            count_uses(step);
+            count_uses(step, is_temporary);
         }
         facts.is_live = is_live;
+        if (facts.is_label) {
+            facts.place = temporaries_.pass_label(facts.is_loop);
+            cases_ = 1;
+        }
         loop_depth_ -= facts.is_loop ? 1 : 0;
     }
 }
 
-void Analysis::count_uses(const Step &step) {
+void Analysis::count_uses(const Step &step, bool is_temporary) {
     const bool has_ranges = step.action == Action::fill || step.action == Action::move_slots;
     for (const Source *source : {&step.a, &step.b, &step.c, &step.result}) {
         if (source->kind == Source::slot && source->is_wide) {
@@ -125,17 +166,25 @@ void Analysis::count_uses(const Step &step) {
             use(source->low, has_ranges ? step.number : 1);
         }
     }
+    if (is_temporary && step.result.low < tracked_slots) { // a register would save neither use
+        uint32_t &uses = uses_[step.result.low];
+        uses -= std::min(uses, 2 * weight());
+    }
     if (step.action == Action::call || step.action == Action::indirect) {
         is_leaf_ = false;
         keep_in_memory(step.number, tracked_slots); // the callee's frame
     } else if (step.action == Action::slow) {
-        keep_in_memory(step.number, step.bytes / sizeof(uint32_t));
+        keep_in_memory(step.number, step.arguments);
     }
+}
+
+uint32_t Analysis::weight() const {
+    return cases_ << 2 * std::min(loop_depth_, deepest_counted_loop);
 }
 
 void Analysis::use(uint32_t first, uint32_t slots) {
     for (uint32_t slot = first; slot < first + slots && slot < tracked_slots; slot++) {
-        uses_[slot] += 1U << 2 * std::min(loop_depth_, deepest_counted_loop);
+        uses_[slot] += weight();
     }
 }
 

@@ -74,14 +74,13 @@ Compiler::Status Compiler::Work::lay_out() {
 
 // Places what follows the functions, and prepares for writing.
 void Compiler::Work::link(uint32_t routines_address) {
-    Assembler out;
-    out.begin(routines_address);
-    links_.routines.emit(out, constant_segment(module_) != nullptr);
+    const auto first_stub = uint32_t(routines_address + Routines::code().size());
+    links_.routines = Routines::at(routines_address);
     entries_.back().offset = routines_address;
     for (uint32_t import = 0; import < imports_; import++) {
-        entries_[import].offset = out.here() + import * import_stub_bytes;
+        entries_[import].offset = first_stub + import * import_stub_bytes;
     }
-    links_.first_thunk = out.here() + imports_ * import_stub_bytes;
+    links_.first_thunk = first_stub + imports_ * import_stub_bytes;
     function_ = 0;
     address_ = 0;
 }
@@ -113,7 +112,7 @@ Compiler::Status Compiler::Work::adopt(Bytes file) {
 
 Layout Compiler::Work::layout() const {
     const Routines &routines = links_.routines;
-    const auto bytes = uint32_t(links_.first_thunk + links_.thunks.size() * thunk_bytes + prefetch_bytes);
+    const auto bytes = uint32_t(links_.first_thunk + links_.all_thunk_bytes + prefetch_bytes);
     return {bytes, links_.memory_bytes, routines.start, routines.enter, routines.entered};
 }
 
@@ -177,9 +176,8 @@ Compiler::Status Compiler::Work::emit_routines() {
         return Status::no_memory;
     }
     const MutableBytes all(buffer_.data(), buffer_.size());
+    std::memcpy(all.data(), Routines::code().data(), Routines::code().size());
     Assembler out;
-    out.begin(address_, all);
-    links_.routines.emit(out, constant_segment(module_) != nullptr);
     for (uint32_t import = 0; import < imports_; import++) {
         const uint32_t stub = entries_[import].offset;
         out.begin(stub, all.subspan(stub - address_, import_stub_bytes));
@@ -191,15 +189,16 @@ Compiler::Status Compiler::Work::emit_routines() {
 
 // With the padding.
 Compiler::Status Compiler::Work::emit_thunks() {
-    if (!clear_buffer(links_.thunks.size() * thunk_bytes + prefetch_bytes)) {
+    if (!clear_buffer(links_.all_thunk_bytes + prefetch_bytes)) {
         return Status::no_memory;
     }
     Assembler out;
     for (const Links::Thunk &thunk : links_.thunks) {
-        const uint32_t at = thunk.index * thunk_bytes;
-        out.begin(address_ + at, {buffer_.data() + at, thunk_bytes});
-        out.move_constant(LIMIT, int32_t(thunk.key / AccessKind::count));
-        out.jump(links_.routines.exact[thunk.key % AccessKind::count]);
+        const uint32_t at = thunk.word * sizeof(uint32_t);
+        const uint32_t bytes = links_.bytes_of_thunk(thunk.key);
+        out.begin(address_ + at, {buffer_.data() + at, bytes});
+        links_.routines.emit_thunk(out, thunk.key % AccessKind::count, thunk.key / AccessKind::count,
+                                   bytes == constant_thunk_bytes);
     }
     return out.has_failed() ? Status::unsupported : Status::working;
 }

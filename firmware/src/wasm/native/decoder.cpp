@@ -32,6 +32,13 @@ bool Step::reads_accumulator() const {
     return a.kind == Source::accumulator || b.kind == Source::accumulator || c.kind == Source::accumulator;
 }
 
+bool Step::reads_slot(uint32_t slot) const {
+    const auto names_it = [slot](const Source &source) {
+        return source.kind == Source::slot && source.low == slot;
+    };
+    return names_it(a) || names_it(b) || names_it(c);
+}
+
 bool Decoder::prepare() {
     if (!handlers_.resize(hash_size) || !wasm_opcodes_.resize(op_unreachable)) {
         return false;
@@ -271,11 +278,13 @@ void Decoder::call(unsigned op) {
     step.result = in_accumulator;
     if (op != op_call_indirect) {
         step.a = constant_of(unit() + (op == op_call ? uint32_t(module_.imports.size()) : 0));
+        step.arguments = module_.type_of(step.a.low).param_slots;
         return;
     }
     step.a = source('s');
     step.action = unit() == 0 ? Action::indirect : Action::unsupported;
     step.b = constant_of(unit());
+    step.arguments = module_.types[step.b.low].param_slots;
 }
 
 void Decoder::transfer(unsigned op) {
@@ -412,7 +421,7 @@ void Decoder::slow(unsigned op) {
     const bool has_slots =
         op != op_memory_size && op != op_data_drop && op != op_table_size && op != op_elem_drop;
     Step &step = add(Action::slow, op);
-    step.bytes = has_slots ? 12 : 0;
+    step.arguments = has_slots ? 3 : 0;
     step.number = has_slots ? unit() : 0;
     step.result = in_accumulator;
     if (op >= op_memory_init) {

@@ -24,6 +24,7 @@ enum class Action : uint8_t {
     unary,      // op(a)
     binary,     // op(a, b)
     compare,    // op(a, b)
+    extract,    // the bits of a from `number`, under the mask b
     shift_add,  // (a << number) + b
     add_offset, // a + number, which traps if it wraps
     select,     // c != 0 ? a : b
@@ -34,7 +35,7 @@ enum class Action : uint8_t {
     slow,       // op with the slots from `number`, and the immediates a and b
     call,       // the function a, with a frame from the slot `number`
     indirect,   // the entry a of table 0, whose type must be b, with a frame from the slot `number`
-    branch,     // to `target` if op(a, b)
+    branch,     // to `target` if op(a, b); for i32_and, if whether a and b share a bit is `number`
     // These are not followed by the next instruction.
     jump,  // to `target`
     table, // to case a of `number`; op is the bytecode's op, and `target` its first entry
@@ -44,17 +45,19 @@ enum class Action : uint8_t {
 
 struct Step {
     Action action = Action::unsupported;
-    uint8_t bytes = 0;  // of a memory access, or of a slow op's slots
+    uint8_t bytes = 0;  // of a memory access
     bool wraps = false; // its address is a sum modulo 2^32
     uint16_t op = 0;    // the first op of a row of ops.inc
     uint32_t number = 0;
     uint32_t target = 0;
+    uint32_t arguments = 0; // at most so many slots are the operands of a call or a slow op
     Source a;
     Source b;
     Source c;
     Source result; // a slot means that slot and the accumulator
 
     bool reads_accumulator() const;
+    bool reads_slot(uint32_t slot) const; // as a word, in a, b or c
     bool writes_accumulator() const { return result.kind != Source::absent && action != Action::move; }
 };
 

@@ -1,5 +1,4 @@
-// The passes over a function, its prologue and its control flow. Stack checks and fuel are exactly those of
-// the interpreter: each call and each branch back uses one unit of fuel.
+// The passes over a function, its prologue and its calls. Stack checks are exactly those of the interpreter.
 #include "generator.hpp"
 
 #include <algorithm>
@@ -12,10 +11,16 @@ namespace {
 constexpr uint32_t most_frame_slots = 8000;
 // A longer function would hardly fit in `most_function_bytes`, and its analysis would hold up the node.
 constexpr uint32_t most_units = 1 << 16;
-// The cases of a table are counted by one instruction.
-constexpr uint32_t most_cases = 2047;
-// The most code between an instruction and the place of the next: a move and the head of a loop.
-constexpr int32_t label_bytes = 13;
+
+// Whether the step reads the accumulator's high word before it writes SPARE.
+bool takes_high_in_spare(const Step &step) {
+    const bool is_wrap = step.action == Action::unary && step.op == i32_wrap_i64;
+    const bool compares = step.action == Action::compare || step.action == Action::branch;
+    const bool is_equality = compares && (step.op == i64_eq || step.op == i64_ne);
+    const bool has_direct_form =
+        step.action == Action::binary || step.action == Action::move || is_wrap || is_equality;
+    return has_direct_form && step.a.kind == Source::accumulator && step.a.is_wide;
+}
 
 } // namespace
 
@@ -28,7 +33,9 @@ const Segment *constant_segment(const Module &module) {
 }
 
 Generator::Generator(const Module &module, Links &links)
-    : module_(module), constants_(constant_segment(module)), links_(links), decoder_(module) {}
+    : module_(module), constants_(constant_segment(module)), links_(links), decoder_(module) {
+    links.has_constants = constants_ != nullptr;
+}
 
 Generator::Outcome Generator::lay_out(uint32_t function, SiteListener *listener) {
     decoder_.open(function);
@@ -63,6 +70,7 @@ void Generator::run(Pass pass, uint32_t address, MutableBytes buffer) {
     pool_ = address;
     entry_ = address + prefix_bytes();
     epilogue_ = 0;
+    is_in_second_copy_ = false;
     unit_ = next_ = Decoder::first_unit;
     out_.begin(address, buffer);
     for (const uint32_t literal : literals_) {
@@ -76,21 +84,35 @@ void Generator::run(Pass pass, uint32_t address, MutableBytes buffer) {
         if (!facts.is_start) {
             continue;
         }
-        if (facts.is_label) {
+        if (facts.is_label && !is_in_second_copy_) {
             begin_label(is_entered);
         }
-        const uint32_t place = out_.here() - entry_;
-        out_.require(place <= most_function_bytes && (pass != Pass::write || place == facts.place));
-        facts.place = place;
+        mark_place();
         const Instruction &instruction = decoder_.decode(unit_);
         next_ = instruction.next;
-        for (const Step &each : instruction) {
-            step(each);
+        if (instruction.count == 2) {
+            generate(instruction.steps[0], false);
         }
-        is_entered = instruction.continues();
+        const Step &last = *fuse(instruction.last());
+        is_entered = last.action < Action::jump;
+        const uint32_t generated = unit_;
+        generate(last, true);
+        if (generated == analysis_.stack_frame().unit) {
+            check_stack_frame();
+        }
     }
     out_.align();
     body_bytes_ = out_.here() - entry_;
+}
+
+void Generator::mark_place() {
+    if (is_in_second_copy_) {
+        return;
+    }
+    UnitFacts &facts = analysis_[unit_];
+    const uint32_t place = out_.here() - entry_;
+    out_.require(place <= most_function_bytes && (pass_ != Pass::write || place == facts.place));
+    facts.place = place;
 }
 
 // A leaf function writes its record without moving RECORD.
@@ -107,51 +129,36 @@ void Generator::prologue() {
     out_.add_constant(TEMP, FRAME, int32_t(decoder_.frame_slots() * sizeof(uint32_t) - record_bytes));
     out_.branch(Condition::below, RECORD, TEMP, overflow_exit);
     out_.store(SPARE, RECORD, 0);
-    out_.add_constant(RECORD, RECORD, analysis_.is_leaf() ? 0 : -int32_t(record_bytes));
-    for (const uint8_t number : analysis_.pinned()) {
-        if (number != no_slot) {
-            pin(number);
+    const PinnedSlots &pinned = analysis_.pinned();
+    for (unsigned index = 0; index < pinned_registers && pinned[index] != no_slot; index++) {
+        const auto which = Register(FIRST_PINNED + index);
+        put(save_place(index, 0), in(which));
+        if (pinned[index] < decoder_.type().param_slots) {
+            out_.load(which, FRAME, pinned[index] * sizeof(uint32_t));
         }
     }
+    out_.add_constant(RECORD, RECORD, analysis_.is_leaf() ? 0 : -int32_t(record_bytes));
     first_check_ = out_.here() - entry_;
     check_fuel(poll_exit);
 }
 
-void Generator::pin(uint8_t number) {
-    const Register pinned = register_of_[number];
-    const uint32_t offset = number * sizeof(uint32_t);
-    if (number >= decoder_.type().param_slots) {
-        out_.store(pinned, FRAME, offset);
-        return;
-    }
-    out_.load(SPARE, FRAME, offset);
-    out_.store(pinned, FRAME, offset);
-    out_.move(pinned, SPARE);
+// Of the caller's value of a pinned register. The call record is `record` bytes after RECORD.
+Generator::Word Generator::save_place(unsigned index, uint32_t record) const {
+    return index == 0 ? at(RECORD, record + record_save_offset)
+                      : at(FRAME, analysis_.pinned()[index - 1] * sizeof(uint32_t));
 }
 
-// The poll returns to the check, with one unit of fuel more.
-void Generator::check_fuel(uint32_t poll_exit) {
-    out_.add_constant(FUEL, FUEL, -1);
-    out_.branch_constant(Condition::equal, FUEL, 0, poll_exit);
-}
-
-void Generator::begin_label(bool is_entered) {
-    const UnitFacts &facts = analysis_[unit_];
-    if (is_entered && facts.is_live) {
-        settle();
+// `is_last` among the steps of its instruction.
+void Generator::generate(const Step &current, bool is_last) {
+    if (!takes_high_in_spare(current)) {
+        store_high();
     }
-    forget_all();
-    if (!facts.is_loop) {
-        return;
-    }
-    out_.require(!facts.is_live); // a poll does not keep the accumulator
-    if (is_entered) {
-        out_.jump(entry_ + facts.place);
-    }
-    const uint32_t poll_exit = out_.here();
-    next_ = unit_;
-    call_routine(links_.routines.poll, Site::poll);
-    check_fuel(poll_exit);
+    const bool stays_held = held_slot_ != none_held && !current.reads_slot(held_slot_);
+    next_held_slot_ = stays_held ? held_slot_ : none_held;
+    can_hold_result_ = is_last && !stays_held && current.result.kind == Source::slot &&
+                       analysis_.can_hold(unit_, current.result.low);
+    step(current);
+    held_slot_ = next_held_slot_;
 }
 
 void Generator::step(const Step &step) {
@@ -165,6 +172,7 @@ void Generator::step(const Step &step) {
     case Action::unary:
         return unary(step);
     case Action::binary:
+    case Action::extract:
     case Action::shift_add:
         return binary(step);
     case Action::compare:
@@ -189,7 +197,7 @@ void Generator::step(const Step &step) {
     case Action::branch:
         return branch_step(step);
     case Action::jump:
-        return out_.jump(label(step.target));
+        return jump(shorten_jump(step.target));
     case Action::table:
         return table(step);
     case Action::ret:
@@ -198,71 +206,6 @@ void Generator::step(const Step &step) {
         return call_routine(links_.routines.unreachable, Site::fault);
     case Action::unsupported:
         return out_.require(false);
-    }
-}
-
-// --- branches
-
-// Brings the accumulator to where the label expects it, and returns the label's address.
-uint32_t Generator::label(uint32_t unit) {
-    const UnitFacts &target = analysis_[unit];
-    if (target.is_live) {
-        settle();
-    }
-    return entry_ + target.place - (unit <= unit_ ? fuel_check_bytes : 0);
-}
-
-// The places after this instruction are still those of the first pass, and their distances can only shrink.
-void Generator::choose_branch(uint32_t unit, bool compares_with_zero, bool can_be_narrow) {
-    const unsigned bits = compares_with_zero ? Assembler::zero_branch_bits : Assembler::branch_bits;
-    UnitFacts &facts = analysis_[unit_];
-    if (unit <= unit_) {
-        facts.is_near = fits_signed(int32_t(label(unit) - out_.here() - 4), bits);
-        return;
-    }
-    const int32_t between = int32_t(analysis_[unit].place) - int32_t(analysis_[next_].place);
-    const int32_t at_most = between + (analysis_[next_].is_label ? label_bytes : 0);
-    facts.is_near = fits_signed(at_most, bits);
-    facts.is_narrow = can_be_narrow && between > 0 && at_most < Assembler::narrow_branch_reach;
-}
-
-// Keeps the accumulator.
-void Generator::branch(Condition condition, Word a, Word b, uint32_t unit) {
-    const uint32_t target = label(unit);
-    const bool has_immediate = b.kind == Word::constant && Assembler::can_compare(condition, b.number);
-    const bool compares_with_zero = has_immediate && b.number == 0;
-    const Register s = fetch(a, SPARE);
-    const Register t = has_immediate ? a0 : fetch(b, s == SPARE ? TEMP : SPARE);
-    if (pass_ == Pass::short_branches) {
-        choose_branch(unit, compares_with_zero, compares_with_zero && condition < Condition::less);
-    }
-    const UnitFacts &facts = analysis_[unit_];
-    if (facts.is_narrow) {
-        out_.narrow_branch(condition, s, target);
-    } else if (facts.is_near && has_immediate) {
-        out_.branch_constant(condition, s, b.number, target);
-    } else if (facts.is_near) {
-        out_.branch(condition, s, t, target);
-    } else {
-        const uint32_t skip = has_immediate ? out_.skip_constant(opposite(condition), s, b.number)
-                                            : out_.skip(opposite(condition), s, t);
-        out_.jump(target);
-        out_.land(skip);
-    }
-}
-
-// The table is a row of jumps, which have three bytes each.
-void Generator::table(const Step &step) {
-    out_.require(step.number <= most_cases);
-    for (uint32_t index = 0; index <= step.number; index++) {
-        label(decoder_.case_target(step, index));
-    }
-    out_.move_constant(SPARE, int32_t(step.number));
-    out_.alu(Alu::min_u, TEMP, accumulator_, SPARE);
-    out_.alu(Alu::addx2, TEMP, TEMP, TEMP);
-    out_.call(links_.routines.table_jump);
-    for (uint32_t index = 0; index <= step.number; index++) {
-        out_.jump(label(decoder_.case_target(step, index)));
     }
 }
 
@@ -280,10 +223,8 @@ void Generator::leave() {
     epilogue_ = out_.here();
     const uint32_t record = analysis_.is_leaf() ? 0 : record_bytes;
     out_.load(SPARE, RECORD, record);
-    for (const uint8_t number : analysis_.pinned()) {
-        if (number != no_slot) {
-            out_.load(register_of_[number], FRAME, number * sizeof(uint32_t));
-        }
+    for (unsigned index = 0; index < pinned_registers && analysis_.pinned()[index] != no_slot; index++) {
+        load_into(Register(FIRST_PINNED + index), save_place(index, record));
     }
     out_.add_constant(RECORD, RECORD, int32_t(record));
     out_.ret();
@@ -294,6 +235,9 @@ void Generator::call(const Step &step) {
     if (step.action == Action::indirect) {
         load_into(ACC, low(step.a));
         load_into(TEMP, low(step.b));
+    } else if (step.a.low < module_.imports.size()) {
+        out_.move_constant(ACC, int32_t(step.a.low));
+        address = links_.routines.host;
     } else if (pass_ == Pass::write) {
         address = links_.entries[step.a.low].offset;
     }
@@ -313,8 +257,13 @@ void Generator::slow(const Step &step) {
         put(at(CONTEXT, offsetof(Context, operand) + sizeof(uint32_t)), low(step.b));
     }
     out_.move_constant(ACC, int32_t(step.number));
-    out_.move_constant(TEMP, step.op);
-    call_routine(links_.routines.serve, Site::request);
+    const Routines &routines = links_.routines;
+    uint32_t routine = step.op == op_memory_copy ? routines.copy : routines.fill;
+    if (step.op != op_memory_copy && step.op != op_memory_fill) {
+        out_.move_constant(TEMP, step.op);
+        routine = step.op == op_memory_grow || step.op == op_table_grow ? routines.grow : routines.slow;
+    }
+    call_routine(routine, Site::request);
     finish(step.result);
 }
 

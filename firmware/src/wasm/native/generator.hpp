@@ -42,20 +42,32 @@ class SiteListener {
 struct Links {
     // Returns the thunk's address, or 0 if there is no memory or there are too many.
     uint32_t thunk(AccessKind kind, uint32_t offset);
+    uint32_t bytes_of_thunk(uint16_t key) const;
 
     std::span<const Entry> entries;
     Routines routines{};
     uint32_t first_thunk = thunk_bytes; // any address but 0 will do for measuring
     struct Thunk {
-        uint16_t key; // offset * AccessKind::count + the kind's number
-        uint16_t index;
+        uint16_t key;  // offset * AccessKind::count + the kind's number
+        uint16_t word; // from the first thunk
     };
-    Array<Thunk> thunks;       // by key
+    Array<Thunk> thunks; // by key
+    uint32_t all_thunk_bytes = 0;
+    bool has_constants = false;
     uint32_t memory_bytes = 0; // the code so far needs at least this much memory
 };
 
 // The module's constant segment, if it has one.
 const Segment *constant_segment(const Module &module);
+
+// These concern the ops of i32 and i64.
+Condition condition_of(unsigned comparison);
+Alu alu_of(unsigned op); // of one that treats each word alike, apart from a carry
+Shift shift_of(unsigned op);
+// Whether one instruction can keep just these bits.
+inline bool is_low_mask(uint32_t value) {
+    return value != 0 && value <= 0xFFFF && (value & (value + 1)) == 0;
+}
 
 class Generator {
   public:
@@ -82,6 +94,9 @@ class Generator {
         uint8_t slot;   // a tracked slot that has the same value, or no_slot
         int32_t number; // the constant, or the offset from the base
 
+        bool is_at(const Word &other) const {
+            return kind == other.kind && reg == other.reg && number == other.number;
+        }
         bool is_in(Register which) const { return kind == in_register && reg == which; }
     };
     static Word in(Register which) { return {Word::in_register, which, no_slot, 0}; }
@@ -90,30 +105,61 @@ class Generator {
     }
     static Word constant(uint32_t value) { return {Word::constant, a0, no_slot, int32_t(value)}; }
 
-    // --- generator.cpp: the function and its control flow
+    // The condition of a branch, with its operands in place.
+    struct Test {
+        Condition condition;
+        Register s;
+        Register t;
+        bool has_immediate; // instead of t
+        int32_t immediate;
+    };
+    static constexpr uint32_t none_held = UINT32_MAX;
+
+    // --- generator.cpp: the function and its calls
     void run(Pass pass, uint32_t address, MutableBytes buffer);
+    void mark_place();
     void prologue();
-    void pin(uint8_t number);
-    void check_fuel(uint32_t poll_exit);
-    void begin_label(bool is_entered);
+    Word save_place(unsigned index, uint32_t record) const;
+    void generate(const Step &step, bool is_last);
     void step(const Step &step);
-    uint32_t label(uint32_t unit);
-    void branch(Condition condition, Word a, Word b, uint32_t unit);
-    void choose_branch(uint32_t unit, bool compares_with_zero, bool can_be_narrow);
-    void table(const Step &step);
     void leave();
     void call(const Step &step);
     void slow(const Step &step);
     void call_routine(uint32_t address, Site::Kind kind, uint32_t frame_slots = 0);
     void trap_unless(uint32_t skip, uint32_t routine);
 
+    // --- generator_fusion.cpp: pairs of instructions that become one step
+    const Step *fuse(const Step &first);
+
+    // --- generator_branches.cpp: labels, branches and fuel
+    void check_fuel(uint32_t poll_exit);
+    void begin_label(bool is_entered);
+    uint32_t label(uint32_t unit);
+    bool uses_own_fuel(uint32_t unit);
+    Test test_of(Condition condition, Word a, Word b);
+    uint32_t skip_if(const Test &test);
+    void choose_branch(uint32_t unit, bool compares_with_zero, bool can_be_narrow);
+    void branch_to(const Test &test, uint32_t target, bool is_near);
+    void branch_if(const Test &test, uint32_t unit);
+    void branch(Condition condition, Word a, Word b, uint32_t unit);
+    void unroll(const Test &leaves, uint32_t head);
+    void jump(uint32_t unit);
+    uint32_t shorten_jump(uint32_t unit);
+    void table(const Step &step);
+
     // --- generator_values.cpp: slots, the accumulator and globals
     Word slot(uint32_t number) const;
+    Word home(uint32_t number) const;
+    // The scratch registers of the steps that can run while a slot is held.
+    Register first_scratch() const { return held_slot_ == none_held ? ACC : SPARE; }
+    Register second_scratch() const { return held_slot_ == none_held ? SPARE : TEMP; }
     Word low(const Source &source) const;
     Word high(const Source &source) const;
     void load_constant(Register to, int32_t value);
     void access_word(Access kind, Register value, Word place);
     void load_into(Register to, Word word);
+    void remember_spare(Word word);
+    bool has_constant_in_spare() const;
     Register fetch(Word word, Register scratch);
     struct Registers {
         Register s;
@@ -126,7 +172,8 @@ class Generator {
     void settle();
     Register destination(const Source &result) const;
     void finish(const Source &result);
-    void finish_high(const Source &result, Register from);
+    void finish_high(const Source &result);
+    void store_high();
     void get(const Step &step);
     void move(Word to, Word from);
     void move_step(const Step &step);
@@ -140,7 +187,8 @@ class Generator {
     Word displaced(Register base, uint32_t offset, unsigned bytes);
     Word checked_place(const Step &step);
     void add_offset(Register to, Word address, uint32_t offset);
-    void check(Word address, uint32_t offset, AccessKind kind);
+    void check(Word address, uint32_t offset, AccessKind kind, bool keeps_spare);
+    void check_stack_frame();
     void load(const Step &step);
     void store(const Step &step);
 
@@ -152,15 +200,20 @@ class Generator {
     void divide(unsigned op, Register to, Word a, Word b);
     void float_op(FloatOp op, const Step &step);
     void compare_floats(Register to, const Step &step);
-    void compare_integers(Condition condition, Word a, Word b);
+    void compare_integers(Register to, Condition condition, Word a, Word b);
     void compare(const Step &step);
     void branch_step(const Step &step);
+    void call_arithmetic(const Step &step);
+
+    // --- generator_wide.cpp: i64
+    void combine(Alu op, Register to, Word a, Word b);
     void combine_high(Alu op, const Step &step);
+    void wide_difference(const Step &step);
     void compare_wide(const Step &step);
     void multiply_wide(const Step &step);
     void shift_wide(const Step &step, unsigned count);
+    void shift_wide_by_register(const Step &step);
     bool wide(const Step &step);
-    void call_arithmetic(const Step &step);
 
     const Module &module_;
     const Segment *const constants_;
@@ -181,11 +234,22 @@ class Generator {
     uint32_t body_bytes_ = 0;
     uint32_t unit_ = 0; // of the current instruction
     uint32_t next_ = 0;
+    uint32_t last_label_ = 0;
+    bool is_in_second_copy_ = false; // of an unrolled loop
+    Step fused_;
+
+    // A slot whose value is in ACC instead of the frame, during the current step and after it.
+    uint32_t held_slot_ = none_held;
+    uint32_t next_held_slot_ = none_held;
+    bool can_hold_result_ = false;
+    bool is_high_in_spare_ = false; // the accumulator's high word is not in the context yet
 
     // What is known since the last label.
     Register accumulator_ = ACC; // the register that holds its low word
     uint8_t accumulator_slot_ = no_slot;
-    uint8_t pointer_slot_ = no_slot;               // TEMP is MEMORY plus this slot, unless it was written
+    uint8_t pointer_slot_ = no_slot; // TEMP is MEMORY plus this slot, unless it was written
+    Word spare_ = in(SPARE);         // the constant or slot that SPARE has, unless it was written
+    uint32_t pointer_constant_ = 0;  // the same for a constant, unless it is 0
     std::array<uint16_t, tracked_slots> proven_{}; // so many bytes of memory follow the address in each slot
 };
 

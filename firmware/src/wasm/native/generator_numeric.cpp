@@ -12,15 +12,15 @@ constexpr uint32_t sign_bit = 0x80000000;
 // Each row of the op table takes so many op numbers.
 constexpr unsigned row_ops = 3 * FORMS;
 
-// Of a comparison of i32 or i64.
-Condition condition_of(unsigned op) {
+} // namespace
+
+Condition condition_of(unsigned comparison) {
     static constexpr std::array<Condition, 6> by_row{Condition::equal,    Condition::unequal,
                                                      Condition::less,     Condition::below,
                                                      Condition::not_less, Condition::not_below};
-    return by_row[(op - i32_eq) / row_ops % by_row.size()];
+    return by_row[(comparison - i32_eq) / row_ops % by_row.size()];
 }
 
-// The instruction for an op of i32 or i64 that treats each word alike, apart from a carry.
 Alu alu_of(unsigned op) {
     switch (op) {
     case i32_add:
@@ -43,41 +43,30 @@ Alu alu_of(unsigned op) {
 }
 
 Shift shift_of(unsigned op) {
-    if (op == i32_shl || op == i32_rotl || op == i64_shl) {
+    if (op == i32_shl || op == i32_rotl || op == i64_shl || op == i64_rotl) {
         return Shift::left;
     }
     return op == i32_shr_s || op == i64_shr_s ? Shift::right_signed : Shift::right_unsigned;
 }
 
-bool can_trap(unsigned op) {
-    switch (op) {
-#define K32_DIV(name, opcode, cls, guard, expression) case name:
-#define K32_UNT(name, opcode, from, to, guard, expression) case name:
-#include "../ops.inc"
-        return true;
-    default:
-        return false;
-    }
-}
-
-} // namespace
-
 void Generator::call_arithmetic(const Step &step) {
-    if (step.b.kind != Source::absent) {
-        put(at(CONTEXT, offsetof(Context, operand)), low(step.b));
-        if (step.b.is_wide) {
-            put(at(CONTEXT, offsetof(Context, operand) + sizeof(uint32_t)), high(step.b));
+    out_.load(TEMP, CONTEXT, offsetof(Context, far_operands));
+    uint32_t offset = 0;
+    for (const Source *operand : {&step.a, &step.b}) {
+        if (operand->kind != Source::absent) {
+            if (operand->is_wide) {
+                put(at(TEMP, offset + sizeof(uint32_t)), high(*operand));
+            }
+            put(at(TEMP, offset), low(*operand));
         }
+        offset += sizeof(uint64_t);
     }
-    if (step.a.is_wide && step.a.kind != Source::accumulator) {
-        put(at(CONTEXT, offsetof(Context, high)), high(step.a));
-    }
-    load_into(ACC, low(step.a));
-    out_.move_constant(TEMP, step.op);
-    call_routine(can_trap(step.op) ? links_.routines.serve : links_.routines.compute, Site::request);
+    is_high_in_spare_ = false;
+    out_.move_constant(ACC, step.op);
+    call_routine(links_.routines.compute, Site::request);
     if (step.result.kind == Source::slot && step.result.is_wide) {
         out_.load(SPARE, CONTEXT, offsetof(Context, high));
-        finish_high(step.result, SPARE);
+        finish_high(step.result);
     }
     out_.move(destination(step.result), ACC);
     finish(step.result);
@@ -86,24 +75,33 @@ void Generator::call_arithmetic(const Step &step) {
 void Generator::unary(const Step &step) {
     const Register from = accumulator_;
     switch (step.op) {
+    case i32_wrap_i64:
+        is_high_in_spare_ = false;
+        return;
     case i32_reinterpret_f32:
     case i64_reinterpret_f64:
     case f32_reinterpret_i32:
     case f64_reinterpret_i64:
-    case i32_wrap_i64:
         return;
     case i64_extend_i32_u:
-        return put(high(step.result), constant(0));
+        out_.move_constant(SPARE, 0);
+        return finish_high(step.result);
+    case i64_extend8_s:
+    case i64_extend16_s:
+        out_.sign_extend(ACC, from, step.op == i64_extend8_s ? 8 : 16);
+        out_.shift_by(Shift::right_signed, SPARE, ACC, 31);
+        finish_high(step.result);
+        break;
     case i64_extend_i32_s:
     case i64_extend32_s:
         out_.shift_by(Shift::right_signed, SPARE, from, 31);
-        return finish_high(step.result, SPARE);
+        return finish_high(step.result);
     case f64_abs:
     case f64_neg:
         load_into(SPARE, high(step.a));
         load_constant(TEMP, int32_t(step.op == f64_abs ? ~sign_bit : sign_bit));
         out_.alu(step.op == f64_abs ? Alu::bit_and : Alu::bit_xor, SPARE, SPARE, TEMP);
-        return finish_high(step.result, SPARE);
+        return finish_high(step.result);
     case f32_abs:
         integer(i32_and, ACC, in(from), constant(~sign_bit));
         break;
@@ -113,9 +111,17 @@ void Generator::unary(const Step &step) {
     case i32_clz:
         out_.leading_zeros(ACC, from);
         break;
+    case i32_ctz: // 32 less the leading zeros of the bits below the lowest one
+        out_.add_constant(SPARE, from, -1);
+        out_.alu(Alu::bit_or, SPARE, SPARE, from);
+        out_.alu(Alu::bit_xor, SPARE, SPARE, from);
+        out_.leading_zeros(SPARE, SPARE);
+        out_.move_constant(ACC, 32);
+        out_.alu(Alu::sub, ACC, ACC, SPARE);
+        break;
     case i32_extend8_s:
     case i32_extend16_s:
-        out_.sign_extend(ACC, from, step.op == i32_extend8_s ? 8 : 16);
+        out_.sign_extend(destination(step.result), from, step.op == i32_extend8_s ? 8 : 16);
         break;
     case f32_convert_i32_s:
     case f32_convert_i32_u:
@@ -130,8 +136,11 @@ void Generator::unary(const Step &step) {
 
 void Generator::binary(const Step &step) {
     const Register to = destination(step.result);
-    if (step.action == Action::shift_add) {
-        const Registers both = fetch_both(low(step.a), low(step.b), SPARE);
+    if (step.action == Action::extract) {
+        out_.extract(to, fetch(low(step.a), first_scratch()), step.number,
+                     unsigned(std::bit_width(step.b.low)));
+    } else if (step.action == Action::shift_add) {
+        const Registers both = fetch_both(low(step.a), low(step.b), second_scratch());
         const Alu op = step.number == 1 ? Alu::addx2 : step.number == 2 ? Alu::addx4 : Alu::addx8;
         out_.alu(op, to, both.s, both.t);
     } else if (step.op >= i32_div_s && step.op <= i32_rem_u) {
@@ -145,7 +154,7 @@ void Generator::binary(const Step &step) {
         out_.from_float(to);
         out_.move_if_flag(to, SPARE);
     } else if (wide(step)) {
-        finish_high(step.result, SPARE);
+        finish_high(step.result);
     } else {
         return call_arithmetic(step);
     }
@@ -156,17 +165,17 @@ void Generator::binary(const Step &step) {
 
 // False if the constant needs a register.
 bool Generator::with_constant(unsigned op, Register to, Word a, uint32_t value) {
-    const bool is_low_mask = value != 0 && value <= 0xFFFF && (value & (value + 1)) == 0;
+    const Register scratch = first_scratch();
     if (op == i32_add && Assembler::can_add(int32_t(value))) {
-        out_.add_constant(to, fetch(a, ACC), int32_t(value));
-    } else if (op == i32_and && is_low_mask) {
-        out_.extract(to, fetch(a, ACC), 0, unsigned(std::bit_width(value)));
+        out_.add_constant(to, fetch(a, scratch), int32_t(value));
+    } else if (op == i32_and && is_low_mask(value)) {
+        out_.extract(to, fetch(a, scratch), 0, unsigned(std::bit_width(value)));
     } else if (op == i32_rotl || op == i32_rotr) {
-        const Register s = fetch(a, ACC);
+        const Register s = fetch(a, scratch);
         out_.set_right_shift((op == i32_rotl ? -value : value) % 32);
         out_.alu(Alu::funnel, to, s, s);
     } else if (op >= i32_shl) {
-        out_.shift_by(shift_of(op), to, fetch(a, ACC), value % 32);
+        out_.shift_by(shift_of(op), to, fetch(a, scratch), value % 32);
     } else {
         return false;
     }
@@ -178,10 +187,10 @@ void Generator::integer(unsigned op, Register to, Word a, Word b) {
         return;
     }
     if (op == i32_sub && a.kind == Word::constant && a.number == 0) {
-        out_.negate(to, fetch(b, ACC));
+        out_.negate(to, fetch(b, first_scratch()));
         return;
     }
-    const Registers both = fetch_both(a, b, SPARE);
+    const Registers both = fetch_both(a, b, second_scratch());
     if (op < i32_shl) {
         out_.alu(alu_of(op), to, both.s, both.t);
         return;
@@ -231,31 +240,31 @@ void Generator::compare_floats(Register to, const Step &step) {
     out_.move_if_flag(to, SPARE);
 }
 
-// Into ACC.
-void Generator::compare_integers(Condition condition, Word a, Word b) {
+void Generator::compare_integers(Register to, Condition condition, Word a, Word b) {
     if (condition < Condition::less) {
-        Register difference = ACC;
+        Register difference = to;
         if (b.kind == Word::constant && b.number == 0) {
-            difference = fetch(a, ACC);
+            difference = fetch(a, first_scratch());
         } else if (b.kind == Word::constant) {
-            integer(i32_add, ACC, a, constant(-uint32_t(b.number)));
+            integer(i32_add, to, a, constant(-uint32_t(b.number)));
         } else {
-            integer(i32_xor, ACC, a, b);
+            integer(i32_xor, to, a, b);
         }
-        out_.move_constant(SPARE, 1);
-        out_.alu(condition == Condition::equal ? Alu::set_below : Alu::min_u, ACC, difference, SPARE);
+        out_.move_constant(second_scratch(), 1);
+        out_.alu(condition == Condition::equal ? Alu::set_below : Alu::min_u, to, difference,
+                 second_scratch());
         return;
     }
-    const Registers both = fetch_both(a, b, SPARE);
-    out_.alu(condition < Condition::below ? Alu::set_less : Alu::set_below, ACC, both.s, both.t);
+    const Registers both = fetch_both(a, b, second_scratch());
+    out_.alu(condition < Condition::below ? Alu::set_less : Alu::set_below, to, both.s, both.t);
     if (condition == Condition::not_less || condition == Condition::not_below) {
-        integer(i32_xor, ACC, in(ACC), constant(1));
+        integer(i32_xor, to, in(to), constant(1));
     }
 }
 
 void Generator::compare(const Step &step) {
     if (step.op < i64_eq) {
-        compare_integers(condition_of(step.op), low(step.a), low(step.b));
+        compare_integers(destination(step.result), condition_of(step.op), low(step.a), low(step.b));
     } else if (step.op < f32_eq) {
         compare_wide(step);
     } else if (step.op < f64_eq) {
@@ -266,116 +275,22 @@ void Generator::compare(const Step &step) {
     finish(step.result);
 }
 
-// On Xtensa, the translator does not fuse a branch with a comparison of two words.
+// On Xtensa, the translator does not fuse a branch with a comparison of two words. Only `fuse` does.
 void Generator::branch_step(const Step &step) {
-    out_.require(!step.a.is_wide);
+    if (step.a.is_wide) {
+        out_.require(&step == &fused_);
+        wide_difference(step);
+        branch(condition_of(step.op), in(ACC), constant(0), step.target);
+        return;
+    }
     if (step.op < i64_eq) {
-        branch(condition_of(step.op), low(step.a), low(step.b), step.target);
+        const Condition shares_bits = step.number != 0 ? Condition::overlap : Condition::disjoint;
+        branch(step.op == i32_and ? shares_bits : condition_of(step.op), low(step.a), low(step.b),
+               step.target);
         return;
     }
     compare_floats(TEMP, step);
     branch(Condition::unequal, in(TEMP), constant(0), step.target);
-}
-
-// --- i64. A result's high word is computed in SPARE, and its low word in ACC.
-
-void Generator::combine_high(Alu op, const Step &step) {
-    const Register s = fetch(high(step.a), SPARE);
-    out_.alu(op, SPARE, s, fetch(high(step.b), TEMP));
-}
-
-void Generator::compare_wide(const Step &step) {
-    const Condition condition = condition_of(step.op);
-    if (condition < Condition::less) {
-        combine_high(Alu::bit_xor, step);
-        const Registers lows = fetch_both(low(step.a), low(step.b), TEMP);
-        out_.alu(Alu::bit_xor, ACC, lows.s, lows.t);
-        out_.alu(Alu::bit_or, ACC, ACC, SPARE);
-        compare_integers(condition, in(ACC), constant(0));
-        return;
-    }
-    compare_integers(Condition::below, low(step.a), low(step.b));
-    load_into(SPARE, high(step.a));
-    load_into(TEMP, high(step.b));
-    const uint32_t same_high = out_.skip(Condition::equal, SPARE, TEMP);
-    out_.alu(condition < Condition::below ? Alu::set_less : Alu::set_below, ACC, SPARE, TEMP);
-    out_.land(same_high);
-    if (condition == Condition::not_less || condition == Condition::not_below) {
-        integer(i32_xor, ACC, in(ACC), constant(1));
-    }
-}
-
-void Generator::multiply_wide(const Step &step) {
-    out_.require(step.b.kind != Source::accumulator);
-    const Register s = fetch(low(step.a), ACC);
-    load_into(TEMP, low(step.b));
-    out_.alu(Alu::mul, SPARE, fetch(high(step.a), SPARE), TEMP);
-    out_.alu(Alu::mul_high, TEMP, s, TEMP);
-    out_.alu(Alu::add, SPARE, SPARE, TEMP);
-    out_.alu(Alu::mul, TEMP, s, fetch(high(step.b), TEMP));
-    out_.alu(Alu::add, SPARE, SPARE, TEMP);
-    out_.alu(Alu::mul, ACC, s, fetch(low(step.b), TEMP));
-}
-
-// By 1 to 63 bits.
-void Generator::shift_wide(const Step &step, unsigned count) {
-    const Register lower = fetch(low(step.a), ACC);
-    const Shift kind = shift_of(step.op);
-    load_into(TEMP, high(step.a));
-    if (step.op == i64_rotl) {
-        const bool is_short = count <= 32;
-        out_.set_right_shift(-count % 32);
-        out_.alu(Alu::funnel, SPARE, is_short ? TEMP : lower, is_short ? lower : TEMP);
-        out_.alu(Alu::funnel, ACC, is_short ? lower : TEMP, is_short ? TEMP : lower);
-    } else if (kind == Shift::left && count < 32) {
-        out_.set_right_shift(32 - count);
-        out_.alu(Alu::funnel, SPARE, TEMP, lower);
-        out_.shift_by(kind, ACC, lower, count);
-    } else if (kind == Shift::left) {
-        out_.shift_by(kind, SPARE, lower, count - 32);
-        out_.move_constant(ACC, 0);
-    } else if (count < 32) {
-        out_.set_right_shift(count);
-        out_.alu(Alu::funnel, ACC, TEMP, lower);
-        out_.shift_by(kind, SPARE, TEMP, count);
-    } else if (kind == Shift::right_signed) {
-        out_.shift_by(kind, ACC, TEMP, count - 32);
-        out_.shift_by(kind, SPARE, TEMP, 31);
-    } else {
-        out_.shift_by(kind, ACC, TEMP, count - 32);
-        out_.move_constant(SPARE, 0);
-    }
-}
-
-// False if the step needs C++.
-bool Generator::wide(const Step &step) {
-    if (step.op == i64_mul) {
-        multiply_wide(step);
-        return true;
-    }
-    if (step.op >= i64_shl && step.op <= i64_rotl && step.b.kind == Source::constant &&
-        step.b.low % 64 != 0) {
-        shift_wide(step, step.b.low % 64);
-        return true;
-    }
-    if (step.op > i64_sub && (step.op < i64_and || step.op > i64_xor)) {
-        return false;
-    }
-    const Alu op = alu_of(step.op);
-    combine_high(op, step);
-    const Registers lows = fetch_both(low(step.a), low(step.b), TEMP);
-    if (op == Alu::sub) {
-        const uint32_t no_borrow = out_.skip(Condition::not_below, lows.s, lows.t);
-        out_.add_constant(SPARE, SPARE, -1);
-        out_.land(no_borrow);
-    }
-    out_.alu(op, ACC, lows.s, lows.t);
-    if (op == Alu::add) {
-        const uint32_t no_carry = out_.skip(Condition::not_below, ACC, lows.s == ACC ? lows.t : lows.s);
-        out_.add_constant(SPARE, SPARE, 1);
-        out_.land(no_carry);
-    }
-    return true;
 }
 
 } // namespace kube32::wasm::native

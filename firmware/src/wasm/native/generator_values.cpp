@@ -1,5 +1,6 @@
 // Where values are, and how they move. The accumulator's low word may stay in the register of a pinned slot
-// until a label needs it in ACC. Its high word is in the context.
+// until a label needs it in ACC. Its high word is in the context, unless the next step takes it from SPARE.
+// While ACC holds a temporary slot, the low word is computed in SPARE.
 #include "generator.hpp"
 
 #include <algorithm>
@@ -13,18 +14,27 @@ constexpr uint32_t word_bytes = sizeof(uint32_t);
 constexpr uint32_t word_reach = 1024;
 // Each new literal moves the larger ones, so their number bounds the time that a function takes.
 constexpr size_t most_literals = 1024;
+// In a function this short, the literals are probably in the cache, so they also replace two instructions.
+constexpr uint32_t most_units_near_literals = 512;
 
 } // namespace
 
 // --- operands
 
-Generator::Word Generator::slot(uint32_t number) const {
+// Where the slot is written.
+Generator::Word Generator::home(uint32_t number) const {
     Word word = at(FRAME, number * word_bytes);
     if (number < tracked_slots) {
         word = register_of_[number] != a0 ? in(register_of_[number]) : word;
         word.slot = uint8_t(number);
     }
     return word;
+}
+
+// Where the slot is read.
+Generator::Word Generator::slot(uint32_t number) const {
+    const Word word = home(number);
+    return number == held_slot_ ? Word{Word::in_register, ACC, word.slot, 0} : word;
 }
 
 Generator::Word Generator::low(const Source &source) const {
@@ -36,13 +46,13 @@ Generator::Word Generator::low(const Source &source) const {
 
 Generator::Word Generator::high(const Source &source) const {
     if (source.kind == Source::accumulator) {
-        return at(CONTEXT, offsetof(Context, high));
+        return is_high_in_spare_ ? in(SPARE) : at(CONTEXT, offsetof(Context, high));
     }
     return source.kind == Source::slot ? slot(source.low + 1) : constant(source.high);
 }
 
 void Generator::load_constant(Register to, int32_t value) {
-    if (fits_signed(value, 16)) {
+    if (fits_signed(value, decoder_.units() <= most_units_near_literals ? 12 : 16)) {
         out_.move_constant(to, value);
         return;
     }
@@ -63,16 +73,35 @@ void Generator::access_word(Access kind, Register value, Word place) {
     out_.add_constant(FRAME, FRAME, distance);
     out_.access(kind, value, place.reg, uint32_t(place.number - distance));
     out_.add_constant(FRAME, FRAME, -distance);
+    if (value == SPARE && place.reg == FRAME && (kind == Access::load32 || !has_constant_in_spare())) {
+        remember_spare(place);
+    } else if (kind == Access::store32 && spare_.is_at(place)) {
+        spare_ = in(SPARE);
+    }
 }
 
 void Generator::load_into(Register to, Word word) {
     if (word.kind == Word::in_register) {
         out_.move(to, word.reg);
+    } else if (to == SPARE && spare_.is_at(word) && !out_.was_written(SPARE)) {
+        return;
     } else if (word.kind == Word::in_memory) {
         access_word(Access::load32, to, word);
     } else {
         load_constant(to, word.number);
+        if (to == SPARE) {
+            remember_spare(word);
+        }
     }
+}
+
+void Generator::remember_spare(Word word) {
+    spare_ = word;
+    out_.watch(SPARE);
+}
+
+bool Generator::has_constant_in_spare() const {
+    return spare_.kind == Word::constant && !out_.was_written(SPARE);
 }
 
 // Returns the register that has the word, which is `scratch` unless it was in one already.
@@ -84,18 +113,19 @@ Register Generator::fetch(Word word, Register scratch) {
     return scratch;
 }
 
-// For steps that replace the accumulator, and may therefore also use ACC.
+// For steps that replace the accumulator, and may therefore also use its register.
 Generator::Registers Generator::fetch_both(Word a, Word b, Register scratch) {
-    const Register s = fetch(a, b.is_in(ACC) ? scratch : ACC);
-    return {s, fetch(b, s == ACC ? scratch : ACC)};
+    const Register first = first_scratch();
+    const Register s = fetch(a, b.is_in(first) ? scratch : first);
+    return {s, fetch(b, s == first ? scratch : first)};
 }
 
-// May use SPARE.
+// May use the second scratch register.
 void Generator::put(Word place, Word word) {
     if (place.kind == Word::in_register) {
         load_into(place.reg, word);
     } else {
-        access_word(Access::store32, fetch(word, SPARE), place);
+        access_word(Access::store32, fetch(word, second_scratch()), place);
     }
 }
 
@@ -114,18 +144,27 @@ void Generator::forget_all() {
     accumulator_ = ACC;
     accumulator_slot_ = no_slot;
     pointer_slot_ = no_slot;
+    pointer_constant_ = 0;
+    spare_ = in(SPARE);
     proven_.fill(0);
+    const StackFrame &frame = analysis_.stack_frame();
+    if (frame.slot != no_slot && unit_ > frame.unit) {
+        proven_[frame.slot] = frame.bytes;
+    }
 }
 
 void Generator::settle() {
-    out_.move(ACC, accumulator_);
-    accumulator_ = ACC;
+    out_.move(first_scratch(), accumulator_);
+    accumulator_ = first_scratch();
 }
 
 // The register in which a step computes its low word.
 Register Generator::destination(const Source &result) const {
-    const bool is_pinned = result.kind == Source::slot && slot(result.low).kind == Word::in_register;
-    return is_pinned ? register_of_[result.low] : ACC;
+    const bool is_pinned = result.kind == Source::slot && home(result.low).kind == Word::in_register;
+    if (is_pinned) {
+        return register_of_[result.low];
+    }
+    return next_held_slot_ == none_held ? ACC : SPARE;
 }
 
 // The low word is in its `destination`.
@@ -133,21 +172,29 @@ void Generator::finish(const Source &result) {
     accumulator_ = destination(result);
     accumulator_slot_ = no_slot;
     if (result.kind == Source::slot) {
-        const Word place = slot(result.low);
-        put(place, in(accumulator_));
+        const Word place = home(result.low);
+        if (can_hold_result_ && place.kind == Word::in_memory) {
+            next_held_slot_ = result.low;
+        } else {
+            put(place, in(accumulator_));
+        }
         forget(place.slot);
         accumulator_slot_ = place.slot;
     }
 }
 
-// After the step has read all of its operands.
-void Generator::finish_high(const Source &result, Register from) {
+// The high word is in SPARE, and the step has read all of its operands.
+void Generator::finish_high(const Source &result) {
     if (result.kind == Source::slot) {
-        put(high(result), in(from));
+        put(high(result), in(SPARE));
         forget(high(result).slot);
     }
-    if (analysis_[next_].is_live) {
-        out_.store(from, CONTEXT, offsetof(Context, high));
+    is_high_in_spare_ = analysis_[next_].is_live;
+}
+
+void Generator::store_high() {
+    if (std::exchange(is_high_in_spare_, false)) {
+        out_.store(SPARE, CONTEXT, offsetof(Context, high));
     }
 }
 
@@ -155,10 +202,11 @@ void Generator::finish_high(const Source &result, Register from) {
 
 void Generator::get(const Step &step) {
     if (step.a.is_wide) {
-        put(high(step.result), high(step.a));
+        load_into(SPARE, high(step.a));
+        is_high_in_spare_ = true;
     }
     const Word word = low(step.a);
-    accumulator_ = fetch(word, ACC);
+    accumulator_ = fetch(word, destination(step.result));
     accumulator_slot_ = word.slot;
 }
 
@@ -173,13 +221,22 @@ void Generator::move(Word to, Word from) {
 
 void Generator::move_step(const Step &step) {
     if (step.action == Action::move) {
-        move(low(step.result), low(step.a));
+        const Word place = home(step.result.low);
+        const bool is_from_accumulator = step.a.kind == Source::accumulator;
+        const bool can_use_acc = is_from_accumulator || !analysis_[next_].is_live;
+        if (can_hold_result_ && can_use_acc && place.kind == Word::in_memory) {
+            load_into(ACC, low(step.a));
+            finish(step.result);
+            return;
+        }
+        move(place, low(step.a));
         if (step.a.is_wide) {
             move(high(step.result), high(step.a));
         }
-        if (step.a.kind == Source::accumulator) {
-            accumulator_slot_ = low(step.result).slot;
+        if (is_from_accumulator) {
+            accumulator_slot_ = place.slot;
         }
+        is_high_in_spare_ = is_high_in_spare_ && analysis_[next_].is_live;
         return;
     }
     const bool fills = step.action == Action::fill;
@@ -197,12 +254,13 @@ void Generator::select_word(Register to, Word condition, Word first, Word second
         out_.move(TEMP, test);
         test = TEMP;
     }
-    if (first.is_in(to)) {
-        out_.alu(Alu::move_if_zero, to, fetch(second, SPARE), test);
-        return;
-    }
-    load_into(to, second);
-    out_.alu(Alu::move_unless_zero, to, fetch(first, SPARE), test);
+    // One operand goes to the result's register first, so it should be the one that needs a load anyway.
+    const bool saves_load =
+        first.kind != Word::in_register && second.kind == Word::in_register && !second.is_in(to);
+    const bool begins_with_first = first.is_in(to) || saves_load;
+    load_into(to, begins_with_first ? first : second);
+    const Register other = fetch(begins_with_first ? second : first, test == SPARE ? TEMP : SPARE);
+    out_.alu(begins_with_first ? Alu::move_if_zero : Alu::move_unless_zero, to, other, test);
 }
 
 void Generator::select(const Step &step) {
@@ -216,7 +274,7 @@ void Generator::select(const Step &step) {
     out_.store(ACC, CONTEXT, offsetof(Context, operand));
     select_word(ACC, in(TEMP), low(step.a), low(step.b));
     out_.load(SPARE, CONTEXT, offsetof(Context, operand));
-    finish_high(step.result, SPARE);
+    finish_high(step.result);
     finish(step.result);
 }
 
@@ -240,9 +298,10 @@ void Generator::global_step(const Step &step) {
         return;
     }
     if (step.result.is_wide) {
-        put(high(step.result), global(step.number, true));
+        load_into(SPARE, global(step.number, true));
+        finish_high(step.result);
     }
-    load_into(ACC, global(step.number, false));
+    load_into(destination(step.result), global(step.number, false));
     finish(step.result);
 }
 

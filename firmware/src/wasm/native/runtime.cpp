@@ -1,9 +1,7 @@
 // Enters native code, serves its requests, and knows which modules have some.
 #include "runtime.hpp"
 
-#include "../arithmetic.hpp"
 #include "../far.hpp"
-#include "../ops.hpp"
 #include "../work.hpp"
 #include "state.hpp"
 
@@ -60,51 +58,21 @@ uint64_t joined(uint32_t high, uint32_t low) {
     return uint64_t(high) << 32 | low;
 }
 
-Execution &execution_of(const Context &context) {
-    return pointer_to<State>(context.owner)->x;
-}
-
-// The arithmetic that is not generated inline.
-uint64_t compute(uint32_t low, Context &context) {
-    const uint64_t x = joined(context.high, low);
-    const uint64_t y = joined(context.operand[1], context.operand[0]);
-    switch (context.op) {
-    case i32_ctz:
-        return trailing_zeros(low);
-    case i64_shl:
-        return shift_left64(x, y);
-    case i64_shr_s:
-        return shift_right64<int32_t>(x, y);
-    case i64_shr_u:
-        return shift_right64<uint32_t>(x, y);
-    case i64_rotl:
-        return rotate_left64(x, y);
-    case i64_rotr:
-        return rotate_right64(x, y);
-    case i64_extend8_s:
-        return uint64_t(int64_t(int8_t(low)));
-    case i64_extend16_s:
-        return uint64_t(int64_t(int16_t(low)));
-    default:
-        Execution &execution = execution_of(context);
-        execution.x = x;
-        execution.y = y;
-        return far(context.op, execution);
-    }
-}
-
 void set_accumulator(Context &context, uint64_t bits) {
     context.registers[ACC] = uint32_t(bits);
     context.high = uint32_t(bits >> 32);
 }
 
-// A host function or a slow op may have moved or resized them.
-void show_memory_and_table(Context &context, const Execution &x) {
+uint32_t limit_of(uint32_t bytes) {
+    return bytes > margin ? bytes - margin : 0;
+}
+
+// The host may have moved it.
+void show_memory(Context &context, const Execution &x) {
     context.memory = number_of(x.memory);
     context.memory_bytes = x.memory_bytes;
-    context.limit = x.memory_bytes > margin ? x.memory_bytes - margin : 0;
-    context.table = number_of(x.tables[0].entries);
-    context.table_size = x.tables[0].size;
+    context.limit = limit_of(x.memory_bytes);
+    context.constants_origin = context.memory + x.constants.address;
 }
 
 size_t cached_count(const State &state) {
@@ -116,17 +84,24 @@ void fill_context(Context &context, const State &state) {
     context.registers = state.registers;
     context.registers[FUEL] = uint32_t(x.fuel) + (state.is_polling ? 1 : 0);
     set_accumulator(context, x.result);
-    show_memory_and_table(context, x);
+    show_memory(context, x);
+    context.table = number_of(x.tables[0].entries);
+    context.table_size = x.tables[0].size;
     for (size_t index = 0; index < cached_count(state); index++) {
         context.global[index] = uint32_t(x.globals[index]);
     }
     context.globals = number_of(x.globals);
     context.constants_address = x.constants.address;
     context.constants_bytes = x.constants.size;
+    context.constants_limit = limit_of(x.constants.size);
     context.constants = number_of(x.constants.bytes);
     context.file_data = number_of(state.code.file.data());
     context.file_code = uint32_t(state.code.address);
-    context.compute = uint32_t(reinterpret_cast<uintptr_t>(&compute));
+    context.execution = number_of(&x);
+    context.far_operands = number_of(&x.x);
+    context.far = uint32_t(reinterpret_cast<uintptr_t>(&far));
+    context.activity = uint32_t(reinterpret_cast<uintptr_t>(activity));
+    context.activity_mark = activity_mark;
 }
 
 // Leaves in the Execution what the shared stack needs to save a paused call: its extent, and its function.
@@ -162,29 +137,19 @@ void suspend(const Context &context, State &state) {
 uint32_t serve(Context &context, int32_t request) {
     State &state = *pointer_to<State>(context.owner);
     Execution &x = state.x;
-    const uint32_t argument = context.registers[ACC];
-    auto *const frame = pointer_to<uint32_t>(context.registers[FRAME]);
-    if (request >= op_memory_size) {
-        const auto &immediates = context.operand;
-        set_accumulator(context,
-                        x.slow(x, unsigned(request), frame + argument, immediates[0], immediates[1]));
-        show_memory_and_table(context, x);
-    } else if (request >= 0) {
-        context.op = uint32_t(request);
-        set_accumulator(context, compute(argument, context));
-    } else if (request == request_host) {
-        *activity = 0;
-        set_accumulator(context, x.host_call(x, argument, frame));
-        *activity = activity_mark;
-        show_memory_and_table(context, x);
-    } else if (request == request_poll) {
+    if (request == request_poll) {
         x.poll(x);
         context.registers[FUEL] = uint32_t(x.fuel) + 1;
-        show_memory_and_table(context, x);
+        show_memory(context, x);
         state.is_polling = x.trap != Trap::none;
+    } else if (request == request_attend) {
+        show_memory(context, x);
     } else if (request == request_trap) {
-        x.trap = Trap(argument);
+        x.trap = Trap(context.registers[ACC]);
         x.is_at_fault = true;
+    } else if (request == request_bytecode) {
+        x.trap = Trap::paused;
+        state.has_stray_frame = true;
     } else if (request == request_begin) {
         fill_context(context, state);
         state.is_polling = false;
@@ -195,7 +160,13 @@ uint32_t serve(Context &context, int32_t request) {
 }
 
 bool has_enough_memory(const State &state) {
-    return state.x.memory_bytes >= state.code.layout.memory_bytes;
+    return state.x.memory_bytes >= state.code.layout.memory_bytes && !state.has_stray_frame;
+}
+
+Trap continue_as_bytecode(State &state) {
+    state.x.result = state.registers[ACC];
+    state.x.trap = Trap::none;
+    return transfer_to_bytecode(state) ? wasm::run(state.x) : Trap::stack;
 }
 
 // In native code if there is a state.
@@ -210,6 +181,9 @@ Trap run_in(State *state, Execution &x) {
         *activity = activity_mark;
         reinterpret_cast<Start>(state->code.address + state->code.layout.start)(state, serve);
         *activity = 0;
+        if (state->has_stray_frame) {
+            x.trap = continue_as_bytecode(*state);
+        }
     }
     is_in_call = false;
     return x.trap;

@@ -15,8 +15,10 @@ struct State {
     State *next = nullptr;
     bool has_frames = false;     // the stack holds a call in native form, which is paused or has failed
     bool stays_bytecode = false; // the current call could not be transferred
-    bool is_polling = false;     // the call continues at a fuel check
-    const Unit *exit = nullptr;  // the bytecode that its outermost function returns to
+    bool has_stray_frame =
+        false;               // a frame of its C stack was outside the memory, so it no longer runs natively
+    bool is_polling = false; // the call continues at a fuel check
+    const Unit *exit = nullptr; // the bytecode that its outermost function returns to
     std::array<uint32_t, 16> registers{};
 };
 

@@ -16,6 +16,7 @@ struct Activation {
     uint32_t position; // a Site's place in native code, or a unit of bytecode
     Site site;
     PinnedSlots pinned;
+    StackFrame stack_frame;
     bool is_leaf;
     bool is_found;
 };
@@ -94,6 +95,7 @@ void Activations::found(const Site &site) {
             activation.site = site;
             activation.pinned = generator_.analysis().pinned();
             activation.is_leaf = generator_.analysis().is_leaf();
+            activation.stack_frame = generator_.analysis().stack_frame();
             activation.is_found = true;
         }
     }
@@ -112,11 +114,41 @@ bool Activations::resolve() {
     return true;
 }
 
-// It works in both directions: a pinned slot holds the caller's register.
-void swap_pinned(const Activation &activation, uint32_t *frame, State &state) {
+// Where a function saves its caller's value of a pinned register.
+uint32_t &saved_register(const Activation &activation, unsigned index, uint32_t *frame, CallRecord &record) {
+    auto *const words = reinterpret_cast<uint32_t *>(&record);
+    return index == 0 ? words[record_save_offset / sizeof(uint32_t)] : frame[activation.pinned[index - 1]];
+}
+
+// What the prologue does.
+void pin_slots(const Activation &activation, uint32_t *frame, CallRecord &record, State &state) {
     for (unsigned index = 0; index < pinned_registers && activation.pinned[index] != no_slot; index++) {
-        std::swap(frame[activation.pinned[index]], state.registers[FIRST_PINNED + index]);
+        uint32_t &pinned = state.registers[FIRST_PINNED + index];
+        saved_register(activation, index, frame, record) = pinned;
+        pinned = frame[activation.pinned[index]];
     }
+}
+
+void unpin_slots(const Activation &activation, uint32_t *frame, CallRecord &record, State &state) {
+    for (unsigned index = pinned_registers; index-- != 0;) {
+        if (activation.pinned[index] != no_slot) {
+            uint32_t &pinned = state.registers[FIRST_PINNED + index];
+            frame[activation.pinned[index]] = pinned;
+            pinned = saved_register(activation, index, frame, record);
+        }
+    }
+}
+
+// Native code has checked this before it passed that instruction, but the interpreter has not.
+bool is_stack_frame_in_memory(const Activation &activation, const uint32_t *frame, const Execution &x) {
+    const StackFrame &taken = activation.stack_frame;
+    const bool has_frame = taken.slot != no_slot && activation.site.unit > taken.unit;
+    return !has_frame || uint64_t(frame[taken.slot]) + taken.bytes <= x.memory_bytes;
+}
+
+// Of a call that the interpreter has stopped.
+uint32_t *frame_at(const Execution &x, size_t depth) {
+    return depth == 0 ? x.frame : x.records[depth - 1].frame;
 }
 
 bool is_bytecode_of(const Module &module, const Unit *pc) {
@@ -168,7 +200,7 @@ bool transfer_to_bytecode(State &state) {
         const Activation &activation = stack->all[depth];
         const Unit *bytecode = state.code.module.functions[activation.function];
         frame -= activation.site.frame_slots;
-        swap_pinned(activation, frame, state);
+        unpin_slots(activation, frame, records[depth], state);
         if (depth != 0) {
             records[depth - 1] = {bytecode + activation.site.next, frame};
             continue;
@@ -201,12 +233,17 @@ bool transfer_to_native(State &state) {
     if (!stack->resolve()) {
         return false;
     }
+    for (size_t depth = 0; depth < stack->all.size(); depth++) {
+        if (!is_stack_frame_in_memory(stack->all[depth], frame_at(x, depth), x)) {
+            return false;
+        }
+    }
     state.exit = pc;
     uint32_t address = uint32_t(state.code.address) + state.code.layout.entered;
     for (size_t depth = stack->all.size(); depth-- != 0;) {
         const Activation &activation = stack->all[depth];
         x.records[depth].pc = pointer_to<const Unit>(address);
-        swap_pinned(activation, depth == 0 ? x.frame : x.records[depth - 1].frame, state);
+        pin_slots(activation, frame_at(x, depth), x.records[depth], state);
         address = stack->entry_of(activation.function) + activation.site.place;
     }
     const Activation &innermost = stack->all[0];

@@ -1,24 +1,23 @@
+// The assembler's functions, which assembler.hpp includes. They are constexpr for the shared routines.
 // The formats and field names are those of the Xtensa ISA reference manual, for a little-endian core.
-#include "assembler.hpp"
+#pragma once
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 namespace kube32::wasm::native {
 
-namespace {
-
 // The constants that a branch can name. An unsigned one has other values in the first two places.
-constexpr std::array<int16_t, 16> branch_constants{-1, 1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 16, 32, 64, 128, 256};
+inline constexpr std::array<int16_t, 16> branch_constants{-1, 1,  2,  3,  4,  5,  6,   7,
+                                                          8,  10, 12, 16, 32, 64, 128, 256};
 
-unsigned index_of_constant(int32_t value) {
+constexpr unsigned index_of_constant(int32_t value) {
     return unsigned(std::find(branch_constants.begin(), branch_constants.end(), value) -
                     branch_constants.begin());
 }
 
-} // namespace
-
-void Assembler::begin(uint32_t address, MutableBytes buffer) {
+constexpr void Assembler::begin(uint32_t address, MutableBytes buffer) {
     buffer_ = buffer;
     start_ = address;
     here_ = address;
@@ -26,7 +25,7 @@ void Assembler::begin(uint32_t address, MutableBytes buffer) {
 
 // --- fields
 
-void Assembler::put(uint32_t bits, unsigned bytes) {
+constexpr void Assembler::put(uint32_t bits, unsigned bytes) {
     const uint32_t at = here_ - start_;
     here_ += bytes;
     if (!is_writing()) {
@@ -38,43 +37,43 @@ void Assembler::put(uint32_t bits, unsigned bytes) {
     }
 }
 
-uint32_t Assembler::field(uint32_t value, unsigned bits) {
+constexpr uint32_t Assembler::field(uint32_t value, unsigned bits) {
     require(value >> bits == 0);
     return value;
 }
 
-uint32_t Assembler::signed_field(int32_t value, unsigned bits) {
+constexpr uint32_t Assembler::signed_field(int32_t value, unsigned bits) {
     require(fits_signed(value, bits));
     return uint32_t(value) & ((1U << bits) - 1);
 }
 
-unsigned Assembler::writes(Register which) {
+constexpr unsigned Assembler::writes(Register which) {
     written_ |= 1U << which;
     return which;
 }
 
-void Assembler::wide(unsigned op, unsigned r, unsigned s, unsigned t) {
+constexpr void Assembler::wide(unsigned op, unsigned r, unsigned s, unsigned t) {
     require(op < 256 && (r | s | t) < 16);
     put(op << 16 | r << 12 | s << 8 | t << 4, 3);
 }
 
-void Assembler::narrow(unsigned op, unsigned r, unsigned s, unsigned t) {
+constexpr void Assembler::narrow(unsigned op, unsigned r, unsigned s, unsigned t) {
     require((op | r | s | t) < 16);
     put(r << 12 | s << 8 | t << 4 | op, 2);
 }
 
-void Assembler::with_byte(unsigned r, unsigned s, unsigned t, uint32_t byte) {
+constexpr void Assembler::with_byte(unsigned r, unsigned s, unsigned t, uint32_t byte) {
     require(byte < 256 && (r | s | t) < 16);
     put(byte << 16 | r << 12 | s << 8 | t << 4 | 2, 3);
 }
 
-void Assembler::align() {
+constexpr void Assembler::align() {
     put(0, -here_ & 3);
 }
 
 // --- integers
 
-void Assembler::alu(Alu op, Register to, Register s, Register t) {
+constexpr void Assembler::alu(Alu op, Register to, Register s, Register t) {
     if (op == Alu::add) {
         narrow(10, writes(to), s, t);
     } else {
@@ -82,13 +81,13 @@ void Assembler::alu(Alu op, Register to, Register s, Register t) {
     }
 }
 
-void Assembler::move(Register to, Register from) {
+constexpr void Assembler::move(Register to, Register from) {
     if (to != from) {
         narrow(13, 0, from, writes(to));
     }
 }
 
-void Assembler::move_constant(Register to, int32_t value) {
+constexpr void Assembler::move_constant(Register to, int32_t value) {
     require(fits_signed(value, 16));
     const int32_t low = fits_signed(value, 12) ? value : value & 255;
     const auto bits = uint32_t(low);
@@ -102,7 +101,7 @@ void Assembler::move_constant(Register to, int32_t value) {
     }
 }
 
-void Assembler::add_constant(Register to, Register from, int32_t value) {
+constexpr void Assembler::add_constant(Register to, Register from, int32_t value) {
     if (!can_add(value)) {
         require(false);
         return;
@@ -122,34 +121,34 @@ void Assembler::add_constant(Register to, Register from, int32_t value) {
     }
 }
 
-void Assembler::load_literal(Register to, uint32_t address) {
+constexpr void Assembler::load_literal(Register to, uint32_t address) {
     const int32_t words = int32_t(address - ((here_ + 3) & ~3U)) / 4;
     require(!is_writing() || (words < 0 && address % 4 == 0));
     put((distance(words, 17) & 0xFFFF) << 8 | writes(to) << 4 | 1, 3);
 }
 
-void Assembler::negate(Register to, Register from) {
+constexpr void Assembler::negate(Register to, Register from) {
     wide(0x60, writes(to), 0, from);
 }
 
-void Assembler::absolute(Register to, Register from) {
+constexpr void Assembler::absolute(Register to, Register from) {
     wide(0x60, writes(to), 1, from);
 }
 
-void Assembler::leading_zeros(Register to, Register from) {
+constexpr void Assembler::leading_zeros(Register to, Register from) {
     wide(0x40, 15, from, writes(to));
 }
 
-void Assembler::sign_extend(Register to, Register from, unsigned bits) {
+constexpr void Assembler::sign_extend(Register to, Register from, unsigned bits) {
     wide(0x23, writes(to), from, bits - 8);
 }
 
-void Assembler::extract(Register to, Register from, unsigned first_bit, unsigned bits) {
+constexpr void Assembler::extract(Register to, Register from, unsigned first_bit, unsigned bits) {
     const uint32_t first = field(first_bit, 5);
     wide(field(bits - 1, 4) << 4 | 4 | first >> 4, writes(to), first & 15, from);
 }
 
-void Assembler::shift_by(Shift kind, Register to, Register from, unsigned count) {
+constexpr void Assembler::shift_by(Shift kind, Register to, Register from, unsigned count) {
     require(count < 32);
     if (count == 0) {
         move(to, from);
@@ -166,15 +165,15 @@ void Assembler::shift_by(Shift kind, Register to, Register from, unsigned count)
     }
 }
 
-void Assembler::set_shift(Shift kind, Register count) {
+constexpr void Assembler::set_shift(Shift kind, Register count) {
     wide(0x40, kind == Shift::left ? 1 : 0, count, 0);
 }
 
-void Assembler::set_right_shift(unsigned count) {
+constexpr void Assembler::set_right_shift(unsigned count) {
     wide(0x40, 4, count & 15, field(count, 5) >> 4);
 }
 
-void Assembler::shift(Shift kind, Register to, Register from) {
+constexpr void Assembler::shift(Shift kind, Register to, Register from) {
     if (kind == Shift::left) {
         wide(0xA1, writes(to), from, 0);
     } else {
@@ -184,33 +183,33 @@ void Assembler::shift(Shift kind, Register to, Register from) {
 
 // --- floating point
 
-void Assembler::to_float(unsigned number, Register from) {
+constexpr void Assembler::to_float(unsigned number, Register from) {
     wide(0xFA, number, from, 5);
 }
 
-void Assembler::from_float(Register to) {
+constexpr void Assembler::from_float(Register to) {
     wide(0xFA, writes(to), 0, 4);
 }
 
-void Assembler::convert_to_float(Register from, bool is_signed) {
+constexpr void Assembler::convert_to_float(Register from, bool is_signed) {
     wide(is_signed ? 0xCA : 0xDA, 0, from, 0);
 }
 
-void Assembler::float_op(FloatOp op) {
+constexpr void Assembler::float_op(FloatOp op) {
     wide(unsigned(op), 0, 0, 1);
 }
 
-void Assembler::test_nan() {
+constexpr void Assembler::test_nan() {
     wide(0x1B, 0, 0, 0);
 }
 
-void Assembler::move_if_flag(Register to, Register from) {
+constexpr void Assembler::move_if_flag(Register to, Register from) {
     wide(0xD3, writes(to), from, 0);
 }
 
 // --- memory
 
-void Assembler::access(Access kind, Register value, Register base, uint32_t offset) {
+constexpr void Assembler::access(Access kind, Register value, Register base, uint32_t offset) {
     const unsigned scale = unsigned(kind) & 3;
     const bool is_store = (unsigned(kind) & 4) != 0;
     const unsigned t = is_store ? unsigned(value) : writes(value);
@@ -224,19 +223,28 @@ void Assembler::access(Access kind, Register value, Register base, uint32_t offs
 
 // --- control
 
-void Assembler::branch(Condition condition, Register s, Register t, uint32_t target) {
-    const unsigned r = unsigned(condition) / 2 + 1 + unsigned(condition) % 2 * 8;
+constexpr void Assembler::branch(Condition condition, Register s, Register t, uint32_t target) {
+    const unsigned r = (unsigned(condition) / 2 + 1) % 4 + unsigned(condition) % 2 * 8;
     put(displacement(target, branch_bits) << 16 | r << 12 | s << 8 | t << 4 | 7, 3);
 }
 
-bool Assembler::can_compare(Condition condition, int32_t value) {
+constexpr bool Assembler::can_compare(Condition condition, int32_t value) {
+    if (condition >= Condition::disjoint) {
+        return value != 0 && (uint32_t(value) & (uint32_t(value) - 1)) == 0;
+    }
     const bool is_listed = index_of_constant(value) < branch_constants.size();
     return condition < Condition::below ? value == 0 || is_listed : value > 1 && is_listed;
 }
 
-void Assembler::branch_constant(Condition condition, Register s, int32_t value, uint32_t target) {
+constexpr void Assembler::branch_constant(Condition condition, Register s, int32_t value, uint32_t target) {
     require(can_compare(condition, value));
     const auto m = unsigned(condition);
+    if (condition >= Condition::disjoint) {
+        const auto bit = unsigned(std::bit_width(uint32_t(value))) - 1;
+        const unsigned r = 6 + m % 2 * 8 + bit / 16;
+        put(displacement(target, branch_bits) << 16 | r << 12 | s << 8 | bit % 16 << 4 | 7, 3);
+        return;
+    }
     if (value == 0) {
         put(displacement(target, zero_branch_bits) << 12 | s << 8 | m << 6 | 0x16, 3);
         return;
@@ -246,24 +254,24 @@ void Assembler::branch_constant(Condition condition, Register s, int32_t value, 
         3);
 }
 
-void Assembler::narrow_branch(Condition condition, Register s, uint32_t target) {
+constexpr void Assembler::narrow_branch(Condition condition, Register s, uint32_t target) {
     const uint32_t ahead = is_writing() ? field(target - here_ - 4, 6) : 0;
     narrow(12, ahead & 15, s, 8 | field(unsigned(condition), 1) << 2 | ahead >> 4);
 }
 
-uint32_t Assembler::skip(Condition condition, Register s, Register t) {
+constexpr uint32_t Assembler::skip(Condition condition, Register s, Register t) {
     const uint32_t at = here_;
     branch(condition, s, t, at + 4);
     return at;
 }
 
-uint32_t Assembler::skip_constant(Condition condition, Register s, int32_t value) {
+constexpr uint32_t Assembler::skip_constant(Condition condition, Register s, int32_t value) {
     const uint32_t at = here_;
     branch_constant(condition, s, value, at + 4);
     return at;
 }
 
-void Assembler::land(uint32_t branch) {
+constexpr void Assembler::land(uint32_t branch) {
     const uint32_t ahead = field(here_ - branch - 4, branch_bits - 1);
     if (!is_writing() || has_failed_) {
         return;
@@ -275,42 +283,42 @@ void Assembler::land(uint32_t branch) {
     bytes[2] |= uint8_t(bits >> 8);
 }
 
-void Assembler::jump(uint32_t target) {
+constexpr void Assembler::jump(uint32_t target) {
     put(displacement(target, 18) << 6 | 6, 3);
 }
 
-void Assembler::jump_to(Register target) {
+constexpr void Assembler::jump_to(Register target) {
     wide(0, 0, target, 10);
 }
 
-void Assembler::call(uint32_t target) {
+constexpr void Assembler::call(uint32_t target) {
     require(!is_writing() || target % 4 == 0);
     written_ = ~0U;
     put(distance(int32_t(target - (here_ & ~3U) - 4) / 4, 18) << 6 | 5, 3);
 }
 
-void Assembler::call_to(Register target) {
+constexpr void Assembler::call_to(Register target) {
     written_ = ~0U;
     wide(0, 0, target, 12);
 }
 
-void Assembler::ret() {
+constexpr void Assembler::ret() {
     narrow(13, 15, 0, 0);
 }
 
 // --- the windowed ABI
 
-void Assembler::enter_window(uint32_t frame_bytes) {
+constexpr void Assembler::enter_window(uint32_t frame_bytes) {
     require(frame_bytes % 16 == 0);
     put(field(frame_bytes / 8, 12) << 12 | a1 << 8 | 0x36, 3);
 }
 
-void Assembler::call_window(Register target) {
+constexpr void Assembler::call_window(Register target, Register first) {
     written_ = ~0U;
-    wide(0, 0, target, 15);
+    wide(0, 0, target, 12 + first / 4);
 }
 
-void Assembler::leave_window() {
+constexpr void Assembler::leave_window() {
     narrow(13, 15, 0, 1);
 }
 
