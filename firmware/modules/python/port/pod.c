@@ -45,6 +45,7 @@ __attribute__((noinline, export_name("py_collect"))) void gc_collect(void) {
     gc_collect_root((void **)&bottom, (MP_STATE_THREAD(stack_top) - (char *)&bottom) / sizeof(void *));
     mark_threads();
     gc_collect_end();
+    release_loaded_bytes();
     close_dropped_files(false);
     close_dropped_sockets(false);
     fuel -= FUEL_OF_C_CALL * 16;

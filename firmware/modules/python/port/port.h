@@ -67,6 +67,11 @@ bool inflate(ByteSource *source, uint8_t *start, size_t size);
 
 void forget_interned(void);
 
+// --- loading.c
+
+// During an import, returns to the heap the part of the module's file that the loader has read.
+void release_loaded_bytes(void);
+
 // --- pod.c
 
 extern uint8_t running_flags;
