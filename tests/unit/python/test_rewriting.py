@@ -7,6 +7,7 @@ from tests.unit.python.small_modules import Running, index_of, module_of
 
 from kube32.python.builder._recursion import guard_recursion, reserve_frames
 from kube32.python.builder._shrinking import shrink
+from kube32.python.builder.binary import GLOBAL_GET
 from kube32.python.builder.exceptions import lower_exceptions
 from kube32.sdk.errors import SdkError
 
@@ -15,6 +16,14 @@ THROWERS = """
     (func $never (throw $jump (i32.const 7)))
     (func $float (param i32) (result f64) (call $fail (local.get 0)) (call $host (i32.const 1)) (f64.const 1))
     (func $tail (param i32) (call $fail (local.get 0)))
+    (func $skipping (param i32) (block (call $fail (local.get 0)) (br 0) (call $host (i32.const 3))))
+    (func $leaving (param i32) (block (call $fail (local.get 0)) (br 0)) (call $host (i32.const 3)))
+    (func $choosing (param i32)
+        (block (call $fail (local.get 0)) (br_if 0 (local.get 0)) return) (call $host (i32.const 3)))
+    (func $staying (param i32) (call $fail (local.get 0)) (br_if 0 (i32.eqz (local.get 0))) (call $host (i32.const 3)))
+    (func $repeating (param i32) (local i32)
+        (loop (if (local.get 1) (then (call $host (i32.const 3)) return))
+            (call $fail (local.get 0)) (local.set 1 (i32.const 1)) (br 0)))
 """
 FAIL = "(call $fail (local.get 0))"
 
@@ -24,7 +33,10 @@ FAIL = "(call $fail (local.get 0))"
     [
         FAIL,
         "(drop (call $float (local.get 0)))",
-        "(call $tail (local.get 0))",
+        *(
+            f"(call ${name} (local.get 0))"
+            for name in ("tail", "skipping", "leaving", "choosing", "staying", "repeating")
+        ),
         "(call_indirect (param i32) (local.get 0) (i32.const 0))",
         "(if (local.get 0) (then (call $never) unreachable))",
         f"(block (loop {FAIL} (br_table 0 1 (i32.const 1))))",
@@ -40,6 +52,13 @@ def test_a_throw_skips_everything_up_to_its_handler(body):
     running = Running(module)
     assert (running.run(7), running.told) == (7, [])
     assert (running.run(0), running.told[-1]) == (0, 2)
+
+
+def test_a_call_after_which_a_branch_only_returns_is_not_tested():
+    module = module_of(THROWERS, "$fail")
+    lower_exceptions(module)
+    codes = [module.functions[index_of(module, name)].code for name in ("skipping", "leaving")]
+    assert [sum(op == GLOBAL_GET for op, _ in code) for code in codes] == [0, 1]
 
 
 @pytest.mark.parametrize(

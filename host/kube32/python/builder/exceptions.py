@@ -16,7 +16,7 @@ _ZEROS: dict[int, Instruction] = {
     w.F32: (w.F32_CONST, bytes(4)),
     w.F64: (w.F64_CONST, bytes(8)),
 }
-_PURE = {w.END, w.DROP, w.SELECT, w.LOCAL_GET, w.LOCAL_SET, w.LOCAL_TEE, w.GLOBAL_GET, w.I32_CONST}
+_PURE = {w.BLOCK, w.END, w.DROP, w.SELECT, w.LOCAL_GET, w.LOCAL_SET, w.LOCAL_TEE, w.GLOBAL_GET, w.I32_CONST}
 _PURE |= {w.I32_ADD, w.I32_SUB, w.I32_AND, w.I32_OR, w.I32_SHL, *w.COMPARISONS}
 
 
@@ -44,6 +44,7 @@ def lower_exceptions(module: Module) -> None:
 
 def _lower(function: Function, flag: int, may_throw: CallTest) -> None:
     code, closers = function.code[:-1], _closers(function.code[:-1])
+    only_returning = _only_returning(function.code)
     # A function with a result gets an outer block, after which it returns zero.
     depth = outside = int(function.block_type != w.VOID)
     labels, out = [_Label(0, outside)], list[Instruction]()
@@ -83,7 +84,7 @@ def _lower(function: Function, flag: int, may_throw: CallTest) -> None:
         else:
             out.append(instruction)
             is_tested = may_throw(instruction) and function.code[at + 1][0] != w.UNREACHABLE
-            if is_tested and (labels[-1].handler != outside or not _only_returns(code[at + 1 :])):
+            if is_tested and (labels[-1].handler != outside or at + 1 not in only_returning):
                 out += [(w.GLOBAL_GET, flag), (w.BR_IF, to_handler)]
     if out != code:
         if outside:
@@ -109,9 +110,37 @@ def _closers(code: list[Instruction]) -> dict[int, Instruction]:
     return closers
 
 
-def _only_returns(code: list[Instruction]) -> bool:
-    """Whether the code returns without a side effect, in which case the caller's test is enough."""
-    for instruction in code:
-        if instruction[0] not in _PURE and instruction != (w.GLOBAL_SET, w.STACK_POINTER):
-            return instruction[0] == w.RETURN
-    return True
+def _branch_targets(code: list[Instruction]) -> dict[int, int]:
+    """Where each BR and BR_IF continues, by its position. The code includes the function's END."""
+    starts: dict[int, int] = {}
+    targets: dict[int, int] = {}
+    opened = [-1]
+    for at, (op, operand) in enumerate(code):
+        if op in w.OPENERS:
+            opened.append(at)
+        elif op in (w.BR, w.BR_IF):
+            starts[at] = opened[-1 - operand]
+        elif op in (w.END, w.DELEGATE):
+            start = opened.pop()
+            targets[start] = start if code[start][0] == w.LOOP else at
+    return {at: targets[start] for at, start in starts.items()}
+
+
+def _only_returning(code: list[Instruction]) -> set[int]:
+    """The positions from which the code returns without a side effect or a loop. The caller's test is enough there."""
+    targets, found = _branch_targets(code), {len(code)}
+    for at in reversed(range(len(code))):
+        op = code[at][0]
+        if op == w.RETURN:
+            successors = []
+        elif op == w.BR:
+            successors = [targets[at]]
+        elif op == w.BR_IF:
+            successors = [targets[at], at + 1]
+        elif op in _PURE or code[at] == (w.GLOBAL_SET, w.STACK_POINTER):
+            successors = [at + 1]
+        else:
+            continue
+        if found.issuperset(successors):
+            found.add(at)
+    return found
