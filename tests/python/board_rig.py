@@ -13,7 +13,7 @@ from kube32.cli import manifests, modules
 from kube32.cli.python import _wiring
 from kube32.contract import ABI
 from kube32.formats.hardware.parts import from_option
-from kube32.formats.hardware.requests import FAMILIES, request_of
+from kube32.formats.hardware.requests import FAMILIES, Request, request_of
 from kube32.hardware.board import Board
 from kube32.hardware.calls import Calls
 from kube32.hardware.inputs import set_input
@@ -46,26 +46,38 @@ class BoardPod(Pod):
     """`before_call(pod)` runs before each call of the hardware, and `calls` lists those."""
 
     def __init__(
-        self, sources, hardware="", parts="", inputs=(), env=(), is_0_4=False, before_call=None, **options
+        self,
+        sources,
+        hardware="",
+        parts="",
+        inputs=(),
+        env=(),
+        is_0_4=False,
+        before_call=None,
+        manifest=None,
+        board="devkit",
+        **options,
     ):
         self.now_ms, self.calls, self.before_call = -2000, [], before_call
-        self.board = Board(_board("devkit").hardware[0])
+        self.board = Board(_board(board).hardware[0])
         self.board.clock = lambda: self.now_ms / 1000 + 1e-7
         self.board.parts = Parts(self.board.layout.free, self.board.clock)
         for name, definition in from_option(parts).items():
             self.board.parts.define(name, definition)
         self.now_ms = 0
         self.manifest, self.needs = planned(sources, hardware)
-        self._request = request_of(self.manifest)
+        self.manifest = manifest or self.manifest
+        self._request = request_of(self.manifest) or Request("a")
         self._calls = Calls(
             self.board, self.board.claim(self._request), self, self._sleep, lambda line: self.log.append(line)
         )
         for path, body in dict(inputs).items():
             self.put(path, body)
         variables = {
-            each["name"]: each["value"] for each in self.manifest["spec"]["containers"][0].get("env", ())
+            each["name"]: each.get("value", "")
+            for each in self.manifest["spec"]["containers"][0].get("env", ())
         }
-        variables |= dict(env) | ({} if is_0_4 else {"DEVICE_ABI": "5"})
+        variables |= ({} if is_0_4 else {"DEVICE_ABI": "5"}) | dict(env)
         for name, function in ABI.functions.items():
             if function.group == "device" and not (is_0_4 and name in _ADDED_AFTER_0_4):
                 setattr(self, name, partial(self._call_board, function))

@@ -69,10 +69,18 @@ class Pod:
     """Each method whose name is that of a host function implements it. `clock_step_ms` passes at each reading."""
 
     def __init__(
-        self, sources, memory=65536, env=None, flags=0, clock_step_ms=0, is_indented=True, **functions
+        self,
+        sources,
+        memory=65536,
+        env=None,
+        flags=0,
+        clock_step_ms=0,
+        is_indented=True,
+        code=b"",
+        **functions,
     ):
         self.memory, self.env, self.clock_step_ms = memory, env or {}, clock_step_ms
-        self.files = {"/python/code": packed(sources, flags, is_indented), "/python/repl": b""}
+        self.files = {"/python/code": code or packed(sources, flags, is_indented), "/python/repl": b""}
         self.log, self.published, self.open = [], [], {}
         self.now_ms, self.exit_code, self.state = 0, None, None
         own = {name: getattr(self, name) for name in dir(self) if name.startswith(("k32_", "esp32_"))}
