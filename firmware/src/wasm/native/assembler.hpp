@@ -69,7 +69,11 @@ class Assembler {
     constexpr uint32_t here() const { return here_; }
     constexpr bool is_writing() const { return !buffer_.empty(); }
     constexpr bool has_failed() const { return has_failed_; }
-    constexpr void require(bool holds) { has_failed_ = has_failed_ || !holds; }
+    [[gnu::always_inline]] constexpr void require(bool holds) {
+        if (!holds) {
+            has_failed_ = true;
+        }
+    }
 
     // Whether an instruction has written the register since `watch`. A call writes them all.
     constexpr void watch(Register which) { written_ &= ~(1U << which); }

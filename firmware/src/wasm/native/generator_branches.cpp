@@ -155,19 +155,20 @@ uint32_t Generator::shorten_jump(uint32_t unit) {
     if (unit <= unit_ || analysis_[unit].is_live) {
         return unit;
     }
-    const Instruction first = decoder_.decode(unit);
-    const Step &copy = first.last();
-    const bool moves = first.count == 1 && copy.action == Action::move && !copy.a.is_wide;
+    const Instruction &first = decoder_.decode(unit);
+    const bool moves = first.count == 1 && first.last().action == Action::move && !first.last().a.is_wide;
     const uint32_t second = moves ? first.next : unit;
-    const Step &onward = decoder_.decode(second).last();
+    const Source from = first.last().a;
+    const uint32_t to = first.last().result.low;
+    const Step &onward = moves ? decoder_.decode(second).last() : first.last();
     // A jump forwards to the head of a loop would use no fuel.
     const bool is_loop_ahead = onward.target <= second && onward.target > unit_;
     if (onward.action != Action::jump || is_loop_ahead) {
         return unit;
     }
     if (moves) {
-        next_ = first.next;
-        move(home(copy.result.low), low(copy.a));
+        next_ = second;
+        move(home(to), low(from));
     }
     return onward.target;
 }
