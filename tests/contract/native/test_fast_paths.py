@@ -114,7 +114,7 @@ def test_a_call_with_a_frame_outside_does_not_change_to_native_code(iterations, 
 
 
 def test_a_changed_frame_address_is_checked_again(load, agreed):
-    module = with_stack_frame(16, f"(local.set $frame (i32.const {MEMORY}))")
+    module = with_stack_frame(16, f"(if (local.get $frame) (then (local.set $frame (i32.const {MEMORY}))))")
     answers, entries = agreed([load(module, f"memory={MEMORY}"), f"{call('f', 100)} i32:00000001"])
     assert (answers[1], entries) == (OUTSIDE, 1)
 
@@ -154,6 +154,7 @@ def test_a_slot_that_a_loop_reads_again_is_stored(load, agreed):
     module = f"""(module (func (export "f") (param $left i32) (result i32) (local $kept i32) (local $sum i32)
         (local {"i32 " * 8})
         (loop {others * 3} (local.set $sum (i32.add (local.get $sum) (local.get $kept)))
+            (local.set 3 (i32.clz (local.get $left))) ;; so that ACC does not hold $sum instead
             (local.set $kept (i32.shl (local.get $left) (i32.const 4)))
             (local.set $sum (i32.xor (i32.shr_u (local.get $sum) (i32.const 1)) (local.get $kept)))
             (br_if 0 (local.tee $left (i32.sub (local.get $left) (i32.const 1)))))
