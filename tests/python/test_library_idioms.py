@@ -5,10 +5,13 @@ import textwrap
 import pytest
 
 from kube32.cli.errors import CliError
+from kube32.contract import ABI
 from kube32.python import program
 from kube32.python._settings import Settings
 from tests.python.project_rig import project
 from tests.python.test_newest_defaults import NEW, notes, pod_text, start
+
+DENIED = ABI.errors["K32_ERR_PERM"]
 
 
 @pytest.fixture
@@ -235,3 +238,15 @@ def test_a_thread_has_the_documented_depth(read):
         _thread.start_new_thread(lambda: print(depth(0)), ())
     """
     assert 18 <= int(start(read(main)).log[0]) <= 30
+
+
+def test_the_pin_of_an_adc_can_be_made_an_input(read):
+    main = "from machine import ADC, Pin\nprint(ADC(Pin(4, Pin.IN)).read())\nPin(4, Pin.IN, Pin.PULL_UP)"
+    functions = {
+        "esp32_gpio_set_mode": lambda *_: DENIED,
+        "esp32_adc_read": lambda pod, channel: 100 + channel,
+    }
+    functions["k32_bus_release"] = lambda *_: DENIED
+    reading, *traceback = start(read(main), **functions).log
+    assert (reading, "no permission for gpio-4" in traceback[-1]) == ("103", True)
+    assert "103" not in start(read(main, ""), **functions).log

@@ -27,3 +27,4 @@ rows:
   complex:          {since: 0.8.0, note: there are complex numbers}
   soft-i2c:         {since: 0.8.0, note: an I2C without an id has start and stop}
   placeholders:     {since: 0.8.0, note: deploy follows the pins that replace a list's placeholders}
+  analog-pins:      {since: 0.8.0, note: the pin of an ADC can have the mode Pin.IN}

@@ -229,5 +229,6 @@ class Hardware:
         needs.buses |= {name: self._deployed(name, found) for name, found in self._buses.items()}
         taken = {bus[role] for bus in needs.buses.values() for role in PIN_ROLES if role in bus}
         needs.analog &= self._named
+        needs.analog_with_mode = needs.analog & self._with_mode
         plain = self._named - taken.union(needs.analog, *needs.bus_pins.values())
         needs.outputs, needs.inputs = plain & self._driven, plain - self._driven

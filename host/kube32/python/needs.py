@@ -94,6 +94,8 @@ class Needs:
     """The number of places where live code declares a route."""
     subscriptions: int = 0
     """The same for the handlers of events."""
+    analog_with_mode: set[int] = field(default_factory=set)
+    """The pins in `analog` to which it also gives a mode."""
 
 
 def needs_of(

@@ -13,6 +13,7 @@ _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.
 _THREAD = {"_thread.py": "_second_thread.py"}
 _REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
+_PIN = "machine/_pin.py"
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
 _STREAMS = (
     "socket.py",
@@ -84,6 +85,8 @@ def variants(
     if settings.has("soft-i2c") and _I2C in library and uses.needs_soft_bus(trees):
         use("SOFT_BUS", _I2C)
         added.append("machine/_soft_i2c.py")
+    if settings.has("analog-pins") and needs.analog_with_mode and _PIN in library:
+        options[_PIN]["_USES_ANALOG_PINS"] = sum(1 << pin for pin in needs.analog_with_mode)
     if settings.has("rtc") and "machine.RTC" in needs.names:
         options.setdefault(_TIME, {})
         use("RTC", "machine/_system.py", _TIME, _optional.LOCAL_TIME)

@@ -2,7 +2,9 @@
 
 import _k32
 import _k32pins
+from micropython import const
 
+_USES_ANALOG_PINS = const(0)  # deploy sets a bit for each pin that the pod holds only as a channel of the ADC
 _pins = {}
 _edges = None  # the module machine._edges, once it is loaded
 
@@ -33,6 +35,10 @@ class Pin:
             if value is not None:
                 self.value(value)
             return
+        if _USES_ANALOG_PINS:
+            is_plain_input = self._mode == Pin.IN and not self._input_mode
+            if is_plain_input and _USES_ANALOG_PINS >> self._number & 1:
+                return
         try:
             self._configure(value)
         except OSError as error:
