@@ -8,8 +8,8 @@ from kube32.cli.errors import CliError
 from kube32.contract import ABI
 from kube32.python import program
 from kube32.python._settings import Settings
+from tests.python.defaults_rig import NEW, notes, pod_text, start
 from tests.python.project_rig import project
-from tests.python.test_newest_defaults import NEW, notes, pod_text, start
 
 DENIED = ABI.errors["K32_ERR_PERM"]
 

@@ -7,7 +7,7 @@ from urllib.parse import urldefrag, urljoin
 import pytest
 
 from kube32.cli.errors import CliError
-from kube32.cli.manifests import PodFlags, pod_of
+from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
 from kube32.cli.python import installing
 from kube32.contract import paths
@@ -15,11 +15,10 @@ from kube32.contract._release_defaults import NEWEST
 from kube32.contract.data import load
 from kube32.python import _limits
 from kube32.sdk.new import new_project
+from tests.python.defaults_rig import NEW, notes, pod_text, start
 from tests.python.project_rig import App, project
 from tests.python.rig import http_server
-from tests.python.socket_rig import SocketPod
 
-NEW = "defaults: 0.8.0\n"
 CONNACK = bytes.fromhex("20020000")
 
 
@@ -32,25 +31,6 @@ def read(tmp_path):
         return project(tmp_path / f"app-{next(count)}", textwrap.dedent(main), settings, files)
 
     return read
-
-
-def start(wanted, **options):
-    class Packed(SocketPod):
-        def call(self, *arguments):
-            self.files["/python/code"] = installing.program_of(wanted.program.main).encode()
-            return super().call(*arguments)
-
-    return Packed("", memory=128 << 10, env={"DEVICE_ABI": "5"}, **options).run(300)
-
-
-def pod_text(wanted):
-    pod = pod_of(wanted.program.main)
-    annotations = {key: value for key, value in pod["metadata"]["annotations"].items() if "code" not in key}
-    return str([annotations, pod["spec"]])
-
-
-def notes(wanted):
-    return "\n".join(wanted.notes)
 
 
 def test_the_manual_has_each_row_of_the_table():

@@ -1,0 +1,26 @@
+"""Runs and inspects a project for the tests of the release defaults."""
+
+from kube32.cli.manifests import pod_of
+from kube32.cli.python import installing
+from tests.python.socket_rig import SocketPod
+
+NEW = "defaults: 0.8.0\n"
+
+
+def start(wanted, **options):
+    class Packed(SocketPod):
+        def call(self, *arguments):
+            self.files["/python/code"] = installing.program_of(wanted.program.main).encode()
+            return super().call(*arguments)
+
+    return Packed("", memory=128 << 10, env={"DEVICE_ABI": "5"}, **options).run(300)
+
+
+def pod_text(wanted):
+    pod = pod_of(wanted.program.main)
+    annotations = {key: value for key, value in pod["metadata"]["annotations"].items() if "code" not in key}
+    return str([annotations, pod["spec"]])
+
+
+def notes(wanted):
+    return "\n".join(wanted.notes)
