@@ -217,6 +217,7 @@ def _wrapped(board: Board) -> list[str]:
         "memmove",
         "poll",
         "mbedtls_strerror",
+        "esp_err_to_name",
         "esp_reset_reason",
         "esp_panic_handler",
         "_printf_float",

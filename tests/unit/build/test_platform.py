@@ -104,6 +104,11 @@ def model(name, tested, folders, tmp_path, libraries=()):
     return lambda *arguments: subprocess.check_output([program, *map(str, arguments)], text=True).splitlines()
 
 
+def test_an_error_of_esp_idf_has_its_name_or_its_code(folders, tmp_path):
+    texts = model("error_names", ["error_names.cpp"], folders, tmp_path)("0x107", "0x6002", "-2")
+    assert texts == ["ESP_ERR_TIMEOUT", "ESP-IDF error 0x6002", "ESP-IDF error 0xfffffffe"]
+
+
 def test_a_uart_gets_its_format_and_reports_an_overflow_once(folders, tmp_path):
     reports = model("uart", ["driver_buses.cpp"], folders, tmp_path)()
     assert reports.pop() == "rts 6: mode 1, bits 2, parity 2, stop 3, inverted 4"

@@ -15,10 +15,14 @@ using esp_err_t = int;
 constexpr esp_err_t ESP_OK = 0;
 constexpr esp_err_t ESP_FAIL = -1;
 constexpr esp_err_t ESP_ERR_NO_MEM = 0x101;
+constexpr esp_err_t ESP_ERR_INVALID_ARG = 0x102;
 constexpr esp_err_t ESP_ERR_INVALID_STATE = 0x103;
+constexpr esp_err_t ESP_ERR_INVALID_SIZE = 0x104;
 constexpr esp_err_t ESP_ERR_NOT_FOUND = 0x105;
 constexpr esp_err_t ESP_ERR_NOT_SUPPORTED = 0x106;
 constexpr esp_err_t ESP_ERR_TIMEOUT = 0x107;
+constexpr esp_err_t ESP_ERR_INVALID_RESPONSE = 0x108;
+constexpr esp_err_t ESP_ERR_INVALID_CRC = 0x109;
 const char *esp_err_to_name(esp_err_t code);
 
 // --- sdkconfig.h
@@ -272,6 +276,7 @@ esp_err_t esp_partition_mmap(const esp_partition_t *partition, size_t offset, si
 enum esp_ota_img_states_t { ESP_OTA_IMG_PENDING_VERIFY = 1, ESP_OTA_IMG_UNDEFINED = -1 };
 using esp_ota_handle_t = uint32_t;
 constexpr esp_err_t ESP_ERR_OTA_VALIDATE_FAILED = 0x1503;
+constexpr esp_err_t ESP_ERR_OTA_ROLLBACK_INVALID_STATE = 0x1506;
 constexpr size_t OTA_WITH_SEQUENTIAL_WRITES = 0xFFFFFFFE;
 const esp_partition_t *esp_ota_get_running_partition();
 const esp_partition_t *esp_ota_get_next_update_partition(const esp_partition_t *from);
@@ -304,6 +309,7 @@ esp_err_t esp_secure_boot_get_signature_blocks_for_running_app(bool with_digests
 using nvs_handle_t = uint32_t;
 enum nvs_open_mode_t { NVS_READONLY, NVS_READWRITE };
 constexpr esp_err_t ESP_ERR_NVS_NOT_FOUND = 0x1102;
+constexpr esp_err_t ESP_ERR_NVS_NOT_ENOUGH_SPACE = 0x1105;
 constexpr esp_err_t ESP_ERR_NVS_NO_FREE_PAGES = 0x110D;
 constexpr esp_err_t ESP_ERR_NVS_NEW_VERSION_FOUND = 0x1110;
 esp_err_t nvs_open(const char *space, nvs_open_mode_t mode, nvs_handle_t *into);
