@@ -64,6 +64,14 @@ Options within_heap(Options options) {
             const uint64_t all = platform::heap_free_bytes();
             const uint64_t spare = (all - std::min(all, kept)) / 1024 * 1024;
             budget = std::min(budget, std::max(spare, options.memory_floor_bytes));
+            // A full store shortens the largest block, but the node's own memory need not lie in that one.
+            const uint64_t floor = std::min(options.memory_floor_bytes, options.memory_bytes);
+            const bool has_space_for_floor =
+                all >= floor + own + limits::memory_reserve_bytes &&
+                platform::heap_has_block(size_t(floor + limits::pod_pool_slack_bytes));
+            if (budget < floor && has_space_for_floor) {
+                budget = floor;
+            }
         }
         memory::open_pod_pool(size_t(budget));
     }
