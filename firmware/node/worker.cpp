@@ -116,6 +116,14 @@ void note_obstacle(const Options &options, const kubelet::Kubelet &kubelet, Comm
     }
 }
 
+// Not part of `run`, whose frame would keep the copy for good.
+void announce_ready(const Options &options, const kubelet::Kubelet &kubelet, Machine &machine) {
+    Options now = options;
+    now.pod_port = options.pod_port ? std::optional(kubelet.pod_port()) : std::nullopt;
+    now.ingress_port = kubelet.ingress_port();
+    machine.is_ready(now, kubelet.port());
+}
+
 async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubelet &kubelet, Machine &machine,
                       Commands &commands) {
     for (auto &[name, value] : machine.facts("STATUS")) {
@@ -137,10 +145,7 @@ async::Task<void> run(async::Loop &loop, const Options &options, kubelet::Kubele
     if (!is_over(machine, commands)) {
         commands.note_state(std::string(text::board::ready.text), names::console_ready);
         node_log::add(text::board::ready.text);
-        Options now = options;
-        now.pod_port = options.pod_port ? std::optional(kubelet.pod_port()) : std::nullopt;
-        now.ingress_port = kubelet.ingress_port();
-        machine.is_ready(now, kubelet.port());
+        announce_ready(options, kubelet, machine);
     }
     while (!is_over(machine, commands)) {
         machine.heard(kubelet.renewed_ms());
@@ -382,7 +387,7 @@ async::Task<void> recover_outputs(const Options &options) {
     }
 }
 
-async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Commands &commands) {
+async::Task<Error> work(async::Loop &loop, Options &&options, Machine &machine, Commands &commands) {
     commands.note_name(options.name);
     machine.heard(0);
     co_await recover_outputs(options);
@@ -399,7 +404,8 @@ async::Task<Error> work(async::Loop &loop, Options options, Machine &machine, Co
     co_return error;
 }
 
-async::Task<void> work_by_settings(async::Loop &loop, Options options, Machine &machine, Commands &commands) {
+async::Task<void> work_by_settings(async::Loop &loop, Options &&options, Machine &machine,
+                                   Commands &commands) {
     async::Tasks recovery(loop);
     recovery.spawn(recover_from_heap_shortage(loop, machine, commands));
     uint32_t retry_s = first_retry_s;

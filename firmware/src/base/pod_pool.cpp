@@ -209,8 +209,20 @@ namespace {
 
 constinit Pool pool;
 
+bool has_small_pool() {
+    return pool.begin != nullptr && limits::tls_full_records == 0;
+}
+
 bool prefers_pool(size_t bytes) {
     return pool.begin != nullptr && !has_room(Work::prefers, bytes);
+}
+
+// ESP-IDF's `malloc` rounds a block up to its size class, which is kilobytes for a pool. Its `realloc`
+// returns that excess to the heap.
+void *take_exactly(size_t bytes) {
+    void *const block = std::malloc(bytes);
+    void *const trimmed = block != nullptr ? std::realloc(block, bytes) : nullptr;
+    return trimmed != nullptr ? trimmed : block;
 }
 
 // Never takes space that the budget grants to a linear memory.
@@ -234,7 +246,7 @@ void open_pod_pool(size_t bytes) {
     std::free(pool.begin);
     const size_t units = bytes == 0 ? 0 : size_t(bytes + limits::pod_pool_slack_bytes) / sizeof(Pool::Header);
     pool.begin =
-        units == 0 ? nullptr : static_cast<Pool::Header *>(std::malloc(units * sizeof(Pool::Header)));
+        units == 0 ? nullptr : static_cast<Pool::Header *>(take_exactly(units * sizeof(Pool::Header)));
     pool.end = pool.begin == nullptr ? nullptr : pool.begin + units;
     pool.budget_bytes = pool.begin == nullptr ? 0 : bytes;
     if (pool.begin != nullptr) {
@@ -392,8 +404,7 @@ void *take_briefly(size_t bytes) {
 }
 
 void *RequestFrame::operator new(size_t bytes) {
-    const bool has_small_pool = pool.begin != nullptr && limits::tls_full_records == 0;
-    if (has_small_pool && !has_free(Work::grows, limits::tls_handshake_bytes)) {
+    if (has_small_pool() && !has_free(Work::grows, limits::tls_handshake_bytes)) {
         if (void *block = take_from_slack(bytes)) {
             return block;
         }
@@ -407,6 +418,14 @@ void RequestFrame::operator delete(void *block) {
     } else {
         ::operator delete(block);
     }
+}
+
+RequestScope::RequestScope() {
+    buffer_maker = has_small_pool() ? current_thread() : nullptr;
+}
+
+RequestScope::~RequestScope() {
+    buffer_maker = nullptr;
 }
 
 bool has_block_anywhere(size_t bytes) {
@@ -476,7 +495,9 @@ void *TableAllocator::resize(void *block, size_t old_bytes, size_t bytes) {
     using memory::pool;
     constexpr size_t small_bytes = 1024;
     const bool is_in_pool = pool.contains(block);
-    void *moved = std::realloc(is_in_pool ? nullptr : block, bytes);
+    // During a boot the space for records is partly unused, because the listed Pod objects are in the heap.
+    const bool is_record = block == nullptr && bytes > small_bytes && memory::has_small_pool();
+    void *moved = is_record ? memory::take_record(bytes) : std::realloc(is_in_pool ? nullptr : block, bytes);
     if (moved != nullptr && !is_in_pool) {
         return moved;
     }

@@ -8,6 +8,7 @@
 
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/generated/board.hpp"
 #include "kube32/generated/messages.hpp"
@@ -104,7 +105,9 @@ async::Task<void> Endpoints::handle(net::Exchange &exchange) {
     const std::string_view path = target.substr(0, mark);
     constexpr std::string_view proxied = "/proxy/";
     if (path.substr(0, proxied.size()) == proxied) {
-        co_await proxy(exchange, target.substr(proxied.size()));
+        async::Task<void> proxying =
+            memory::for_request([&] { return proxy(exchange, target.substr(proxied.size())); });
+        co_await proxying;
         co_return;
     }
     Request request{exchange, {}, target.substr(std::min(mark + 1, target.size()))};

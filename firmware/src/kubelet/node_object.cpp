@@ -207,9 +207,20 @@ void write_status(JsonText &text, const client::ObjectPtr &before, const Options
     text.json.end_array();
 }
 
-std::string node_at(const std::string &time, const client::ObjectPtr &before, const Options &options,
-                    const NodeNow &now) {
-    JsonText text(JsonText::checked);
+class HashingSink final : public TextSink {
+  public:
+    void put(std::string_view piece) override {
+        uint32_t next = hash;
+        for (const char c : piece) {
+            next = (next ^ uint8_t(c)) * 16777619; // FNV-1a
+        }
+        hash = next;
+    }
+    uint32_t hash = 2166136261;
+};
+
+void write_node(JsonText &text, const std::string &time, const client::ObjectPtr &before,
+                const Options &options, const NodeNow &now) {
     text.json.begin_object();
     text.put("apiVersion", "v1");
     text.put("kind", "Node");
@@ -299,7 +310,6 @@ std::string node_at(const std::string &time, const client::ObjectPtr &before, co
     write_status(text, before, options, now, time);
     text.json.end_object();
     text.json.end_object();
-    return text.take();
 }
 
 } // namespace
@@ -309,7 +319,14 @@ bool has_card(const Options &options) {
 }
 
 std::string node_object(const client::ObjectPtr &before, const Options &options, const NodeNow &now) {
-    return node_at(now_text(), before, options, now);
+    const std::string time = now_text();
+    HashingSink discarded;
+    JsonText measured(discarded);
+    write_node(measured, time, before, options, now);
+    JsonText text(JsonText::checked);
+    text.reserve(measured.json.size());
+    write_node(text, time, before, options, now);
+    return text.take();
 }
 
 std::string mops_text(double mops) {
@@ -320,7 +337,10 @@ std::string mops_text(double mops) {
 }
 
 size_t node_hash(const Options &options, const NodeNow &now) {
-    return std::hash<std::string>()(node_at("", nullptr, options, now));
+    HashingSink sink;
+    JsonText text(sink);
+    write_node(text, "", nullptr, options, now);
+    return sink.hash;
 }
 
 } // namespace kube32::kubelet

@@ -4,6 +4,7 @@
 #include "kube32/base/memory.hpp"
 #include "kube32/base/node_log.hpp"
 #include "kube32/base/pod_pool.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages_backup.hpp"
@@ -33,11 +34,18 @@ NodeNow NodeReporter::now() const {
             states_.listing()};
 }
 
-// Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
-// A Node takes about 2 KB, so it is released before the next request.
-async::Task<bool> NodeReporter::report() {
+// The report's large frame is allocated only once it has its turn.
+async::Task<bool> NodeReporter::report_in_turn() {
     async::Slot slot(node_.api.writers);
     co_await node_.api.turn_of(slot);
+    async::Task<bool> reporting = memory::for_request([&] { return report(slot); });
+    const bool is_reported = co_await reporting;
+    co_return is_reported;
+}
+
+// Patches the status if it has changed here, if the Node has changed on the server, or after the idle time.
+// A Node takes about 2 KB, so it is released before the next request.
+async::Task<bool> NodeReporter::report(async::Slot &slot) {
     const std::string path = client::path_of("v1", "", "nodes", options_.name);
     client::Answer answer = co_await node_.api.get(path);
     const bool is_new = answer.is(404);
@@ -148,7 +156,7 @@ async::Task<void> NodeReporter::keep(net::Server &server) {
         has_changed_.clear();
         const bool was_full = is_nearly_full();
         const bool had_card = has_card(options_);
-        const bool reported = co_await report();
+        const bool reported = co_await report_in_turn();
         if (reported) {
             tell_news();
             co_await async::within(node_.loop, limits::node_status_ms, changed(server, was_full, had_card));

@@ -34,7 +34,8 @@ class NodeReporter {
 
   private:
     async::Task<void> changed(net::Server &server, bool was_full, bool had_card);
-    async::Task<bool> report();
+    async::Task<bool> report_in_turn();
+    async::Task<bool> report(async::Slot &slot);
     async::Task<bool> report_unread(const std::string &path);
     void note_creation(const client::Answer &answer);
     void tell_news();

@@ -6,6 +6,7 @@
 
 #include "kube32/async/wait_for.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/streamed.hpp"
@@ -364,7 +365,8 @@ async::Task<void> PodWorker::write_status() {
                 break;
             }
             is_changed_ = false;
-            written_ = co_await send_status();
+            async::Task<Written> sending = memory::for_request([this] { return send_status(); });
+            written_ = co_await sending;
         }
         if (written_ == Written::again) {
             is_changed_ = true;

@@ -2,6 +2,7 @@
 #include "services.hpp"
 
 #include "kube32/base/node_log.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/json/streamed.hpp"
 #include "kube32/platform/files.hpp"
 #include "kube32/platform/system.hpp"
@@ -86,8 +87,9 @@ async::Task<int32_t> Services::ask(PodPtr pod, wasm::ServiceCall call, uint32_t 
         caller.token = co_await tokens_.token(pod->pod());
     }
     const uint64_t now_ms = loop_.now_ms();
-    const int32_t status =
-        co_await calls_.ask(std::move(caller), call, end_ms > now_ms ? end_ms - now_ms : 0, body);
+    async::Task<int32_t> calling = memory::for_request(
+        [&] { return calls_.ask(std::move(caller), call, end_ms > now_ms ? end_ms - now_ms : 0, body); });
+    const int32_t status = co_await calling;
     co_return status;
 }
 

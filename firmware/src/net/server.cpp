@@ -61,6 +61,15 @@ async::Task<void> wait_for_backlog(async::Loop &loop, WorkTicket &ticket) {
     }
 }
 
+// Reads the rest of a request's body, so that its sender sees the response.
+async::Task<void> discard_body(Reader &reader) {
+    std::array<uint8_t, 512> piece;
+    int32_t got = 1;
+    while (got > 0) {
+        got = co_await reader.body(piece);
+    }
+}
+
 } // namespace
 
 bool Exchange::count_for(SocketBudget::Owner owner) {
@@ -453,6 +462,12 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
     if (lacks_heap_for_pod_request()) {
         co_await wait_for_backlog(loop_, ticket);
     }
+    const bool stays_open = co_await respond(stream, reader, connection);
+    co_return stays_open;
+}
+
+// A task of its own, so that a connection has its frame neither while it is idle nor while it waits in line.
+async::Task<bool> Server::respond(Stream &stream, Reader &reader, SocketBudget::Connection *connection) {
     std::string text;
     const auto found = co_await async::within(loop_, limits::api_read_stall_ms, reader.head(text));
     if (!found || *found == Reader::Found::end || *found == Reader::Found::broken) {
@@ -481,15 +496,8 @@ async::Task<bool> Server::serve_one(Stream &stream, Reader &reader, SocketBudget
             co_await exchange.answer(status, "text/plain", reason_phrase(status));
         }
     }
-    if (!reader.body_is_read()) { // so that its sender sees the answer
-        std::array<uint8_t, 512> piece;
-        const auto rest = [](Reader &from, MutableBytes into) -> async::Task<void> {
-            int32_t got = 1;
-            while (got > 0) {
-                got = co_await from.body(into);
-            }
-        };
-        co_await async::within(loop_, limits::api_linger_ms, rest(reader, piece));
+    if (!reader.body_is_read()) {
+        co_await async::within(loop_, limits::api_linger_ms, discard_body(reader));
     }
     co_return exchange.keeps();
 }

@@ -2,6 +2,7 @@
 #include "door.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/request_frame.hpp"
 #include "kube32/base/words.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -113,8 +114,9 @@ async::Task<void> pass_on(async::Loop &loop, PodAnswer answer, net::Exchange &ex
     }
     // A Device's report is short, and a slow client makes a board hold this buffer for long.
     const auto most_bytes = int64_t(std::min<uint64_t>(2048, limits::pod_response_ahead_bytes / 4));
-    std::vector<uint8_t> piece(
-        size_t(answer.length < 0 ? most_bytes : std::clamp<int64_t>(answer.length, 1, most_bytes)));
+    const auto bytes =
+        size_t(answer.length < 0 ? most_bytes : std::clamp<int64_t>(answer.length, 1, most_bytes));
+    std::vector<uint8_t> piece = memory::for_request([bytes] { return std::vector<uint8_t>(bytes); });
     int32_t got = is_empty || exchange.request.method == "HEAD" ? 0 : 1;
     while (got > 0) {
         got = co_await answer.body->read(piece);

@@ -266,7 +266,10 @@ async::Task<bool> ServiceCalls::acts_as_device(const ServicePort &port, const Po
 }
 
 async::Task<int32_t> ServiceCalls::read(PodAnswer answer, uint32_t capacity, std::string &body) {
-    std::array<uint8_t, 1024> piece;
+    if (answer.length > 0 && uint64_t(answer.length) <= unchecked_response_bytes) {
+        body.reserve(std::min(size_t(answer.length), size_t(capacity) + 1));
+    }
+    std::array<uint8_t, 256> piece;
     while (answer.body != nullptr && body.size() <= capacity) {
         const size_t room = std::min<size_t>(piece.size(), size_t(capacity) + 1 - body.size());
         const int32_t got = co_await answer.body->read(std::span(piece).first(room));

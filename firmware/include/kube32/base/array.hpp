@@ -23,8 +23,8 @@ struct ScratchAllocator {
     static void release(void *block);
 };
 
-// For the tables of a module or an instance. A large block that finds no gap in a fragmented heap takes one
-// in the pod pool's slack.
+// For the tables of a module or an instance. Without PSRAM, a large block is placed like a pod's record. If
+// it finds no gap in a fragmented heap, it takes one in the pod pool's slack.
 struct TableAllocator {
     static void *resize(void *block, size_t old_bytes, size_t bytes);
     static void release(void *block) { ScratchAllocator::release(block); }

@@ -13,4 +13,19 @@ struct RequestFrame {
     static void operator delete(void *block);
 };
 
+// While it exists, `new` borrows that space before it takes the heap's reserve.
+class RequestScope {
+  public:
+    RequestScope();
+    ~RequestScope();
+    RequestScope(const RequestScope &) = delete;
+    RequestScope &operator=(const RequestScope &) = delete;
+};
+
+// Returns `make()`: a task that has not started, or a buffer. It must not outlive its request either.
+template <class Make> auto for_request(Make make) {
+    const RequestScope scope;
+    return make();
+}
+
 } // namespace kube32::memory

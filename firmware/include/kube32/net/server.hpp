@@ -132,6 +132,7 @@ class Server {
     bool must_close_session() const;
     async::Task<void> serve_pipe(std::unique_ptr<Stream> stream);
     async::Task<void> serve_all(Stream &stream, SocketBudget::Connection &connection);
+    async::Task<bool> respond(Stream &stream, Reader &reader, SocketBudget::Connection *connection);
     async::Task<void> serve(Socket socket);
     async::Task<bool> wait_for(Stream &stream, uint64_t most_ms);
     async::Task<void> handle(Exchange &exchange);
