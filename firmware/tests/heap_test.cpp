@@ -5,7 +5,9 @@
 #include "testing.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/base/pod_pool.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/platform/files.hpp"
 
 #include <array>
 #include <cstdlib>
@@ -126,6 +128,33 @@ TEST_CASE("a board's heap in pieces refuses what would fit it in one" *
     CHECK(after.largest_gap == before.largest_gap);
 }
 
+TEST_CASE("a board's heap rounds a block up to its size class, and a reallocation returns the excess" *
+          doctest::test_suite(kube32::tests::needs_board_heap)) {
+    constexpr size_t bytes = 65536 + 4;
+    constexpr size_t class_bytes = 65536 + 65536 / 32;
+    constexpr size_t header_bytes = 4;
+    const size_t before = platform::heap_free_bytes();
+    void *block = take(bytes);
+    const size_t rounded_cost = before - platform::heap_free_bytes();
+    block = resize(block, bytes);
+    const size_t trimmed_cost = before - platform::heap_free_bytes();
+    give(block);
+    CHECK(rounded_cost == class_bytes + header_bytes);
+    CHECK(trimmed_cost == bytes + header_bytes);
+    CHECK(platform::heap_free_bytes() == before);
+}
+
+TEST_CASE("the pod pool takes only its own size of a board's heap" *
+          doctest::test_suite(kube32::tests::needs_board_heap)) {
+    constexpr size_t budget = 65536 + 16;
+    memory::open_pod_pool(0); // it allocates its mutex once
+    const size_t before = platform::heap_free_bytes();
+    memory::open_pod_pool(budget);
+    const size_t cost = before - platform::heap_free_bytes();
+    memory::open_pod_pool(0);
+    CHECK(cost == budget + limits::pod_pool_slack_bytes + 4);
+}
+
 namespace {
 
 constexpr size_t reserve = 24576;
@@ -141,6 +170,9 @@ std::vector<void *> fragment(size_t gap) {
     }
     for (void *block : gaps) {
         give(block);
+    }
+    while (void *joined = take(gap + gap / 2)) { // the pin between two gaps can lie in another region
+        pins.push_back(joined);
     }
     return pins;
 }

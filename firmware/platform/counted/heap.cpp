@@ -403,10 +403,13 @@ size_t malloc_usable_size(void *memory) {
 // In the place of main: the board begins here.
 int __wrap_main(int argc, char **argv) {
     for (size_t i = 0; i < std::size(board::internal_region_bytes) && board::internal_heap_bytes != 0; i++) {
-        regions[i].open(board::internal_region_bytes[i] + (i == 0 ? frame_bytes : 0));
+        const size_t bytes = board::internal_region_bytes[i];
+        const bool is_largest = i == 0;
+        regions[i].open(bytes + (is_largest ? frame_bytes : 0),
+                        bytes + (is_largest ? board::internal_taken_bytes : 0));
     }
     if (board::external_heap_bytes != 0) {
-        external.open(board::external_heap_bytes);
+        external.open(board::external_heap_bytes, board::external_heap_bytes);
     }
     // For programs that are tried as a whole: KUBE32_FAILING_ALLOCATIONS=1000 lets one of 1000 to 2000 fail.
     if (const char *each = std::getenv("KUBE32_FAILING_ALLOCATIONS")) {

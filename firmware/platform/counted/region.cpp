@@ -25,9 +25,9 @@ unsigned log2_of(size_t value) {
 
 } // namespace
 
-void Region::open(size_t bytes) {
+void Region::open(size_t bytes, size_t chip_bytes) {
     bytes_ = bytes / 4 * 4;
-    part_bits_ = bytes <= 16 * 1024 ? 3 : bytes <= 256 * 1024 ? 4 : 5;
+    part_bits_ = chip_bytes <= 16 * 1024 ? 3 : chip_bytes <= 256 * 1024 ? 4 : 5;
     Piece *all = new_piece();
     *all = {this, bytes_ - in_front, nullptr, nullptr, nullptr, nullptr, false};
     add_gap(all);
@@ -42,16 +42,20 @@ Region::Class Region::class_of(size_t bytes) const {
     return {log2 - small + 1, unsigned(bytes >> (log2 - part_bits_)) - (1u << part_bits_)};
 }
 
+// A new block gets the least size of a class, so that it can serve the same request once it is free again.
+size_t Region::class_size(size_t bytes) const {
+    const size_t size = rounded(bytes);
+    const size_t step = size_t(1) << (std::max(log2_of(size), part_bits_ + 2) - part_bits_);
+    return (size + step - 1) / step * step;
+}
+
 // Not the best gap, but the first of a class in which all are large enough: a request may be refused although
 // one gap would just have held it.
 Piece *Region::find(size_t bytes) const {
     if (bytes > bytes_) {
         return nullptr;
     }
-    const size_t size = rounded(bytes);
-    const unsigned small = part_bits_ + 2;
-    const size_t up = size < size_t(1) << small ? 0 : (size_t(1) << (log2_of(size) - part_bits_)) - 1;
-    Class from = class_of(size + up);
+    Class from = class_of(class_size(bytes));
     uint32_t parts = parts_[from.level] & ~uint32_t(0) << from.part;
     while (parts == 0 && ++from.level < levels) {
         parts = parts_[from.level];
@@ -63,7 +67,7 @@ Piece *Region::take(size_t bytes) {
     Piece *piece = find(bytes);
     if (piece != nullptr) {
         remove_gap(piece);
-        split(piece, rounded(bytes));
+        split(piece, class_size(bytes));
     }
     return piece;
 }

@@ -23,13 +23,14 @@ struct Piece {
 
 class Region {
   public:
-    void open(size_t bytes);
+    // `chip_bytes` is the whole region, with what the chip's drivers take. It decides the size classes.
+    void open(size_t bytes, size_t chip_bytes);
     bool is_open() const { return bytes_ != 0; }
 
     Piece *find(size_t bytes) const; // the gap that `take` would use
     Piece *take(size_t bytes);       // nullptr: no gap is large enough
     void give(Piece *piece);
-    // Whether it has that size now, in its place.
+    // Whether it has that size now, in its place. Unlike `take`, it does not round to a size class.
     bool resize(Piece *piece, size_t bytes);
     size_t largest_gap() const;
     size_t gaps_bytes() const { return gaps_bytes_; }
@@ -43,6 +44,7 @@ class Region {
     };
 
     Class class_of(size_t bytes) const;
+    size_t class_size(size_t bytes) const;
     void add_gap(Piece *piece);
     void remove_gap(Piece *piece);
     void split(Piece *piece, size_t bytes);
