@@ -98,7 +98,7 @@ def has_returned(house, phone):
 
 
 def cut_power_repeatedly(tmp_path, monkeypatch, check, *, has_loss, has_card=True):
-    """Calls `check` with the board each time that it has returned. With `has_loss`, every second boot loses 10%."""
+    """Calls `check` with the board each time that it has returned. With `has_loss`, each boot loses 10%."""
     with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator", margin_bytes=0) as cluster:
         cluster.control_plane("control", "--hardware", "devkit")
         house, board = House(cluster), FullBoard(cluster)
@@ -115,7 +115,7 @@ def cut_power_repeatedly(tmp_path, monkeypatch, check, *, has_loss, has_card=Tru
             for cut in range(CUTS):
                 board.process.stop(signal.SIGKILL)
                 began = time.monotonic()
-                with losing(10) if has_loss and cut % 2 else nullcontext():
+                with losing(10) if has_loss else nullcontext():
                     board.boot()
                     has_returned(house, phone)
                 print(f"cut {cut}: {time.monotonic() - began:.0f} s", board.heap(), flush=True)
@@ -137,13 +137,8 @@ def test_a_full_board_without_a_card_keeps_its_reserve_on_a_lossy_link(tmp_path,
 
 
 @pytest.mark.nightly
-@pytest.mark.xfail(
-    "KUBE32_POWER_CUTS" not in os.environ,
-    reason="with a card and 10% loss, about one boot in forty keeps less than 8 KiB of heap",
-    run=False,
-)
 def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
-    cut_power_repeatedly(tmp_path, monkeypatch, has_never_been_short, has_loss=True)
+    cut_power_repeatedly(tmp_path, monkeypatch, has_booted_with_its_reserve, has_loss=True)
 
 
 @pytest.mark.nightly
