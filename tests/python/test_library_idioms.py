@@ -117,6 +117,11 @@ def test_complex_numbers_compute_what_python_does(read):
     assert (facts, texts) == (str(expected["facts"]), "(3+4j) (1-2j) 2j")
 
 
+def test_complex_numbers_work_in_f_strings(read):
+    code = """print(f"{abs(complex(3, 4))} {complex(1, 2)} {complex(1, 2)}", f'{2j} {3j.imag:.1f}')"""
+    assert start(read(code)).log == ["5.0 (1+2j) (1+2j) 2j 3.0"]
+
+
 @pytest.mark.parametrize(
     ("line", "error"),
     [
@@ -136,7 +141,7 @@ def test_only_a_program_that_uses_complex_numbers_gets_them(read, tmp_path):
     assert start(read(own)).log == ["1"]
     assert "_k32complex.py" in built(tmp_path, "1j").library.keys() - built(tmp_path, own).library.keys()
     assert start(read("complex", "")).log[-1].startswith("NameError")
-    with pytest.raises(CliError, match="complex values not supported"):
+    with pytest.raises(CliError, match=r'complex values not supported; with "defaults: 0\.8\.0"'):
         read("1j", "")
 
 

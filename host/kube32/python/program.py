@@ -437,6 +437,8 @@ def _compiled(source: _loader.Source, name: str) -> bytes:
         code = runtime.compiler().compile(name, source.text, str(file))
     except SdkError as error:
         cause = next(_mistakes.colons_in_f_strings(file, source.tree), str(error))
+        if cause.endswith("complex values not supported"):
+            cause += f"; {remedy('complex')}"
         raise SdkError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error

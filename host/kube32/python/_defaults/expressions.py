@@ -1,6 +1,7 @@
 """Rewrites the expressions that need a module of the library. Every line keeps its number."""
 
 import ast
+import re
 from collections.abc import Iterator, Mapping
 
 from kube32.python._defaults import uses
@@ -10,6 +11,7 @@ from kube32.sdk import _loader
 
 _COMPLEX = '__import__("_k32complex").complex'
 _ENTERED = '__import__("_thread")._entered'
+_F_STRING_QUOTE = re.compile(rb"""(?i)(?<![\w"'])r?fr?(["'])""")
 
 _Edit = tuple[ast.expr, str]
 
@@ -38,14 +40,13 @@ def _shares_locks(sources: Mapping[str, _loader.Source]) -> bool:
 
 
 def _evaluated(tree: ast.Module) -> Iterator[ast.AST]:
-    """Leaves out annotations, which MicroPython ignores, and f-strings, whose columns CPython may misreport."""
+    """Leaves out annotations, which MicroPython ignores."""
     pending: list[ast.AST] = [tree]
     while pending:
         node = pending.pop()
         yield node
-        if not isinstance(node, ast.JoinedStr):
-            skipped = (getattr(node, "annotation", None), getattr(node, "returns", None))
-            pending += [child for child in ast.iter_child_nodes(node) if child not in skipped]
+        skipped = (getattr(node, "annotation", None), getattr(node, "returns", None))
+        pending += [child for child in ast.iter_child_nodes(node) if child not in skipped]
 
 
 def _complex_numbers(tree: ast.Module) -> Iterator[_Edit]:
@@ -83,10 +84,15 @@ def _edited(text: str, edits: list[_Edit]) -> str:
     for node, replacement in sorted(edits, key=lambda edit: edit[0].col_offset, reverse=True):
         line = lines[node.lineno - 1]
         if _is_at(node, line):
-            lines[node.lineno - 1] = (
-                line[: node.col_offset] + replacement.encode() + line[node.end_col_offset :]
-            )
+            before, after = line[: node.col_offset], line[node.end_col_offset :]
+            lines[node.lineno - 1] = before + _requoted(replacement, before).encode() + after
     return b"\n".join(lines).decode()
+
+
+def _requoted(replacement: str, before: bytes) -> str:
+    """An expression in an f-string cannot contain that string's quote."""
+    follows_double_quote = _F_STRING_QUOTE.findall(before)[-1:] == [b'"']
+    return replacement.replace(_COMPLEX, _COMPLEX.replace('"', "'")) if follows_double_quote else replacement
 
 
 def _is_at(node: ast.expr, line: bytes) -> bool:
