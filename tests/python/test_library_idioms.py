@@ -255,3 +255,13 @@ def test_the_pin_of_an_adc_can_be_made_an_input(read):
     reading, *traceback = start(read(main), **functions).log
     assert (reading, "no permission for gpio-4" in traceback[-1]) == ("103", True)
     assert "103" not in start(read(main, ""), **functions).log
+
+
+def test_a_call_that_micropython_compiles_wrongly_gets_a_note(read, tmp_path):
+    code = "def f(*a, **k):\n    print(a, k)\nf(*[1], k=2, **{})\n"
+    assert not built(tmp_path, code).warnings
+    code += "f(k=2, *[1])"
+    right, wrong = start(read(code)).log
+    assert right == "(1,) {'k': 2}" != wrong, "this MicroPython compiles it correctly, so remove the note"
+    (note,) = built(tmp_path, code).warnings
+    assert "main.py:4: MicroPython passes wrong arguments if *[1] follows a keyword argument" in note

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from kube32.formats._findings import Note
 from kube32.python import _library
 
 
@@ -30,6 +31,19 @@ def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
                         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1)
                     )
                     yield f"{file}:{node.lineno}: kube32 has no {name}{advice}"
+
+
+def stars_after_keywords(file: Path, tree: ast.Module) -> Iterator[str]:
+    """A note for each call like `f(key=1, *items)`, in which MicroPython 1.25 takes the keyword for a value."""
+    for call in ast.walk(tree):
+        if not (isinstance(call, ast.Call) and call.keywords and call.args):
+            continue
+        star, keyword = call.args[-1], call.keywords[0]
+        if (star.lineno, star.col_offset) > (keyword.lineno, keyword.col_offset):
+            yield Note(
+                f"{file}:{star.lineno}: MicroPython passes wrong arguments if {ast.unparse(star)} follows a "
+                "keyword argument; put it before the keywords"
+            )
 
 
 def colons_in_f_strings(file: Path | str, tree: ast.Module) -> Iterator[str]:

@@ -243,6 +243,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls
+    warnings += [note for each, tree in trees.items() for note in _mistakes.stars_after_keywords(each, tree)]
     warnings += _absent.notes(trees, file, set(map(_library.module_name, references)))
     warnings += [*uses.notes(needs.default_places, settings), *stored_modules.notes(needs)]
     if stored_modules.is_checked(references.values(), needs, settings):
