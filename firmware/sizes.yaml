@@ -69,7 +69,7 @@ stacks:
     - kube32::wasm::FunctionTranslator::fail 128
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -82,23 +82,33 @@ stacks:
     from:
     - kube32::wasm::Pod::handle
     - kube32::wasm::PodHost::call
-    bytes: 1504
+    bytes: 1872
     path:
-    - kube32::wasm::Pod::handle 160
+    - kube32::wasm::Pod::handle 64
     - kube32::wasm::Pod::call 176
     - kube32::wasm::Pod::next 48
     - kube32::wasm::Pod::initialise 48
     - kube32::wasm::Pod::event_placed 96
     - kube32::wasm::Pod::request_placed 80
     - kube32::wasm::Instance::call 112
-    - kube32::wasm::Instance::ended 80
-    - kube32::wasm::{anonymous}::out_of_memory_trap 96
-    - kube32::filled 64
-    - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
-    - std::__cxx11::basic_string::_M_mutate 64
-    - std::__cxx11::basic_string::_M_dispose 32
-    - delete 32
+    - kube32::wasm::native::begin_call 48
+    - kube32::wasm::native::{anonymous}::run_in 32
+    - kube32::wasm::native::transfer_to_bytecode 64
+    - kube32::wasm::native::{anonymous}::Activations::resolve 32
+    - kube32::wasm::native::Generator::lay_out 48
+    - kube32::wasm::native::Generator::run 48
+    - kube32::wasm::native::Generator::generate 32
+    - kube32::wasm::native::Generator::step 48
+    - kube32::wasm::native::Generator::compare 64
+    - kube32::wasm::native::Generator::compare_wide 112
+    - kube32::wasm::native::Generator::compare_integers 96
+    - kube32::wasm::native::Generator::integer 64
+    - kube32::wasm::native::Generator::fetch_both 64
+    - kube32::wasm::native::Generator::fetch 48
+    - kube32::wasm::native::Generator::load_into 48
+    - kube32::wasm::native::Generator::load_constant 32
+    - kube32::wasm::native::insert_at 32
+    - realloc 32
     - '{anonymous}::block_of 32'
     - kube32::platform::end_with 32
     - kube32::platform::stop 80
@@ -119,7 +129,7 @@ stacks:
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
     - kube32::Field::append_to 80
-    - std::__cxx11::basic_string::append 32
+    - std::__cxx11::basic_string::push_back 32
     - std::__cxx11::basic_string::_M_mutate 64
     - std::__cxx11::basic_string::_M_dispose 32
     - delete 32
@@ -139,13 +149,13 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 7428
+  base: 7587
   formats: 39536
-  json: 13056
-  storage: 88652
-  wasm: 170145
+  json: 13149
+  storage: 89341
+  wasm: 181850
 static_ram:
-  base: 2196
+  base: 2172
   wasm: 17
 functions:
   base/delta kube32::apply_delta: 740
@@ -201,8 +211,8 @@ functions:
   json/edits kube32::copy_edited: 280
   json/json kube32::Json::members_by_name: 281
   json/json kube32::Json::same: 719
-  json/packed kube32::PackedJson::parse: 622
-  json/packed kube32::Packer::put_string: 259
+  json/packed kube32::PackedJson::parse: 671
+  json/packed kube32::Packer::put_string: 295
   json/parser kube32::Json::Parser::inside: 266
   json/parser kube32::Json::Parser::scalar: 377
   json/writer kube32::JsonWriter::quoted: 478
@@ -219,15 +229,14 @@ functions:
   storage/entry kube32::Entry::same_content: 526
   storage/event_ring kube32::EventRing::append: 273
   storage/event_ring kube32::EventRing::lose: 363
-  storage/flash_files kube32::FlashFiles::FlashFiles: 684
-  storage/flash_files kube32::FlashFiles::below: 388
+  storage/flash_files kube32::FlashFiles::FlashFiles: 676
+  storage/flash_files kube32::FlashFiles::below: 389
   storage/flash_files kube32::FlashFiles::entries: 479
-  storage/flash_files kube32::FlashFiles::evict: 332
-  storage/flash_files kube32::FlashFiles::flush: 378
+  storage/flash_files kube32::FlashFiles::flush: 366
   storage/flash_files kube32::FlashFiles::hold: 383
   storage/flash_files kube32::FlashFiles::is_named: 286
-  storage/flash_files kube32::FlashFiles::keep: 418
-  storage/flash_files kube32::FlashFiles::largest_gap: 298
+  storage/flash_files kube32::FlashFiles::keep: 430
+  storage/flash_files kube32::FlashFiles::largest_gap: 445
   storage/flash_files kube32::FlashFiles::move: 280
   storage/flash_files kube32::FlashFiles::note: 293
   storage/flash_files kube32::FlashFiles::read: 287
@@ -309,19 +318,19 @@ functions:
   storage/store_readers std::vector::_M_realloc_insert: 478
   storage/watch_hub kube32::WatchStream::feed: 351
   wasm/abi/calls kube32::wasm::HostCall::k32_http_call: 1250
-  wasm/abi/devices kube32::wasm::HostCall::k32_need: 268
+  wasm/abi/devices kube32::wasm::HostCall::k32_need: 264
   wasm/abi/files kube32::wasm::HostCall::any_path: 495
   wasm/abi/files kube32::wasm::HostCall::k32_fs_list_after: 281
   wasm/abi/files kube32::wasm::HostCall::k32_fs_write: 276
   wasm/abi/files kube32::wasm::HostCall::path: 332
-  wasm/abi/grants kube32::abi::grant_keys: 636
-  wasm/abi/grants kube32::abi::grants: 352
-  wasm/abi/host kube32::abi::grants: 352
+  wasm/abi/grants kube32::abi::grant_keys: 648
+  wasm/abi/grants kube32::abi::grants: 368
+  wasm/abi/host kube32::abi::grants: 368
   wasm/abi/http kube32::wasm::HostCall::k32_resp_begin: 412
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
-  wasm/abi/pod kube32::wasm::Pod::handle: 382
   wasm/abi/pod kube32::wasm::put_request: 410
-  wasm/abi/table kube32::wasm::AbiImports::find: 803
+  wasm/abi/pod kube32::wasm::refuse_as_too_large: 279
+  wasm/abi/table kube32::wasm::AbiImports::find: 786
   wasm/abi/table kube32::wasm::check_exports: 515
   wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
   wasm/abi/wasi kube32::wasm::HostCall::transfer: 583
@@ -329,14 +338,14 @@ functions:
   wasm/channels _ZNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEE10_M_replaceEjjPKcj$isra$0: 321
   wasm/channels std::vector::_M_realloc_insert: 512
   wasm/far kube32::wasm::far: 2349
-  wasm/file_tree kube32::wasm::FileTable::rename: 317
+  wasm/file_tree kube32::wasm::FileTable::rename: 327
   wasm/file_tree kube32::wasm::follow_rename: 283
-  wasm/files kube32::wasm::FileTable::open: 375
-  wasm/files kube32::wasm::FileTable::resolve: 604
-  wasm/instance kube32::wasm::Instance::call: 307
-  wasm/instance kube32::wasm::Instance::ended: 360
+  wasm/files kube32::wasm::FileTable::open: 383
+  wasm/files kube32::wasm::FileTable::resolve: 633
+  wasm/instance kube32::wasm::Instance::call: 398
+  wasm/instance kube32::wasm::Instance::ended: 364
   wasm/instance kube32::wasm::Instance::initialise: 288
-  wasm/instance kube32::wasm::Instance::make: 832
+  wasm/instance kube32::wasm::Instance::make: 828
   wasm/instance kube32::wasm::plan_memory: 359
   wasm/instance std::__cxx11::basic_string::_M_replace: 323
   wasm/interpreter kube32::wasm::interpret: 57609
@@ -359,40 +368,44 @@ functions:
   wasm/memory_volume kube32::wasm::MemoryVolume::Opened::write: 396
   wasm/memory_volume kube32::wasm::MemoryVolume::list: 302
   wasm/memory_volume kube32::wasm::MemoryVolume::put: 308
-  wasm/memory_volume kube32::wasm::MemoryVolume::rename: 292
+  wasm/memory_volume kube32::wasm::MemoryVolume::rename: 344
   wasm/memory_volume std::vector::_M_realloc_insert: 531
-  wasm/native/analysis kube32::wasm::native::Analysis::find_labels: 290
-  wasm/native/analysis kube32::wasm::native::Analysis::sweep_backwards: 328
+  wasm/native/analysis kube32::wasm::native::Analysis::find_labels: 483
+  wasm/native/analysis kube32::wasm::native::Analysis::run: 264
+  wasm/native/analysis kube32::wasm::native::Analysis::sweep_backwards: 502
+  wasm/native/compiler kube32::wasm::native::Compiler::Compiler: 264
   wasm/native/decoder kube32::wasm::native::Decoder::control: 502
   wasm/native/decoder kube32::wasm::native::Decoder::fused_access: 512
-  wasm/native/decoder kube32::wasm::native::Decoder::fused_arithmetic: 474
-  wasm/native/decoder kube32::wasm::native::Decoder::row: 328
-  wasm/native/decoder kube32::wasm::native::Decoder::transfer: 433
-  wasm/native/generator kube32::wasm::native::Generator::Generator: 468
-  wasm/native/generator kube32::wasm::native::Generator::branch: 306
-  wasm/native/generator kube32::wasm::native::Generator::run: 356
-  wasm/native/generator kube32::wasm::native::Generator::step: 319
-  wasm/native/generator_memory kube32::wasm::native::Generator::check: 346
-  wasm/native/generator_memory kube32::wasm::native::Generator::checked_place: 366
-  wasm/native/generator_memory kube32::wasm::native::Generator::load: 266
-  wasm/native/generator_memory kube32::wasm::native::Links::thunk: 261
-  wasm/native/generator_numeric kube32::wasm::native::Generator::binary: 395
-  wasm/native/generator_numeric kube32::wasm::native::Generator::call_arithmetic: 380
-  wasm/native/generator_numeric kube32::wasm::native::Generator::compare_wide: 391
-  wasm/native/generator_numeric kube32::wasm::native::Generator::multiply_wide: 266
-  wasm/native/generator_numeric kube32::wasm::native::Generator::shift_wide: 374
-  wasm/native/generator_numeric kube32::wasm::native::Generator::unary: 492
-  wasm/native/generator_numeric kube32::wasm::native::Generator::wide: 314
-  wasm/native/generator_numeric kube32::wasm::native::Generator::with_constant: 286
-  wasm/native/generator_values kube32::wasm::native::Generator::load_constant: 272
-  wasm/native/generator_values kube32::wasm::native::Generator::select: 314
-  wasm/native/routines kube32::wasm::native::Routines::emit_boundary: 584
-  wasm/native/routines kube32::wasm::native::Routines::emit_exact: 354
-  wasm/native/routines kube32::wasm::native::Routines::emit_indirect: 284
-  wasm/native/runtime kube32::wasm::native::compute: 272
-  wasm/native/runtime kube32::wasm::native::serve: 499
-  wasm/native/transfer kube32::wasm::native::transfer_to_bytecode: 314
-  wasm/native/transfer kube32::wasm::native::transfer_to_native: 386
+  wasm/native/decoder kube32::wasm::native::Decoder::fused_arithmetic: 475
+  wasm/native/decoder kube32::wasm::native::Decoder::row: 332
+  wasm/native/decoder kube32::wasm::native::Decoder::transfer: 439
+  wasm/native/generator kube32::wasm::native::Generator::Generator: 728
+  wasm/native/generator kube32::wasm::native::Generator::prologue: 315
+  wasm/native/generator kube32::wasm::native::Generator::run: 301
+  wasm/native/generator kube32::wasm::native::Generator::step: 314
+  wasm/native/generator_branches kube32::wasm::native::Generator::table: 286
+  wasm/native/generator_fusion kube32::wasm::native::Generator::fuse: 641
+  wasm/native/generator_memory kube32::wasm::native::Generator::check: 380
+  wasm/native/generator_memory kube32::wasm::native::Generator::checked_place: 490
+  wasm/native/generator_memory kube32::wasm::native::Generator::load: 264
+  wasm/native/generator_numeric kube32::wasm::native::Generator::binary: 511
+  wasm/native/generator_numeric kube32::wasm::native::Generator::call_arithmetic: 262
+  wasm/native/generator_numeric kube32::wasm::native::Generator::compare_integers: 298
+  wasm/native/generator_numeric kube32::wasm::native::Generator::divide: 287
+  wasm/native/generator_numeric kube32::wasm::native::Generator::integer: 298
+  wasm/native/generator_numeric kube32::wasm::native::Generator::unary: 624
+  wasm/native/generator_numeric kube32::wasm::native::Generator::with_constant: 284
+  wasm/native/generator_values kube32::wasm::native::Generator::load_constant: 266
+  wasm/native/generator_values kube32::wasm::native::Generator::move_step: 355
+  wasm/native/generator_values kube32::wasm::native::Generator::select: 312
+  wasm/native/generator_wide kube32::wasm::native::Generator::compare_wide: 290
+  wasm/native/generator_wide kube32::wasm::native::Generator::multiply_wide: 258
+  wasm/native/generator_wide kube32::wasm::native::Generator::shift_wide: 434
+  wasm/native/generator_wide kube32::wasm::native::Generator::shift_wide_by_register: 370
+  wasm/native/generator_wide kube32::wasm::native::Generator::wide: 390
+  wasm/native/runtime kube32::wasm::native::serve: 511
+  wasm/native/transfer kube32::wasm::native::transfer_to_bytecode: 378
+  wasm/native/transfer kube32::wasm::native::transfer_to_native: 522
   wasm/places kube32::wasm::places_of: 1347
   wasm/sequences kube32::wasm::Emitter::assign_handlers: 354
   wasm/state kube32::wasm::StateExpectation::StateExpectation: 792
