@@ -101,9 +101,9 @@ class Site:
         found = {
             topic: orjson.loads(text) if text.startswith("{") else text for topic, text in messages.items()
         }
-        self.s.observe(
-            step, sorted(without(found, "at", "uptime_ms", "manual_at", "on_at", "off_at", "node").items())
-        )
+        # A state comes from an event or from a read of the driver, whichever is first. Events omit these.
+        of_a_read = ("uptime_ms", "manual_at", "on_at", "off_at", "node", "protocol")
+        self.s.observe(step, sorted(without(found, "at", *of_a_read).items()))
 
     @property
     def board(self) -> str:
