@@ -429,9 +429,10 @@ def test_a_branch_for_another_platform_gets_no_grants(read, test, is_granted):
 def test_a_module_that_does_not_compile_fails_only_when_it_is_imported(read):
     main = "print('started')\ndef turn():\n    import rotation\nturn()"
     wanted = read(main, "", rotation="UNIT = 1j")
-    assert "rotation.py:1: SyntaxError: complex values not supported. The program fails only" in notes(wanted)
+    cause = 'complex values not supported; with "defaults: 0.8.0" in devices.yaml, there are complex numbers'
+    assert f"rotation.py:1: SyntaxError: {cause}. The program fails only" in notes(wanted)
     log = start(wanted).log
-    assert (log[0], log[-1]) == ("started", "SyntaxError: rotation.py:1: complex values not supported")
+    assert (log[0], log[-1]) == ("started", f"SyntaxError: rotation.py:1: {cause}")
     with pytest.raises(CliError, match="complex values"):
         read("if __name__ == '__main__':\n    import rotation", "", rotation="UNIT = 1j")
 
