@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -160,9 +161,17 @@ def images_in(folder: Path, kernel: Path) -> Path:
     """A node's images: the guest's kernel with what belongs to it."""
     images = folder / "images"
     images.mkdir()
-    for name in ("vmlinuz", "vmlinuz.initrd", "vmlinuz.cmdline"):
-        (images / name).hardlink_to(kernel.with_name(name))
+    add_kernel(images, kernel)
     return images
+
+
+def add_kernel(images: Path, kernel: Path) -> None:
+    """Copies the files if they cannot be linked, as when the temporary folder is on another file system."""
+    for name in ("vmlinuz", "vmlinuz.initrd", "vmlinuz.cmdline"):
+        try:
+            (images / name).hardlink_to(kernel.with_name(name))
+        except OSError:
+            shutil.copy(kernel.with_name(name), images)
 
 
 def count(address: str, port: int, timeout_s: float = 2) -> list[int]:

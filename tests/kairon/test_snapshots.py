@@ -10,7 +10,7 @@ import pytest
 
 from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
-from tests.kairon.daemons import kill_machines
+from tests.kairon.daemons import add_kernel, kill_machines
 from tests.patience import PATIENCE_S
 
 COPIES = ("one", "two")
@@ -23,8 +23,7 @@ def vms(kernel: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[VmCl
     cluster = SimCluster(tmp_path_factory.mktemp("s"))
     try:
         found = VmCluster(cluster)
-        for name in ("vmlinuz", "vmlinuz.initrd", "vmlinuz.cmdline"):
-            (found.images / name).hardlink_to(kernel.with_name(name))
+        add_kernel(found.images, kernel)
         found.controller()
         found.start("storage", "kairon-storage", "--claims", str(found.claims))
         found.node("vm-a", 11, vmm="qemu")
