@@ -29,7 +29,7 @@ CUTS = int(os.environ.get("KUBE32_POWER_CUTS", "2"))
 REFRESH_S = 2
 FLAGS = 14
 # With the first, only some boots succeed, and slowly. The second leaves too little heap for any.
-LARGE_CARD_BYTES, OVERSIZED_CARD_BYTES = 30_000, 38_000
+LARGE_CARD_BYTES, OVERSIZED_CARD_BYTES = 30_000, 50_000
 DEVICES = {
     "button": {"driver": "button", "pins": {"pin": 0}},
     "chip": {"driver": "chip-temp"},
