@@ -14,7 +14,8 @@ DISPLAY = {
         from machine import I2C, Pin
         frame = bytearray(16385)
         bus = I2C(0, scl=Pin(1), sda=Pin(2))
-        for hz, size in ((100000, 8193), (100000, 11112), (400000, 16385), (2000, 23), (2000, 22)):
+        long = (100000, 8193), (100000, 11112), (400000, 16385), (10000, 2049)
+        for hz, size in long + ((10000, 2048), (2000, 23), (2000, 22)):
             bus.init(freq=hz)
             frame[size - 1] = size % 251
             try:
@@ -30,6 +31,8 @@ DISPLAY = {
           - wait: {{log: 8193 ends with 161}}
           - wait: {{log: 11112 fails with 22 {TOO_LONG}}}
           - wait: {{log: 16385 fails with 22 {TOO_LONG}}}
+          - wait: {{log: 2049 fails with 22 {TOO_LONG}}}
+          - wait: {{log: 2048 fails with 110}}
           - wait: {{log: 23 fails with 110}}
           - wait: {{log: 22 ends with 22}}
     """,
@@ -43,6 +46,14 @@ DISPLAY = {
 def test_the_simulator_and_the_firmware_send_a_frame(tmp_path, option, board, build):
     build()
     SimCluster(tmp_path).cli("test", write(tmp_path / "display", DISPLAY), option, board)
+
+
+def test_a_short_transfer_on_a_slow_bus_times_out_as_released():
+    source = """
+import machine
+try: machine.I2C(0, scl=1, sda=2, freq=10000).writeto(0x44, bytes(2048))
+except OSError as error: print(error.args)"""
+    assert BoardPod(source, parts="sht4x").run(0).log == ["(110,)"]
 
 
 @pytest.mark.parametrize(

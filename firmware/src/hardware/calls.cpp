@@ -102,8 +102,13 @@ CallResult Call::i2c(uint32_t out, uint32_t out_bytes, uint32_t in, uint32_t in_
     }
     const uint32_t bytes = out_bytes + in_bytes;
     const auto bytes_within = [&](uint32_t ms) { return ms * held.settings[bus].speed / (9 * 1000); };
-    if (address > 0x7F || bytes > std::min<uint32_t>(i2c_bytes, bytes_within(i2c_transfer_ms))) {
+    const bool is_too_long = bytes > std::min<uint32_t>(i2c_bytes, bytes_within(i2c_transfer_ms));
+    const bool is_short = std::max(out_bytes, in_bytes) <= i2c_short_bytes;
+    if (address > 0x7F) {
         return invalid;
+    }
+    if (is_too_long) {
+        return is_short ? abi::K32_ERR_TIMEOUT : abi::K32_ERR_INVAL;
     }
     if (std::min<uint32_t>(bytes, i2c_fifo_bytes) > bytes_within(i2c_timeout_ms)) {
         return abi::K32_ERR_TIMEOUT;

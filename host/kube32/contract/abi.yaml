@@ -426,7 +426,7 @@ functions:
   esp32_rmt_receive: {type: i(ii), group: device, grant: rmt-rx, params: "out:o cap:u",
     doc: "Pulses that were received, in microseconds."}
   k32_i2c_transfer: {type: i(iiiiii), extension: true, waits: true, group: device, grant: i2c, params: "bus:i address:u data:b len:u out:o out_len:u",
-    doc: "Writes to an I2C device, then reads after a repeated start. Returns out_len. Like the other I2C transfers, it gives K32_ERR_INVAL beyond 16,384 bytes in all, or 1 s at the bus's speed."}
+    doc: "Writes to an I2C device, then reads after a repeated start. Returns out_len. Like the other I2C transfers, it gives K32_ERR_INVAL beyond 16,384 bytes in all, or 1 s at the bus's speed (K32_ERR_TIMEOUT up to 2,048 bytes each way)."}
   k32_i2c_setup: {type: i(iiii), extension: true, waits: true, group: device, grant: i2c, params: "bus:i sda:i scl:i hz:u",
     doc: "Connects the bus to its own pins or to granted GPIOs, until the container ends. K32_PIN_DEPLOYED, and an hz of 0, select what the pod was deployed with. Returns the speed, or 0 without pins (K32_PIN_NONE). A shared bus does not change: other pins or a lower speed give K32_ERR_BUSY."}
   k32_uart_setup: {type: i(iiiiiii), extension: true, group: device, grant: uart, params: "port:i tx:i rx:i baud:u format:u direction:i buffer_bytes:u",

@@ -37,6 +37,7 @@ limits:
   i2c_buses: 2
   i2c_bytes: 16384           # written and read in one transfer; the node copies them, and ESP-IDF counts them in 16 bits
   i2c_transfer_ms: 1000      # of one transfer at the bus's speed; the board's other transfers wait meanwhile
+  i2c_short_bytes: 2048      # in each direction; up to here, too slow a transfer times out instead of being invalid
   i2c_timeout_ms: 100        # for each load of the controller's FIFO
   i2c_fifo_bytes: 32
   i2c_probe_timeout_ms: 50

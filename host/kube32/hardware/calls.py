@@ -309,8 +309,12 @@ class Calls:
         most = min(
             HARDWARE_LIMITS.i2c_bytes, _i2c_bytes_within(HARDWARE_LIMITS.i2c_transfer_ms, settings["hz"])
         )
-        if address > 0x7F or length + count > most:
+        is_too_long = length + count > most
+        is_short = max(length, count) <= HARDWARE_LIMITS.i2c_short_bytes
+        if address > 0x7F:
             return INVALID
+        if is_too_long:
+            return TIMEOUT if is_short else INVALID
         fifo_load = min(length + count, HARDWARE_LIMITS.i2c_fifo_bytes)
         if fifo_load > _i2c_bytes_within(HARDWARE_LIMITS.i2c_timeout_ms, settings["hz"]):
             return TIMEOUT

@@ -236,7 +236,8 @@ async def i2c_bus(b: Bench) -> None:
     await b.expect(INVAL, "a", "esp32_i2c_read", 0, 0x80, BUFFER, 1)
     await b.expect(FAULT, "a", "esp32_i2c_read", 0, 0x48, MEMORY, 1)
     await b.expect(200, "a", "esp32_i2c_read", 0, 0x48, BUFFER, 200)  # it takes longer than the timeout
-    await b.expect(INVAL, "a", "k32_i2c_transfer", 0, 0x48, BUFFER, 556, BUFFER, 556)
+    await b.expect(TIMEOUT, "a", "k32_i2c_transfer", 0, 0x48, BUFFER, 556, BUFFER, 556)
+    await b.expect(INVAL, "a", "esp32_i2c_write", 0, 0x48, 0, 2049)
     for state, own, other in (
         ("absent", NODEV, NODEV),
         ("slow", TIMEOUT, NODEV),
