@@ -25,6 +25,12 @@ TEMPLATES = {
         for name in ("empty", "garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
     },
 }
+OTHER_LANGUAGES = {
+    f"{lang}-{name}": ("--lang", lang, "--template", name)
+    for lang in ("rust", "zig", "assemblyscript")
+    for name in _OWN_CODE
+}
+ALL_TEMPLATES = TEMPLATES | OTHER_LANGUAGES
 
 
 @cache
@@ -42,10 +48,10 @@ def run(*command):
 
 
 def copy_of(commit, name, parent):
-    """`name` is a key of TEMPLATES, or a folder of the release such as examples/blink."""
+    """`name` is a key of ALL_TEMPLATES, or a folder of the release such as examples/blink."""
     folder = parent / name.rpartition("/")[2]
-    if name in TEMPLATES:
-        run(cli_of(commit), "new", folder, *TEMPLATES[name])
+    if name in ALL_TEMPLATES:
+        run(cli_of(commit), "new", folder, *ALL_TEMPLATES[name])
     else:
         shutil.copytree(release(commit, with_firmware=False).tree / name, folder)
     return folder

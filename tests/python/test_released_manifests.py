@@ -8,7 +8,8 @@ import pytest
 
 from kube32.cli.modules import read_module
 from kube32.wasm.minimum import minimum_memory
-from tests.python.released_projects import CLI, TEMPLATES, cli_of, copy_of, dry_run, run
+from tests.e2e.support.newcomer import need
+from tests.python.released_projects import CLI, OTHER_LANGUAGES, TEMPLATES, cli_of, copy_of, dry_run, run
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(1800)]
@@ -55,3 +56,14 @@ def test_the_examples(tmp_path):
 @pytest.mark.parametrize("name", TEMPLATES)
 def test_a_template(tmp_path, name):
     compare(name, tmp_path)
+
+
+@pytest.mark.parametrize("name", OTHER_LANGUAGES)
+def test_a_template_in_another_language(tmp_path, monkeypatch, name):
+    need(name.partition("-")[0], monkeypatch)
+    folder = copy_of(COMMIT, name, tmp_path)
+    manifests = []
+    for cli in (cli_of(COMMIT), CLI):
+        run(cli, "build", folder)
+        manifests.append(without_digests(dry_run(cli, folder)))
+    assert manifests[1] == manifests[0]
