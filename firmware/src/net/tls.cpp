@@ -15,6 +15,7 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/crypto_task.hpp"
+#include "kube32/net/tls_details.hpp"
 #include "kube32/net/tls_support.hpp"
 #include "kube32/platform/heap.hpp"
 
@@ -192,9 +193,10 @@ struct Tls::State {
     mbedtls_pk_context key;
     bool is_server = false;
     bool verifies_peer = false;
+    uint8_t greeted = 0;
     std::shared_ptr<HandshakeGate> gate;              // with small records
     std::array<std::optional<async::Turn>, 2> greets; // whose handshake it is
-    size_t greeted = 0;
+    std::unique_ptr<TlsDetails> details;              // of a pod's session
 };
 
 // What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
@@ -264,10 +266,12 @@ struct Tls::Context {
         }
     }
     static int send(void *self, const unsigned char *data, size_t size) {
-        const Context &context = *static_cast<Context *>(self);
+        Context &context = *static_cast<Context *>(self);
         KUBE32_ASSERT(context.send_buffer.is_acquired() || context.is_closing);
         const ssize_t sent = socket_send(context.socket.number(), {data, size});
-        return result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
+        const int code = result(sent, MBEDTLS_ERR_SSL_WANT_WRITE);
+        context.has_failed_send |= code == MBEDTLS_ERR_SSL_INTERNAL_ERROR;
+        return code;
     }
     static int receive(void *self, unsigned char *into, size_t size) {
         Context &context = *static_cast<Context *>(self);
@@ -314,6 +318,7 @@ struct Tls::Context {
     size_t received = 0; // bytes
     int step_result = 0;
     bool has_record = false;
+    bool has_failed_send = false;
     bool is_closing = false; // ESP-IDF allocates the send buffer for the last alert by itself
     bool is_broken = false;  // by a socket error, which mbedTLS takes for the end of the stream
 };
@@ -352,6 +357,10 @@ class Tls::Session final : public Stream {
             }
             co_await handshake_step();
             code = context_->step_result;
+            if (state.details && !waits(code)) {
+                state.details->note_outcome(ssl_,
+                                            context_->has_failed_send ? MBEDTLS_ERR_SSL_CONN_EOF : code);
+            }
             if (code == 0) {
                 remember_peer();
                 if (pass && (state.is_server ? peer_name() == names::user_apiserver : state.verifies_peer)) {
@@ -525,6 +534,20 @@ Result<std::unique_ptr<Tls>> Tls::for_api_server(const std::string &ca, const Id
         mbedtls_ssl_conf_authmode(&(*made)->state_->config, MBEDTLS_SSL_VERIFY_OPTIONAL);
     }
     return made;
+}
+
+const TlsDetails *Tls::add_details(Bytes suites, bool keeps_certificates, bool verifies) {
+    State &state = *state_;
+    state.details = std::make_unique<TlsDetails>();
+    if (keeps_certificates) {
+        state.details->keep_certificates(state.config);
+    }
+    if (keeps_certificates && !verifies) { // mbedTLS builds no chain in the mode NONE
+        state.verifies_peer = false;
+        mbedtls_ssl_conf_authmode(&state.config, MBEDTLS_SSL_VERIFY_OPTIONAL);
+    }
+    const bool has_suites = suites.empty() || state.details->restrict_suites(state.config, suites);
+    return has_suites ? state.details.get() : nullptr;
 }
 
 bool Tls::admits(async::Loop &loop, const Socket &socket) {

@@ -68,7 +68,7 @@ limits:
   symbol_steps: 500        # its paths and types
   net_host_bytes: 253      # k32_net_connect and k32_net_tls
   net_datagram_bytes: 1024
-  net_roots_bytes: 4096    # k32_net_tls
+  net_roots_bytes: 4096    # k32_net_tls, with its cipher suites
   net_connect_ms: 15000    # of the review and the connection together, and of a TLS handshake
   net_review_ms: 5000      # then the control plane counts as unreachable
   net_review_gap_ms: 50    # between two reviews of one container
@@ -135,6 +135,11 @@ constants:
   K32_NET_READABLE: 1
   K32_NET_WRITABLE: 4
   K32_NET_PEER_BYTES: 6
+  # The TLS reports of k32_net_accept. The last two are also flags of k32_net_tls.
+  K32_NET_TLS_CIPHER: 0x100
+  K32_NET_TLS_FAILURE: 0x200
+  K32_NET_TLS_CERTIFICATES: 0x400
+  K32_NET_TLS_SUITES: 0x800
   K32_BLOB_MAX_OPEN: 4
   K32_BLOB_NAME_MAX: 47
   K32_NEED_MOVING: 1
@@ -480,7 +485,7 @@ functions:
   k32_net_connect: {type: i(iiiii), extension: true, group: sockets, grant: sockets, params: "id:u host:s host_len:u port:u flags:u",
     doc: "Begins a TCP connection, or with K32_NET_UDP an exchange with one peer, under an id that the pod chooses. k32_net_status gives the outcome."}
   k32_net_accept: {type: i(iiiii), extension: true, group: sockets, grant: sockets, params: "id:u port:u flags:u peer:o cap:u",
-    doc: "Takes a connection, or with K32_NET_UDP a new peer, from a declared port, or gives K32_ERR_AGAIN. Stores the peer's IPv4 address and port as 6 bytes in network order, unless cap is 0."}
+    doc: "Takes a connection, or with K32_NET_UDP a new peer, from a declared port, or gives K32_ERR_AGAIN. Stores the peer's IPv4 address and port as 6 bytes in network order, unless cap is 0. K32_NET_TLS_* reads TLS reports."}
   k32_net_send: {type: i(iii), extension: true, group: sockets, grant: sockets, params: "id:u data:b len:u",
     doc: "Returns how many bytes the node took, or K32_ERR_AGAIN. A datagram has up to 1,024 bytes, and is sent whole."}
   k32_net_recv: {type: i(iii), extension: true, group: sockets, grant: sockets, params: "id:u out:o cap:u",

@@ -106,6 +106,9 @@ class Dialer:
 
     @cached_property
     def _tls(self) -> ssl.SSLContext:
+        return self._new_tls()
+
+    def _new_tls(self) -> ssl.SSLContext:
         context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
         context.load_default_certs()
         if sys.version_info >= (3, 13):  # as its ssl.create_default_context does

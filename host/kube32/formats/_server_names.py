@@ -6,6 +6,8 @@ The two differ only for a name of two labels: OpenSSL never lets `*.lan` stand f
 import ssl
 from typing import Any, cast
 
+_HOSTNAME_MISMATCH = 62  # of OpenSSL's X509_V_ERR_*
+
 
 class _NameCheck(ssl.SSLObject):
     """Checks the name itself at the end of the handshake, if OpenSSL was told not to."""
@@ -20,6 +22,7 @@ class _NameCheck(ssl.SSLObject):
         if accepted.isdisjoint(_names_in(self.getpeercert() or {})):
             message = f"Hostname mismatch, certificate is not valid for '{self.name_to_check}'."
             error = ssl.SSLCertVerificationError(1, message)
+            error.verify_code = _HOSTNAME_MISMATCH
             error.verify_message = message
             raise error
 

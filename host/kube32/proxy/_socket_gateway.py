@@ -31,9 +31,9 @@ class SocketGateway:
         self._dialer.log_denial(pod, f"{verdict['address']}:{port}", cause)
         return {"error": _PERM, "cause": cause}
 
-    def trusted(self) -> ssl.SSLContext:
+    def trusted(self, is_shared: bool) -> ssl.SSLContext:
         """A context with the system's roots and those of --egress-ca."""
-        return self._dialer._tls
+        return self._dialer._tls if is_shared else self._dialer._new_tls()
 
     def _objection(self, verdict: Obj) -> str:
         # The control plane knows only one address of this computer.

@@ -1,9 +1,21 @@
 """What a node provides for the host functions k32_net_*."""
 
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 if TYPE_CHECKING:
     import asyncio
+
+
+@dataclass(frozen=True, slots=True)
+class TlsRequest:
+    """How the pod wants its server checked. Without `roots`, those of the node apply, and without `suites`, all."""
+
+    name: str
+    roots: bytes
+    suites: tuple[int, ...]
+    verifies: bool
+    keeps_certificates: bool
 
 
 class Sockets(Protocol):
@@ -25,7 +37,10 @@ class Sockets(Protocol):
 
     def recv(self, id_: int, capacity: int) -> bytes | int: ...
 
-    def tls(self, id_: int, name: str, roots: bytes, verifies: bool) -> int: ...
+    def tls(self, id_: int, request: TlsRequest) -> int: ...
+
+    def report_tls(self, id_: int, report: int, index: int) -> bytes | int:
+        """`report` is one of K32_NET_TLS_*."""
 
     def close(self, id_: int) -> int: ...
 

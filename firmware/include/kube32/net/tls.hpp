@@ -20,6 +20,8 @@ struct Identity {
     std::string key;
 };
 
+class TlsDetails;
+
 // What sessions have in common: who we are, and whom we trust. It outlives them.
 class Tls {
   public:
@@ -31,6 +33,11 @@ class Tls {
     // The same, but clients need no certificate. The caller must judge `Stream::peer_certificate`.
     static Result<std::unique_ptr<Tls>> for_api_server(const std::string &ca, const Identity &identity);
     ~Tls();
+
+    // For a client with one session, before it is opened. `suites` is as for TlsDetails, or empty for all.
+    // Unless it `verifies`, any server is taken, and the CA only completes the chain. nullptr: the heap is
+    // short.
+    const TlsDetails *add_details(Bytes suites, bool keeps_certificates, bool verifies);
 
     // Whether a server keeps a connection that it has just accepted. See `HandshakeGate`.
     bool admits(async::Loop &loop, const Socket &socket);

@@ -13,6 +13,14 @@ struct SocketPort {
     bool operator==(const SocketPort &) const = default;
 };
 
+struct TlsOptions {
+    std::string_view name;
+    Bytes roots;
+    Bytes suites; // 2 bytes for each; empty for all
+    bool verifies = false;
+    bool keeps_certificates = false;
+};
+
 // The arguments have been checked, and lead into the pod's memory. Each function gives the result of the
 // host function of its name, and none blocks.
 class PodSockets {
@@ -25,7 +33,9 @@ class PodSockets {
     virtual int32_t receive(uint32_t id, MutableBytes into) = 0;
     virtual int32_t status(uint32_t id) = 0;
     virtual int32_t port_status(SocketPort port) = 0;
-    virtual int32_t start_tls(uint32_t id, std::string_view name, Bytes roots, bool verifies) = 0;
+    virtual int32_t start_tls(uint32_t id, const TlsOptions &options) = 0;
+    // `report` is one of K32_NET_TLS_*.
+    virtual int32_t report_tls(uint32_t id, uint32_t report, uint32_t index, MutableBytes into) = 0;
     virtual int32_t close(uint32_t id) = 0;
 };
 

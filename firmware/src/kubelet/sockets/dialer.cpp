@@ -7,7 +7,6 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
-#include "kube32/net/tls.hpp"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -22,6 +21,10 @@ SocketFailure failure(int32_t error, const Text<0> &cause) {
 
 SocketFailure unreachable() {
     return failure(abi::K32_ERR_HOSTUNREACH, text::egress::unreachable);
+}
+
+SocketFailure short_of_memory() {
+    return {abi::K32_ERR_NOMEM, "the node has too little free memory for TLS"};
 }
 
 SocketFailure failure_of(const Error &error) {
@@ -46,8 +49,15 @@ Dialer::Dialer(SocketContext &context, Reviews &reviews, SocketTarget target,
     tasks_.spawn(attempt(connect()));
 }
 
-void Dialer::start_tls(TlsRequest request) {
-    tls_ = std::make_unique<TlsRequest>(std::move(request));
+void Dialer::start_tls(const wasm::TlsOptions &options) {
+    tls_ = std::make_unique<TlsRequest>();
+    tls_->name = options.name;
+    if (options.verifies || options.keeps_certificates) {
+        tls_->roots = as_text(options.roots);
+    }
+    tls_->suites = as_text(options.suites);
+    tls_->verifies = options.verifies;
+    tls_->keeps_certificates = options.keeps_certificates;
     if (connection_ != nullptr && !is_mock_) {
         net::Socket socket = static_cast<TcpConnection &>(*connection_).release();
         connection_.reset();
@@ -116,14 +126,20 @@ async::Task<SocketFailure> Dialer::secure(net::Socket socket) {
         }
     }
     if (!memory::has_free(memory::Work::queues, net::outside_session_bytes(roots))) {
-        co_return SocketFailure{abi::K32_ERR_NOMEM, "the node has too little free memory for TLS"};
+        co_return short_of_memory();
     }
-    const auto tls = net::Tls::for_client(std::exchange(roots, {}), nullptr);
+    auto tls = net::Tls::for_client(std::exchange(roots, {}), nullptr);
     if (!tls) {
         co_return failure(abi::K32_ERR_CERT, text::egress::untrusted);
     }
+    tls_->client = std::move(*tls);
+    tls_->details =
+        tls_->client->add_details(as_bytes(tls_->suites), tls_->keeps_certificates, tls_->verifies);
+    if (tls_->details == nullptr) {
+        co_return short_of_memory();
+    }
     const int number = socket.number();
-    auto stream = co_await (*tls)->open(context_.loop, std::move(socket), tls_->name);
+    auto stream = co_await tls_->client->open(context_.loop, std::move(socket), tls_->name);
     if (!stream) {
         const bool is_late = stream.error().cause() == ErrorCause::none;
         co_return is_late ? failure(abi::K32_ERR_TIMEOUT, text::egress::timeout) : failure_of(stream.error());

@@ -6,6 +6,8 @@
 #include "reviews.hpp"
 
 #include "kube32/async/tasks.hpp"
+#include "kube32/net/tls.hpp"
+#include "kube32/wasm/sockets.hpp"
 
 namespace kube32::kubelet {
 
@@ -13,7 +15,11 @@ namespace kube32::kubelet {
 struct TlsRequest {
     std::string name;
     std::string roots;
+    std::string suites;
     bool verifies = false;
+    bool keeps_certificates = false;
+    std::unique_ptr<net::Tls> client; // from the start of the handshake on; it owns the details
+    const net::TlsDetails *details = nullptr;
 };
 
 class Dialer {
@@ -27,7 +33,9 @@ class Dialer {
     bool has_tls() const { return tls_ != nullptr; }
     bool can_start_tls() const { return !target_.port.is_udp && !has_tls(); }
     // The handshake follows the connection, if that is still being made.
-    void start_tls(TlsRequest request);
+    void start_tls(const wasm::TlsOptions &options);
+    // Only if it has TLS. nullptr unless a handshake has begun.
+    const net::TlsDetails *tls_details() const { return tls_->details; }
 
   private:
     async::Task<void> attempt(async::Task<SocketFailure> step);

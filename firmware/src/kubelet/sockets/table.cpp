@@ -1,5 +1,7 @@
 #include "table.hpp"
 
+#include "tls_report.hpp"
+
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 
@@ -143,7 +145,7 @@ int32_t SocketTable::receive(uint32_t id, MutableBytes into) {
     return result;
 }
 
-int32_t SocketTable::start_tls(uint32_t id, std::string_view name, Bytes roots, bool verifies) {
+int32_t SocketTable::start_tls(uint32_t id, const wasm::TlsOptions &options) {
     if (const int32_t found = status(id); found < 0) {
         return found;
     }
@@ -162,8 +164,41 @@ int32_t SocketTable::start_tls(uint32_t id, std::string_view name, Bytes roots, 
         context_.log(std::string(text::sockets::no_session.text));
         return abi::K32_ERR_MFILE;
     }
-    dialer->start_tls({std::string(name), std::string(verifies ? as_text(roots) : ""), verifies});
+    dialer->start_tls(options);
     return 0;
+}
+
+int32_t SocketTable::report_tls(uint32_t id, uint32_t report, uint32_t index, MutableBytes into) {
+    if (limits::node_tls_sessions == 0) {
+        return abi::K32_ERR_NOTSUP;
+    }
+    if (report == abi::K32_NET_TLS_SUITES) {
+        return report_suite(index, into);
+    }
+    const Entry *entry = find(id);
+    if (entry == nullptr) {
+        return abi::K32_ERR_CONNRESET;
+    }
+    const Dialer *dialer = entry->dialer.get();
+    if (dialer == nullptr || !dialer->has_tls()) {
+        return 0;
+    }
+    const bool is_open = entry->connection != nullptr;
+    if (!is_open && dialer->error() == 0) {
+        return abi::K32_ERR_AGAIN;
+    }
+    const net::TlsDetails *details = dialer->tls_details();
+    if (report == abi::K32_NET_TLS_FAILURE) {
+        return details == nullptr ? 0 : report_failure(*details, into);
+    }
+    if (!is_open) {
+        return dialer->error();
+    }
+    if (details == nullptr) { // a test's mock has no TLS
+        return 0;
+    }
+    return report == abi::K32_NET_TLS_CIPHER ? report_cipher(*details, into)
+                                             : report_certificate(*details, index, into);
 }
 
 int32_t SocketTable::close(uint32_t id) {

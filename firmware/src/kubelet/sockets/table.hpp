@@ -31,7 +31,8 @@ class SocketTable final : public wasm::PodSockets {
     int32_t receive(uint32_t id, MutableBytes into) override;
     int32_t status(uint32_t id) override;
     int32_t port_status(wasm::SocketPort port) override;
-    int32_t start_tls(uint32_t id, std::string_view name, Bytes roots, bool verifies) override;
+    int32_t start_tls(uint32_t id, const wasm::TlsOptions &options) override;
+    int32_t report_tls(uint32_t id, uint32_t report, uint32_t index, MutableBytes into) override;
     int32_t close(uint32_t id) override;
 
   private:

@@ -26,6 +26,24 @@ std::optional<SocketPort> socket_port(uint32_t number, uint32_t flags) {
     return SocketPort{uint16_t(number), flags != 0};
 }
 
+bool is_tls_report(uint32_t flags) {
+    return flags == K32_NET_TLS_CIPHER || flags == K32_NET_TLS_FAILURE || flags == K32_NET_TLS_CERTIFICATES ||
+           flags == K32_NET_TLS_SUITES;
+}
+
+// Takes the list of cipher suites, and the zero that ends it, from the start of `roots`. Empty if it is
+// invalid.
+Bytes take_suites(Bytes &roots) {
+    for (size_t at = 0; at + 2 <= roots.size(); at += 2) {
+        if (load_le<uint16_t>(&roots[at]) == 0) {
+            const Bytes suites = roots.first(at);
+            roots = roots.subspan(at + 2);
+            return suites;
+        }
+    }
+    return {};
+}
+
 } // namespace
 
 int32_t HostCall::find_sockets(PodSockets *&table) {
@@ -60,6 +78,9 @@ uint64_t HostCall::k32_net_accept() {
     }
     if (!memory.holds(a[3], a[4])) {
         return result(K32_ERR_FAULT);
+    }
+    if (is_tls_report(a[2])) {
+        return result(table->report_tls(a[0], a[2], a[1], room(a[3], a[4])));
     }
     const uint32_t peer_bytes = a[4] == 0 ? 0 : K32_NET_PEER_BYTES;
     const std::optional<SocketPort> port = socket_port(a[1], a[2]);
@@ -113,8 +134,9 @@ uint64_t HostCall::k32_net_tls() {
         return result(K32_ERR_FAULT);
     }
     const std::string_view name = text(a[1], a[2]);
-    const bool verifies = a[5] == K32_NET_VERIFY;
-    const bool has_unknown_flags = a[5] != 0 && !verifies;
+    constexpr uint32_t known_flags = K32_NET_VERIFY | K32_NET_TLS_CERTIFICATES | K32_NET_TLS_SUITES;
+    const bool verifies = (a[5] & K32_NET_VERIFY) != 0;
+    const bool has_unknown_flags = (a[5] & ~known_flags) != 0;
     const bool lacks_name = verifies && name.empty();
     if (has_unknown_flags || lacks_name || !is_host_or_empty(name)) {
         return result(K32_ERR_INVAL);
@@ -122,7 +144,14 @@ uint64_t HostCall::k32_net_tls() {
     if (a[4] > net_roots_bytes) {
         return result(K32_ERR_TOOBIG);
     }
-    return result(table->start_tls(a[0], name, bytes(a[3], a[4]), verifies));
+    TlsOptions options{name, bytes(a[3], a[4]), {}, verifies, (a[5] & K32_NET_TLS_CERTIFICATES) != 0};
+    if ((a[5] & K32_NET_TLS_SUITES) != 0) {
+        options.suites = take_suites(options.roots);
+        if (options.suites.empty()) {
+            return result(K32_ERR_INVAL);
+        }
+    }
+    return result(table->start_tls(a[0], options));
 }
 
 uint64_t HostCall::k32_net_close() {

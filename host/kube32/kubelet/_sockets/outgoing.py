@@ -11,8 +11,10 @@ from typing import Protocol
 from kube32.contract import ABI, text
 from kube32.formats._server_names import ClientContext
 from kube32.formats.objects import Obj
+from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.stream import Stream
+from kube32.wasm._sockets import TlsRequest
 
 _ERRORS, _MOST = ABI.errors, ABI.limits
 
@@ -23,8 +25,8 @@ class Gateway(Protocol):
     async def review_socket(self, pod: str, host: str, port: int, protocol: str) -> Obj | None:
         """The verdict: `address` and `port`, or `error` and `cause`. None if the control plane is unreachable."""
 
-    def trusted(self) -> ssl.SSLContext:
-        """A context that verifies against the node's roots. It may read files."""
+    def trusted(self, is_shared: bool) -> ssl.SSLContext:
+        """A context that verifies against the node's roots. It may read files. A shared one must not change."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,15 +37,6 @@ class Target:
 
     def __str__(self) -> str:
         return f"{self.host}:{self.port}{'/udp' if self.is_udp else ''}"
-
-
-@dataclass(frozen=True, slots=True)
-class TlsRequest:
-    """How the pod wants its server checked. Without `roots`, those of the node apply."""
-
-    name: str
-    roots: bytes
-    verifies: bool
 
 
 class _Failed(Exception):
@@ -100,6 +93,8 @@ class Outgoing:
         self._reviews = reviews
         self._log = log
         self._is_mock = False
+        self._report = tls_report.TlsReport()
+        self._error = 0
         self._steps: list[Callable[[], Awaitable[None]]] = [self._connect]
         self._task = asyncio.create_task(self._open())
 
@@ -111,6 +106,19 @@ class Outgoing:
         self._steps.append(partial(self._secure, stream, request))
         if self._task.done():
             self._task = asyncio.create_task(self._open())
+
+    def report_tls(self, report: int, index: int) -> bytes | int:
+        """`report` is one of K32_NET_TLS_*, other than the suites."""
+        if not self._task.done():
+            return _ERRORS["K32_ERR_AGAIN"]
+        if report == ABI.constants["K32_NET_TLS_FAILURE"]:
+            return self._report.failure
+        if self._error:
+            return self._error
+        if report == ABI.constants["K32_NET_TLS_CIPHER"]:
+            return self._report.cipher
+        chain = self._report.certificates
+        return chain[index] if index < len(chain) else b""
 
     def cancel(self) -> None:
         self._task.cancel()
@@ -132,6 +140,7 @@ class Outgoing:
 
     def _fail(self, error: int, cause: str) -> None:
         self._log(text.sockets.failed(target=self._target, error=error, cause=cause))
+        self._error = error
         self._connection.fail(error)
 
     async def _connect(self) -> None:
@@ -156,21 +165,35 @@ class Outgoing:
         except (OSError, ValueError):
             raise untrusted from None
         try:
-            await stream.secure(context, request.name)
-        except ssl.SSLCertVerificationError:
-            raise untrusted from None
-        except (OSError, ValueError):
+            _restrict(context, request.suites)
+            session = await stream.secure(context, request.name)
+        except (OSError, ValueError) as error:
+            self._report = tls_report.of_failure(error)
+            if isinstance(error, ssl.SSLCertVerificationError):
+                raise untrusted from None
             raise _Failed(_ERRORS["K32_ERR_TLS"], text.egress.no_tls()) from None
+        self._report = tls_report.of_session(session, request.keeps_certificates)
 
     def _context(self, request: TlsRequest) -> ssl.SSLContext:
         if request.verifies and not request.roots:
-            return self._reviews.gateway.trusted()
+            return self._reviews.gateway.trusted(is_shared=not request.suites)
         context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
         if not request.verifies:
             context.check_hostname = False
             context.verify_mode = ssl.CERT_NONE
-        elif b"-----BEGIN" in request.roots:
+        uses_roots = request.verifies or request.keeps_certificates
+        if not (uses_roots and request.roots):
+            return context
+        if b"-----BEGIN" in request.roots:
             context.load_verify_locations(cadata=request.roots.decode("ascii", "ignore").rstrip("\0"))
         else:
             context.load_verify_locations(cadata=request.roots)
         return context
+
+
+def _restrict(context: ssl.SSLContext, suites: tuple[int, ...]) -> None:
+    """Leaves out the unknown suites, as mbedTLS does. Raises SSLError if none remains."""
+    if suites:
+        known = tls_report.suites()
+        context.maximum_version = ssl.TLSVersion.TLSv1_2  # TLS 1.3 would ignore the list
+        context.set_ciphers(":".join(known[number] for number in suites if number in known))

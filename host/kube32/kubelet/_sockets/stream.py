@@ -30,7 +30,7 @@ class Stream(Connection, asyncio.Protocol):
         """Raises OSError."""
         await self._loop.create_connection(lambda: self, *address, family=socket.AF_INET)
 
-    async def secure(self, context: ssl.SSLContext, name: str) -> None:
+    async def secure(self, context: ssl.SSLContext, name: str) -> ssl.SSLObject:
         """Makes the TLS handshake. Raises OSError."""
         # Unread plaintext must not pass for data of the verified peer.
         if self._transport is None or self._received or self._has_ended:
@@ -40,6 +40,7 @@ class Stream(Connection, asyncio.Protocol):
         if secured is None:
             raise ssl.SSLError("the peer has closed the connection")
         self._use(secured)
+        return cast(ssl.SSLObject, secured.get_extra_info("ssl_object"))
 
     def is_readable(self) -> bool:
         return self.is_open and (bool(self._received) or self._has_ended)

@@ -7,12 +7,14 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
 from kube32.contract import ABI, Limits, text
+from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.connection import AGAIN, READABLE, RESET, Address, Connection
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.host_ports import TcpPort, UdpPort
-from kube32.kubelet._sockets.outgoing import Outgoing, Reviews, Target, TlsRequest
+from kube32.kubelet._sockets.outgoing import Outgoing, Reviews, Target
 from kube32.kubelet._sockets.requests import Request, RequestPort
 from kube32.kubelet._sockets.stream import Stream
+from kube32.wasm._sockets import TlsRequest
 
 _ERRORS = ABI.errors
 _EXIST, _MFILE, _PERM = _ERRORS["K32_ERR_EXIST"], _ERRORS["K32_ERR_MFILE"], _ERRORS["K32_ERR_PERM"]
@@ -110,7 +112,7 @@ class SocketTable:
         self._connections[id_].refresh()
         return result
 
-    def tls(self, id_: int, name: str, roots: bytes, verifies: bool) -> int:
+    def tls(self, id_: int, request: TlsRequest) -> int:
         if error := self._error(id_):
             return error
         if not self._limits.node_tls_sessions:
@@ -121,8 +123,18 @@ class SocketTable:
         if sum(one.has_tls for one in self._outgoing.values()) >= self._allowance.tls_sessions:
             self._log(text.sockets.no_session())
             return _MFILE
-        outgoing.start_tls(stream, TlsRequest(name, roots, verifies))
+        outgoing.start_tls(stream, request)
         return 0
+
+    def report_tls(self, id_: int, report: int, index: int) -> bytes | int:
+        if not self._limits.node_tls_sessions:
+            return _ERRORS["K32_ERR_NOTSUP"]
+        if report == ABI.constants["K32_NET_TLS_SUITES"]:
+            return tls_report.suite_at(index)
+        if id_ not in self._connections:
+            return RESET
+        outgoing = self._outgoing.get(id_)
+        return outgoing.report_tls(report, index) if outgoing and outgoing.has_tls else b""
 
     def close(self, id_: int) -> int:
         connection = self._connections.pop(id_, None)

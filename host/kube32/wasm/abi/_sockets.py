@@ -8,7 +8,7 @@ from ipaddress import IPv4Address
 from typing import TypeVar
 
 from kube32.contract import ABI, Limits
-from kube32.wasm._sockets import Sockets
+from kube32.wasm._sockets import Sockets, TlsRequest
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.host import HostServices
 from kube32.wasm.memory import PodMemory
@@ -16,6 +16,8 @@ from kube32.wasm.memory import PodMemory
 _ERRORS, _MOST = ABI.errors, ABI.limits
 _FAULT, _INVAL = _ERRORS["K32_ERR_FAULT"], _ERRORS["K32_ERR_INVAL"]
 _UDP, _VERIFY = ABI.constants["K32_NET_UDP"], ABI.constants["K32_NET_VERIFY"]
+_CERTIFICATES, _SUITES = ABI.constants["K32_NET_TLS_CERTIFICATES"], ABI.constants["K32_NET_TLS_SUITES"]
+_TLS_REPORTS = {value for name, value in ABI.constants.items() if name.startswith("K32_NET_TLS_")}
 _PEER_BYTES = ABI.constants["K32_NET_PEER_BYTES"]
 _NAME = re.compile(rb"[A-Za-z0-9._-]*")
 _PORTS = range(1, 65536)
@@ -37,6 +39,13 @@ def _on_loop(sockets: Sockets, work: Callable[[], _T]) -> _T:
 
 def _is_endpoint(id_: int, port: int, flags: int) -> bool:
     return id_ != 0 and port in _PORTS and flags in (0, _UDP)
+
+
+def _split_suites(data: bytes) -> tuple[tuple[int, ...], bytes]:
+    """The cipher suites up to the first zero, and the roots after it. There are no suites without a zero."""
+    numbers = [int.from_bytes(data[at : at + 2], "big") for at in range(0, len(data) - 1, 2)]
+    count = numbers.index(0) if 0 in numbers else 0
+    return tuple(numbers[:count]), data[2 * count + 2 :]
 
 
 class SocketFunctions:
@@ -85,6 +94,10 @@ class SocketFunctions:
     def _accept(self, sockets: Sockets, id_: int, port: int, flags: int, peer: int, capacity: int) -> int:
         if not self._memory.holds(peer, capacity):
             return _FAULT
+        if flags in _TLS_REPORTS:
+            return self._store(
+                _on_loop(sockets, partial(sockets.report_tls, id_, flags, port)), peer, capacity
+            )
         if not _is_endpoint(id_, port, flags) or 0 < capacity < _PEER_BYTES:
             return _INVAL
         found = _on_loop(sockets, partial(sockets.accept, id_, port, flags == _UDP))
@@ -93,6 +106,13 @@ class SocketFunctions:
         if capacity:
             self._memory.write(peer, IPv4Address(found[0]).packed + found[1].to_bytes(2, "big"))
         return 0
+
+    def _store(self, report: bytes | int, out: int, capacity: int) -> int:
+        """Stores as much as fits, and returns the whole length."""
+        if isinstance(report, int):
+            return report
+        self._memory.write(out, report[:capacity])
+        return len(report)
 
     def _send(self, sockets: Sockets, id_: int, data: int, length: int) -> int:
         if not self._memory.holds(data, length):
@@ -120,13 +140,21 @@ class SocketFunctions:
         if not (self._memory.holds(name, length) and self._memory.holds(roots, roots_length)):
             return _FAULT
         server = self._name(name, length)
-        lacks_name = flags == _VERIFY and not server
-        if server is None or lacks_name or flags not in (0, _VERIFY):
+        verifies = bool(flags & _VERIFY)
+        lacks_name = verifies and not server
+        has_unknown_flags = flags & ~(_VERIFY | _CERTIFICATES | _SUITES)
+        if server is None or lacks_name or has_unknown_flags:
             return _INVAL
         if roots_length > _MOST["net_roots_bytes"]:
             return _ERRORS["K32_ERR_TOOBIG"]
         trusted = self._memory.read(roots, roots_length)
-        return _on_loop(sockets, partial(sockets.tls, id_, server, trusted, flags == _VERIFY))
+        suites: tuple[int, ...] = ()
+        if flags & _SUITES:
+            suites, trusted = _split_suites(trusted)
+            if not suites:
+                return _INVAL
+        request = TlsRequest(server, trusted, suites, verifies, bool(flags & _CERTIFICATES))
+        return _on_loop(sockets, partial(sockets.tls, id_, request))
 
     def _close(self, sockets: Sockets, id_: int) -> int:
         return _on_loop(sockets, partial(sockets.close, id_))
