@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from tests.python.rig import AGAIN, Pod
 
 UDP = 0x10000
-PERM, MFILE, CONNRESET = -1, -24, -104
+PERM, INVAL, MFILE, CONNRESET = -1, -22, -24, -104
 
 
 @dataclass
@@ -57,6 +57,8 @@ class SocketPod(Pod):
         return self._add(number, peer)
 
     def k32_net_accept(self, number, port, flags, out, capacity):
+        if flags & ~UDP:  # as a node of 0.7.0, which has no TLS reports
+            return INVAL
         if not self.waiting[port | flags]:
             return AGAIN
         if len(self.sockets) == self.most:

@@ -65,7 +65,8 @@ def test_each_case_agrees_or_differs_as_stated(desk, sites, tmp_path, folder, no
         program = adapted(case, sites)
         wanted = text_of(case, expected(case, program, sites.root, tmp_path / f"reference-{number}"))
         found = text_of(case, run(case, program, sites.root, tmp_path / f"run-{number}", (desk, node)))
-        if str(case) in stated:
+        agrees_here = node == "firmware" and str(case) in cases.AGREEING_ON_K32NODE
+        if str(case) in stated and not agrees_here:
             is_as_stated = found != wanted and stated[str(case)] in found
         else:
             is_as_stated = found == wanted

@@ -25,8 +25,6 @@ NOT_APPLYING = {
 }
 _CLIENTS_ONLY = "a pod's TLS is for TCP clients"
 _NO_CERTIFICATE = "a pod's TLS has no certificate of its own"
-_NO_CALLBACK = "a pod's TLS has no verify_callback"
-_UNTRUSTED = "the server's certificate is not trusted"
 # By reason. Each case has a text that the pod prints instead of the expected output.
 DIFFERING = {
     "the node does TLS only as the client of a TCP socket, and without a certificate": {
@@ -38,28 +36,16 @@ DIFFERING = {
         "extmod/tls_dtls": "SKIP",
         "multi_net/tls_dtls_server_client:1": "no attribute 'PROTOCOL_DTLS_CLIENT'",
     },
-    "the node passes neither the server's certificate nor the cipher suites": {
-        "extmod/tls_sslcontext_ciphers": "SKIP",
-        "multi_net/sslcontext_getpeercert:1": _CLIENTS_ONLY,
-        "multi_net/sslcontext_server_client_ciphers:1": "no attribute 'get_ciphers'",
-        "multi_net/sslcontext_verify_callback:1": _NO_CALLBACK,
-        "net_hosted/ssl_getpeercert": _CLIENTS_ONLY,
-        "net_hosted/ssl_verify_callback": _NO_CALLBACK,
-        "net_inet/test_sslcontext_client": "no attribute 'cipher'",
-    },
-    "it expects an error of Mbed TLS, and the node has one for a certificate and one for all other causes": {
-        "multi_net/asyncio_tls_server_client_cert_required_error:1": "client done",
-        "multi_net/asyncio_tls_server_client_verify_error:1": "client done",
-        "multi_net/sslcontext_verify_error:1": _UNTRUSTED,
-        "multi_net/sslcontext_verify_time_error:1": _UNTRUSTED,
-        "net_inet/ssl_errors": _UNTRUSTED,
-        "net_inet/tls_text_errors": "TLS failed",
+    "it expects cipher suites with RSA key exchange, which neither a chip nor the simulator has": {
+        "extmod/tls_sslcontext_ciphers": "isn't a tuple or list(-24192, 'MBEDTLS_ERR_SSL_BAD_CONFIG')",
     },
     "a socket is written in Python, and allocates": {"net_inet/tls_num_errors": "heap is locked"},
     "it expects the poll events of Linux after a reset; the ESP32 port gives only the requested ones": {
         "multi_net/tcp_client_rst:0": "ECONNRESET",
     },
 }
+# Of the differing ones. Linux's Mbed TLS has more suites than a chip's.
+AGREEING_ON_K32NODE = ("extmod/tls_sslcontext_ciphers",)
 
 
 @dataclass(frozen=True)

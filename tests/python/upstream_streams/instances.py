@@ -101,7 +101,7 @@ def in_pod(cluster, node, folder, settings, adapted, instance):
     _write(folder, adapted, instance, _POD_START)
     protocol = "/udp" * ("SOCK_DGRAM" in adapted.source)
     grants = {"files": list(adapted.data_files), "storage": "open(" in adapted.source}
-    if any(word in adapted.source for word in ("socket", "asyncio", "ssl")):
+    if any(word in adapted.source for word in ("socket", "asyncio", "ssl", "tls")):
         listened = [] if instance == 1 else [f"{port}{protocol}" for port in adapted.ports]
         grants |= {"connect": [f"{HOST}:*{protocol}"], "listen": listened, "sockets": 8}
     lines = [f"{name}: {json.dumps(value)}" for name, value in grants.items()]

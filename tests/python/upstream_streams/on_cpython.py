@@ -1,6 +1,7 @@
 """Runs the file main.py of the working folder on CPython, as the other instance of a test or as its reference.
 
-It reads broadcasts from its input. The option --tls adds MicroPython's ways to pass a key and a certificate.
+It reads broadcasts from its input. The option --tls adds MicroPython's ways to pass a key and a certificate,
+its version of TLS, and its alerts.
 """
 
 import ssl
@@ -17,6 +18,7 @@ def _content(value):
 
 class _Context(ssl.SSLContext):
     def load_cert_chain(self, cert, key):
+        self.maximum_version = ssl.TLSVersion.TLSv1_2  # as in MicroPython
         private = serialization.load_der_private_key(_content(key), None)
         pem = private.private_bytes(
             serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
@@ -34,9 +36,22 @@ def _wrap_socket(link, server_side, key, cert):
     return context.wrap_socket(link, server_side)
 
 
-def _add_tls():
-    import asyncio  # noqa: F401 - it must get the real module
+def _send_alerts(protocol):
+    """After a failed handshake, MicroPython's server sends an alert and keeps the connection. CPython's resets it."""
+    complete = protocol._on_handshake_complete
 
+    def flush_and_complete(self, error):
+        self._process_outgoing()
+        if error is None:
+            complete(self, error)
+
+    protocol._on_handshake_complete = flush_and_complete
+
+
+def _add_tls():
+    from asyncio import sslproto  # it must get the real module
+
+    _send_alerts(sslproto.SSLProtocol)
     module = types.ModuleType("ssl")
     vars(module).update(vars(ssl), SSLContext=_Context, wrap_socket=_wrap_socket)
     sys.modules["ssl"] = sys.modules["tls"] = module

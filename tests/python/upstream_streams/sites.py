@@ -7,7 +7,7 @@ import threading
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 
-from kube32.conformance.broker import self_signed
+from kube32.conformance._certificates import issued
 from tests.conftest import own_port
 from tests.patience import PATIENCE_S
 
@@ -20,7 +20,7 @@ _REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
 
 @dataclass(frozen=True)
 class Sites:
-    """`root` is the certificate of the HTTPS server, in PEM. The silent port never completes a connection."""
+    """`root` is the CA of the HTTPS server, in PEM. The silent port never completes a connection."""
 
     http_port: int
     https_port: int
@@ -67,12 +67,12 @@ def _silent_server():
 
 @contextmanager
 def serving(folder):
-    root, key = self_signed(HOST)
-    (folder / "pair.pem").write_text(root + key)
+    server = issued(HOST)
+    (folder / "pair.pem").write_text(server.certificate + server.root + server.key)
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(folder / "pair.pem")
     with ExitStack() as servers:
         ports = [
             servers.enter_context(each) for each in (_web_server(), _web_server(context), _silent_server())
         ]
-        yield Sites(*ports, root)
+        yield Sites(*ports, server.root)

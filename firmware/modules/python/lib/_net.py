@@ -9,7 +9,6 @@ import uctypes
 from _k32 import net, uptime_ms
 from micropython import const
 
-_USES_STREAM_ERRORS = const(0)
 # As in port/sockets.c.
 _NET_CONNECT = const(0)
 _NET_ACCEPT = const(1)
@@ -21,9 +20,7 @@ _NET_WAIT = const(7)
 _NET_GUARD = const(8)
 _EAGAIN = const(11)
 _EMFILE = const(24)
-_EPROTO = const(71)
 _ETIMEDOUT = const(110)
-_UNTRUSTED = const(129)
 _LONGEST_WAIT_MS = const(60000)
 _LEAST_TIMEOUT_MS = const(100)  # the ESP32 port reports a shorter one as EAGAIN
 
@@ -36,10 +33,6 @@ spare = []
 def check(value: int) -> int:
     if value == -1:
         raise OSError(1, "not granted: see the pod's log, and connect or listen in devices.yaml")
-    if _USES_STREAM_ERRORS and value == -_UNTRUSTED:
-        raise ValueError("the server's certificate is not trusted")
-    if _USES_STREAM_ERRORS and value == -_EPROTO:
-        raise OSError(_EPROTO, "TLS failed: see the pod's log")
     if value < 0:
         raise OSError(-value)
     return value

@@ -22,6 +22,7 @@ TCP_NODELAY = 1
 IP_ADD_MEMBERSHIP = 3
 
 _USES_STREAM_ERRORS = const(0)
+_USES_SECURE_LINK = const(0)
 _SO_CALLBACK = const(20)
 _READABLE = const(1)
 _WRITABLE = const(4)
@@ -109,6 +110,8 @@ class socket(io.IOBase):
 
     def accept(self) -> tuple["socket", tuple[str, int]]:
         """A request from the Service has the address ("0.0.0.0", 0)."""
+        if _USES_SECURE_LINK and hasattr(self._link, "settle"):
+            raise OSError(_EINVAL)
         if self._is_udp or isinstance(self._linked(), _net.Link):
             raise OSError(_EINVAL)
         client = socket()
@@ -136,6 +139,8 @@ class socket(io.IOBase):
             except Exception:
                 self.close()  # or it would send plain text
                 raise
+            if _USES_SECURE_LINK:
+                link = self._link
         if not self._wait_ms:
             raise OSError(_EINPROGRESS)
         if result := _net.wait(link.poll, _WRITABLE, self._wait_ms):
@@ -206,6 +211,10 @@ class socket(io.IOBase):
         view, count = _net.bytes_of(buf), 0
         if part:
             view = view[sum(part[:-1]) : sum(part)]
+        if _USES_SECURE_LINK:
+            may_postpone = not self._wait_ms and hasattr(self._link, "postpones")
+            if may_postpone and self._link.postpones():
+                return None
         while count < len(view):
             result = self._linked().send(view[count:])
             if result == -_EAGAIN:

@@ -13,22 +13,45 @@ CERT_OPTIONAL = 1
 CERT_REQUIRED = 2
 
 _USES_STREAM_ERRORS = const(0)
+# Each of these needs the first.
+_USES_PEER = const(0)
+_USES_CALLBACK = const(0)
+_USES_SUITES = const(0)
+_USES_CERTIFICATES = const(0)
 _NET_TLS = const(5)  # as in port/sockets.c
 _WRITABLE = const(4)
+_CERTIFICATES = const(0x400)
+_SUITES = const(0x800)
 _DER_SEQUENCE = const(0x30)
+_EINVAL = const(22)
 _EOPNOTSUPP = const(95)
 _UNTRUSTED = const(129)
 # A verified connection has the first of these settings.
 _UNSUPPORTED = const("check_hostname verify_callback verify_flags minimum_version options")
 
 if _USES_STREAM_ERRORS:
+    from _tls_link import SecureLink as _SecureLink
+
     MBEDTLS_VERSION = "Mbed TLS (the node's)"  # without it, programs expect a TLS that cannot verify
+
+if _USES_CERTIFICATES:
+
+    class _Unconnected:
+        """Programs wrap a stream in memory, without a handshake, to test whether there is `getpeercert`."""
+
+        def read(self, *arguments: object) -> None:
+            raise OSError(_EOPNOTSUPP, "a pod's TLS is for TCP clients")
+
+        readinto = readline = write = getpeercert = cipher = read
+
+        def close(self) -> None:
+            pass
 
 
 class SSLContext:
     """Only CERT_REQUIRED verifies the server: against the loaded roots, or without any against the cluster's.
 
-    `wrap_socket` raises NotImplementedError for a setting that the node cannot apply, such as `verify_callback`.
+    `wrap_socket` raises NotImplementedError for a setting that the node cannot apply, such as `minimum_version`.
     """
 
     verify_mode = CERT_REQUIRED
@@ -42,9 +65,25 @@ class SSLContext:
 
         def __setattr__(self, name: str, value: object) -> None:
             """As on a board, only the class of `ssl` takes any attribute."""
-            if type(self) is SSLContext and name not in ("verify_mode", "verify_callback", "_trusted"):
+            is_known = name in ("verify_mode", "verify_callback", "_trusted", "_suites")
+            if type(self) is SSLContext and not is_known:
                 raise AttributeError("a pod's TLS has no " + name)
             object.__setattr__(self, name, value)
+
+    if _USES_SUITES:
+        _suites = b""
+
+        def get_ciphers(self) -> list[str]:
+            """The names of the node's cipher suites."""
+            from _tls_suites import offered
+
+            return [name for name, _ in offered()]
+
+        def set_ciphers(self, ciphers: list[str]) -> None:
+            """Offers only these."""
+            from _tls_suites import encoded
+
+            self._suites = encoded(ciphers)
 
     def load_verify_locations(self, _roots: bytes | str) -> None:
         """Adds roots in PEM, or sets one in DER."""
@@ -68,10 +107,14 @@ class SSLContext:
         server_hostname: str | None = None,
     ) -> socket:
         """Starts TLS on a connected socket, and returns that socket."""
+        if _USES_CERTIFICATES and not (do_handshake_on_connect or hasattr(sock, "_is_udp")):
+            return _Unconnected()
         if server_side or getattr(sock, "_is_udp", True):
             raise OSError(_EOPNOTSUPP, "a pod's TLS is for TCP clients")
         verifies = self.verify_mode not in (CERT_NONE, CERT_OPTIONAL)
         for name in _UNSUPPORTED.split()[verifies:]:
+            if _USES_CALLBACK and name == "verify_callback" and self.verify_mode != CERT_NONE:
+                continue
             if getattr(self, name, None):
                 sock.close()
                 raise NotImplementedError(f"a pod's TLS has no {name}: use CERT_REQUIRED")
@@ -79,6 +122,9 @@ class SSLContext:
             raise ValueError("CERT_REQUIRED requires server_hostname")
         if _USES_STREAM_ERRORS and sock._link is None and not do_handshake_on_connect:
             sock._tls = self, server_hostname
+            return sock
+        if _USES_STREAM_ERRORS:
+            _start(self, sock, server_hostname or "", int(verifies), do_handshake_on_connect)
             return sock
         link = sock._linked()
         roots = self._trusted if verifies else b""
@@ -95,3 +141,40 @@ class SSLContext:
             raise OSError(_EOPNOTSUPP, "this node has no TLS for sockets: use requests")
         _net.check(result)
         return sock
+
+
+if _USES_STREAM_ERRORS:
+
+    def _start(context: SSLContext, sock: socket, name: str, flags: int, waits: bool) -> None:
+        """Gives the socket a SecureLink. It closes the socket after any error, so that no plain text follows."""
+        link = sock._linked()
+        roots = context._trusted if flags else b""
+        try:
+            if isinstance(link, _SecureLink):
+                raise OSError(_EINVAL, "the socket has TLS already")
+            secure = sock._link = _SecureLink(link, bool(roots), not waits)
+            sock._ahead = b""  # this plain text must not pass for encrypted data
+            if _USES_PEER:
+                sock.cipher = secure.cipher
+            if _USES_CERTIFICATES:
+                sock.getpeercert = secure.getpeercert
+                flags |= _CERTIFICATES
+            if _USES_CALLBACK and context.verify_callback:
+                secure.callback = context.verify_callback
+                roots = context._trusted  # they complete the chain, also with CERT_OPTIONAL
+            if _USES_SUITES and context._suites:
+                roots = context._suites + roots
+                flags |= _SUITES
+            _net.gc.collect()  # closes a dropped socket that has the node's TLS session
+            result = _net.net(_NET_TLS, link.id, name, roots, flags)
+            if _USES_CERTIFICATES and result == -_EINVAL:
+                secure.report(_CERTIFICATES, 0)  # it raises if the node is too old
+            if result == -_EOPNOTSUPP:
+                raise OSError(_EOPNOTSUPP, "this node has no TLS for sockets: use requests")
+            _net.check(result)
+            if waits:
+                _net.check(_net.wait(secure.poll, _WRITABLE, sock._wait_ms or -1))
+                _net.check(secure.settle())
+        except BaseException:
+            sock.close()
+            raise

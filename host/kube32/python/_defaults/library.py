@@ -15,11 +15,18 @@ _REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _PIN = "machine/_pin.py"
 _I2C, _TIME, _SELECT = "machine/_i2c.py", "time.py", "select.py"
+_TLS, _TLS_LINK = "tls.py", "_tls_link.py"
+# The names that a program must have to get each option.
+_TLS_OPTIONS = {
+    "PEER": {"cipher", "getpeercert", "verify_callback"},
+    "CERTIFICATES": {"getpeercert", "verify_callback"},
+    "CALLBACK": {"verify_callback"},
+    "SUITES": {"get_ciphers", "set_ciphers"},
+}
 _STREAMS = (
     "socket.py",
-    "_net.py",
     "_listener.py",
-    "tls.py",
+    _TLS,
     "ssl.py",
     _SELECT,
     "_select.py",
@@ -78,6 +85,15 @@ def variants(
         added.append("_held_writes.py")
     if settings.has("stream-errors") and "kube32.driver" not in needs.names:
         use("STREAM_ERRORS", *_STREAMS)
+        if _TLS in library:
+            use("SECURE_LINK", "socket.py")
+            options[_TLS_LINK] = {}
+            added += [_TLS_LINK, "_tls_errors.py"]
+            names = uses.attribute_names(trees)
+            for option in (option for option, words in _TLS_OPTIONS.items() if words & names):
+                use(option, _TLS, _TLS_LINK)
+            if names & _TLS_OPTIONS["SUITES"]:
+                added.append("_tls_suites.py")
     if settings.has("wlan"):
         use("STATE", "network.py")
     if settings.has("spi-pins") and "spi-pins" in needs.default_places:

@@ -71,6 +71,16 @@ def needs_soft_bus(trees: Iterable[ast.Module]) -> bool:
     return has_bus and {"start", "stop"} <= methods
 
 
+def attribute_names(trees: Iterable[ast.Module]) -> set[str]:
+    """The names after a dot, and the strings, which `hasattr` may get."""
+    names = set()
+    for node in (node for tree in trees for node in ast.walk(tree)):
+        match node:
+            case ast.Attribute(_, name) | ast.Constant(str(name)):
+                names.add(name)
+    return names
+
+
 def starts_thread(files: Mapping[str, References]) -> bool:
     """Whether a program may start a thread of the built-in module. A driver needs that thread for its readings."""
     if not any("start_new_thread" in file.words for file in files.values()):
