@@ -52,7 +52,10 @@ class FirmwareCluster:
             devkit = NodeProcess(NODES[0], folder, self._control_plane)
             cardputer = NodeProcess(NODES[1], folder, self._firmware)
             laptop = NodeProcess(NODES[2], folder)
-            self._nodes = [devkit, cardputer, laptop]
+            # Only with the chip model does the firmware start its Devices and rules before its API server.
+            chip = folder / "chip"
+            rebooted = NodeProcess(NODES[0], folder, ["env", f"KUBE32_CHIP={chip}", *self._control_plane])
+            self._nodes = [devkit, rebooted, cardputer, laptop]
             stack.push_async_callback(self.stop)
             listeners = (*INGRESS, "--plain", "127.0.0.1:0", "--listen")
             options = ("--control-plane", "--enable-flash", "--hardware", "devkit", *listeners)
@@ -63,7 +66,9 @@ class FirmwareCluster:
 
             async def power_cycle() -> None:
                 await devkit.stop()
-                await devkit.start(*options, urlsplit(facts["url"]).netloc)
+                await rebooted.stop()
+                chip.unlink(missing_ok=True)
+                await rebooted.start(*options, urlsplit(facts["url"]).netloc)
 
             try:
                 yield Cluster(

@@ -1,11 +1,13 @@
 """The rules module and the drivers decide an output in the same way on every node, and across two."""
 
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
+from kube32.conformance import fault_steps
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.session import Session
-from kube32.formats.objects import is_true, name_of, uid_of
+from kube32.formats.objects import Obj, is_true, name_of, uid_of
 from kube32.rules import compile_text
 
 _RULES = """
@@ -43,7 +45,8 @@ async def _set(s: Session, name: str, *, is_on: bool) -> Any:
     return await s.send("POST", s.path("Pod", f"{name}-driver", "proxy/"), {"action": "set", "on": is_on})
 
 
-async def _hold_and_block(b: Bench, flag_node: str) -> None:
+async def _deploy(b: Bench, flag_node: str) -> Sequence[Obj]:
+    """Returns the objects of the rules, once these hold the pump on."""
     s = b.s
     await b.device("pump", "switch", pins={"pin": b.layout.free[0]})
     await b.device("dry", "flag", nodeName=flag_node)
@@ -55,6 +58,19 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
         await s.call("POST", s.path(obj["kind"]), obj)
     await _expect_rules(s, "active", "idle")
     await _expect_pump(b, 1)
+    return compiled.objects
+
+
+async def _remove(b: Bench, objects: Sequence[Obj]) -> None:
+    for obj in objects:
+        await b.s.delete(obj["kind"], name_of(obj))
+    for name in ("pump", "dry"):
+        await b.delete_device(name)
+
+
+async def _hold_and_block(b: Bench, flag_node: str) -> None:
+    s = b.s
+    objects = await _deploy(b, flag_node)
     fired = f'kube32_rules_fired_total{{namespace="{s.namespace}",rules="rules",rule="2"}} 0\n'
     await s.until("the rules' metrics", lambda: s.call("GET", "/metrics/devices"), lambda text: fired in text)
 
@@ -74,11 +90,7 @@ async def _hold_and_block(b: Bench, flag_node: str) -> None:
     )
     await _set(s, "dry", is_on=False)
     await _expect_pump(b, 1)
-
-    for obj in compiled.objects:
-        await s.delete(obj["kind"], name_of(obj))
-    for name in ("pump", "dry"):
-        await b.delete_device(name)
+    await _remove(b, objects)
 
 
 @on_each_board(pods=1)
@@ -148,3 +160,18 @@ async def fades(b: Bench) -> None:
 async def two_boards(b: Bench) -> None:
     """The same, with calls and events between nodes."""
     await _hold_and_block(b, next(name for name in b.s.nodes if name != b.node))
+
+
+@on_each_board(pods=1, power_cycle=True)
+async def control_plane_power_cut(b: Bench) -> None:
+    """Rules hold their output after the power cut, and still react to their inputs."""
+    s = b.s
+    objects = await _deploy(b, b.node)
+    await fault_steps.cut_control_plane_power(s)
+    await fault_steps.nodes_are_back(s)
+    await _expect_pump(b, 1)
+    await s.until(
+        "the flag to accept a command", lambda: _set(s, "dry", is_on=True), lambda got: got.code == 200
+    )
+    await _expect_pump(b, 0)
+    await _remove(b, objects)
