@@ -259,3 +259,16 @@ async def card(s: Session) -> None:
     )
     stored = {file.name.lower(): file.read_bytes() for file in folder.iterdir()}
     s.expect("the files on the card", stored, {"a": b"old", "c": b"c", "d": b"b"})
+
+
+@scenario(on_node=True, pods=1)
+async def sub_path(s: Session) -> None:
+    """Changes below a subPath mount show in the whole volume."""
+    part = {"name": "data", "mountPath": "/part", "subPath": "inner"}
+    pod = await agent.start(s, "agent", files._mounts(part), volumes=[{"name": "data", "emptyDir": {}}])
+    await pod.expect(
+        "calls",
+        ((_MKDIR, "/part/old"), 0),
+        ((_RENAME, "/part/old", "/part/new"), 0),
+        ((_LIST, "/data/inner", "", Out(64)), 5, b"new/\0"),
+    )

@@ -102,6 +102,7 @@ async def refusals(s: Session) -> None:
     if node.built_in_board:
         for step, code, method, endpoint, body in (
             ("invalid change number", 400, "GET", "hardware?after=x", None),
+            ("unknown input", 404, "GET", "hardware/absent", None),
             ("too large input", 413, "POST", "hardware/keys", bytes(2049)),
         ):
             await s.compare(step, code, method, _path(s, endpoint), body, OCTETS)

@@ -87,6 +87,12 @@ async def endings(s: Session) -> None:
     for name, code, exit_code, cause in (
         ("start-trap", "unreachable", 134, "unreachable"),
         ("start-divide", "(drop (i32.div_u (i32.const 1) (i32.const 0)))", 136, "integer divide by zero"),
+        (
+            "start-overflow",
+            "(drop (i32.div_s (i32.const 0x80000000) (i32.const -1)))",
+            136,
+            "integer overflow",
+        ),
     ):
         source = _START_FUNCTION.format(f"{_LOG} {code}")
         await pods.create_pod(s, name, **pods.inline(source), restartPolicy="Never")
