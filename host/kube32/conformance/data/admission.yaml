@@ -26,6 +26,7 @@ types:
   - [201, POST, "configmaps?dryRun=All", {metadata: {name: a, labels: {a: null}}, data: {a: null}, binaryData: {b: "QQ\r\n=="}}]
   - [400, POST, configmaps, {metadata: {name: a, finalizers: a}}]
   - [400, POST, configmaps, {metadata: {name: a, finalizers: [1]}}]
+  - [400, POST, configmaps, {metadata: {name: a, finalizers: [1], generation: "1"}}]
   - [400, POST, configmaps, {metadata: {name: a, generation: "1"}}]
   - [400, POST, configmaps, '{"metadata":{"name":"a","generation":18446744073709551616}}']
   - [400, POST, configmaps, '{"kind":1,"a":"€€€€aa€€€€"}']

@@ -120,13 +120,15 @@ async def arriving_pods(s: Session, source: ScriptedKubelet, target: ScriptedKub
     await check("reported", "Completed")
 
 
-async def _with_snapshot(s: Session, node: ScriptedKubelet) -> None:
+async def _with_snapshot(s: Session, node: ScriptedKubelet, scheduler: str | None = None) -> None:
     """The node gets a pod, for which it sends the snapshot of a real probe."""
     probe = await pods.run_pod(s, "probe")
     snapshot = await s.send("POST", pods.kubelet_path(s, "checkpoint", "probe"))
     node.replies |= {"checkpoint": (200, snapshot.data), "footprint": (200, {"memoryBytes": 1})}
     metadata = {"annotations": probe["metadata"]["annotations"]}
-    await _running(s, "pod", node, metadata, container={"image": await pods.image(s)}, schedulerName=None)
+    await _running(
+        s, "pod", node, metadata, container={"image": await pods.image(s)}, schedulerName=scheduler
+    )
 
 
 @with_kubelets("a")
@@ -145,3 +147,25 @@ async def no_target(s: Session, node: ScriptedKubelet) -> None:
     await s.patch("Node", node.name, spec={"unschedulable": None})
     pod = await s.wait("Pod", "pod", "to be bound", node_of)
     s.expect("its Checkpoint", annotation(pod, NAMES.ann_restore_from), name_of(eviction))
+
+
+async def _set_ready(s: Session, node: ScriptedKubelet, *, is_ready: bool) -> None:
+    status = {"conditions": [{"type": "Ready", "status": str(is_ready)}]}
+    await s.call("PATCH", s.path("Node", node.name, "status"), {"status": status})
+
+
+@with_kubelets("a", "b")
+async def source_returns(s: Session, source: ScriptedKubelet, target: ScriptedKubelet) -> None:
+    """A pod that has lost both nodes of its migration goes back when its source does, without a scheduler."""
+    await _with_snapshot(s, source, scheduler="example")
+    await s.create(
+        "Checkpoint", "move", spec={"podName": "pod", "action": "Move", "target": {"nodeName": target.name}}
+    )
+    await pods.in_phase(s, "Checkpoint", "move", "Moving")
+    await s.wait("Pod", "pod", "to be bound to the target", lambda pod: node_of(pod) == target.name)
+    await _set_ready(s, source, is_ready=False)
+    await stand_ins.set_status(s, "pod", phase="Failed", reason="Refused")
+    await s.wait("Pod", "pod", "to be unbound", lambda pod: not node_of(pod))
+    await _set_ready(s, source, is_ready=True)
+    await s.wait("Pod", "pod", "to be bound to the source", lambda pod: node_of(pod) == source.name)
+    s.observe("message", (await s.get("Checkpoint", "move"))["status"]["message"])

@@ -1,11 +1,18 @@
 """Rollbacks, target ports, Ingress classes, claims and namespaces."""
 
 from kube32.conformance import pods
+from kube32.conformance._conditions import Needs
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES, resource_of
 from kube32.formats.objects import annotation, is_true, name_of
+
+_BACKEND = {"service": {"name": "web", "port": {"number": 80}}}
+_WITH_LISTENER = Needs(
+    "a node with an Ingress listener",
+    lambda side: any(annotation(node.obj, NAMES.ann_ingress) for node in side.schedulable),
+)
 
 
 @scenario("Deployment", "ReplicaSet")
@@ -53,9 +60,21 @@ async def target_ports(s: Session) -> None:
 
 @scenario("Ingress")
 async def unknown_ingress_class(s: Session) -> None:
-    backend = {"service": {"name": "web", "port": {"number": 80}}}
-    await s.create("Ingress", "web", spec={"ingressClassName": s.namespace, "defaultBackend": backend})
+    await s.create("Ingress", "web", spec={"ingressClassName": s.namespace, "defaultBackend": _BACKEND})
     await pods.observe_event(s, "web", "UnknownClass")
+
+
+@scenario("Ingress", "IngressClass", only_if=_WITH_LISTENER)
+async def late_ingress_class(s: Session) -> None:
+    """The class alone makes the controller serve an Ingress that has waited for it."""
+    http = {"paths": [{"path": "/", "pathType": "Prefix", "backend": _BACKEND}]}
+    rules = [{"host": f"web.{s.namespace}", "http": http}]
+    await s.create("Ingress", "web", spec={"ingressClassName": s.namespace, "rules": rules})
+    await s.event("web", "UnknownClass")
+    await s.create("IngressClass", s.namespace, spec={"controller": NAMES.ingress_controller})
+    await s.wait(
+        "Ingress", "web", "to get an address", lambda found: found["status"]["loadBalancer"]["ingress"]
+    )
 
 
 @scenario("PersistentVolumeClaim")

@@ -3,6 +3,7 @@
 import asyncio
 import random
 import struct
+import time
 import zlib
 
 from kube32.conformance import pods
@@ -12,7 +13,7 @@ from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import ABI
-from kube32.contract.hardware import KEY_CODES
+from kube32.contract.hardware import HARDWARE_LIMITS, KEY_CODES
 from kube32.formats.hardware.parts import from_option, normalized
 
 PERM, AGAIN, FAULT, NODEV, INVAL, TIMEOUT = (
@@ -327,6 +328,11 @@ async def uart_and_infrared(b: Bench) -> None:
     await b.put("uart/1", sent)
     for wanted, received in ((6, 6), (999, 250), (1, 0)):
         await b.expect(received, "a", "esp32_uart_read", 1, BUFFER, wanted)
+    for _ in range(3):  # a slow request could hide one read that does not wait
+        began = time.monotonic()
+        await b.call("a", "esp32_uart_read", 1, BUFFER, 1)
+        waited_ms = 1000 * (time.monotonic() - began)
+        b.s.expect("an empty read waits for input", waited_ms >= HARDWARE_LIMITS.uart_read_ms / 2)
     await b.expect(PERM, "a", "esp32_uart_write", 0, BUFFER, 1)
     await b.expect(FAULT, "a", "esp32_uart_read", 1, MEMORY, 1)
     await b.delete("a")

@@ -4,12 +4,13 @@ import asyncio
 
 import orjson
 
-from kube32.conformance import fault_steps, pods
+from kube32.conformance import fault_steps, pods, stand_ins
 from kube32.conformance.broker import self_signed
 from kube32.conformance.helpers import migrate
 from kube32.conformance.mqtt_site import CLUSTER, STATUS, Site, with_broker
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import BOUNDS
+from kube32.formats.objects import annotation, is_true
 from kube32.system import processes
 
 
@@ -323,3 +324,29 @@ async def migration(site: Site) -> None:
     s.expect("messages", sorted(payloads), sorted(["retained", *map(str, range(1, sent + 1)), "last"]))
     await site.post("counter", "reply", "moved")
     await site.sees(client, "reply", "moved")
+
+
+@with_broker(pods=1)
+async def rollbacks(site: Site) -> None:
+    """A pod keeps its grant to publish, also when the control plane has forgotten its first UID."""
+    s, client = site.s, await site.client()
+    (target,) = await stand_ins.stand_ins(s, "a")
+    await site.connect()
+    grant = {NAMES.ann_mqtt_publish: "reply"}
+    await pods.run_pod(
+        s, "sender", grant, module="events", memory="64Ki", tolerations=stand_ins.tolerations(s)
+    )
+    move = {"podName": "sender", "action": "Move", "target": {"nodeName": target.name}}
+    for name in "abcde":  # each gives the pod two new UIDs, and it remembers eight
+        await s.create("Checkpoint", name, spec=move)
+        await pods.in_phase(s, "Checkpoint", name, "Moving")
+        await s.patch("Checkpoint", name, spec={"cancel": True})
+        await pods.in_phase(s, "Checkpoint", name, "Failed")
+        await s.wait(
+            "Pod",
+            "sender",
+            "to return",
+            lambda pod: is_true(pod, "Ready") and not annotation(pod, NAMES.ann_restore_from),
+        )
+    await site.post("sender", "reply", "back")
+    await site.sees(client, "reply", "back")

@@ -177,6 +177,8 @@ async def lost_runs(s: Session) -> None:
         "node and Checkpoint", (node_of(new), annotation(new, NAMES.ann_restore_from)), (node.name, saved)
     )
     await s.patch("Pod", "probe", metadata={"annotations": {NAMES.ann_restore_from: None}})
+    early = await s.items("Event", "?fieldSelector=reason=CheckpointDeleted")
+    s.expect("warnings while the checkpoint exists", early, [])
     await s.compare("delete the only periodic checkpoint", 200, "DELETE", s.path("Checkpoint", saved))
     await pods.observe_event(s, "probe", "CheckpointDeleted")
     new = await _replaced(s, new, _waiting("Restoring"))

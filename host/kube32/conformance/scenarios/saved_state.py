@@ -1,6 +1,7 @@
 """k32_state_save and k32_state_load: the value belongs to the workload, not to a pod or a node."""
 
 import struct
+import time
 from contextlib import suppress
 from dataclasses import replace
 
@@ -54,6 +55,22 @@ async def belongs_to_the_workload(s: Session) -> None:
     await s.gone("Pod", pod)
     pod = await _deploy(s, "first", s.nodes[0])
     s.expect("state of a new workload of the same name", await _state(s, pod), _NO_STATE)
+
+
+@scenario(on_node=True, pods=1)
+async def outlasts_a_bare_pod(s: Session) -> None:
+    """A pod without an owner is redeployed by deleting it and creating it again."""
+    await pods.run_pod(s, "bare", module="saver")
+    s.expect("state after a save", await _state(s, "bare", "POST"), (4, 1))
+    began = time.monotonic()
+    await s.delete("Pod", "bare")
+    for name in ("first", "second"):  # the node looks for unused state whenever a pod has left
+        await pods.run_pod(s, name, module="saver")
+        await s.delete("Pod", name)
+    await pods.run_pod(s, "bare", module="saver")
+    state = await _state(s, "bare")
+    if 1000 * (time.monotonic() - began) < s.side.limits.state_collect_ms:  # after that it may be gone
+        s.expect("state of the new pod", state, (4, 1))
 
 
 @scenario("Deployment", on_node=True, pods=1)

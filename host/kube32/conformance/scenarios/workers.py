@@ -4,6 +4,7 @@ The worker is a process on this computer: the firmware if KUBE32_K32NODE names a
 """
 
 import asyncio
+import hashlib
 from functools import partial
 from typing import Any
 
@@ -13,7 +14,7 @@ from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Response, Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, is_true, node_of
+from kube32.formats.objects import Obj, annotation, is_true, node_of, uid_of
 
 _STAYS = {NAMES.ann_migration: "Never"}
 _SETTINGS = {"envFrom": [{"secretRef": {"name": "settings"}}]}
@@ -194,6 +195,18 @@ async def cut_off(s: Session) -> None:
     s.expect("variable after a restart without the control plane", state.data[52:56], b"kept")
 
 
+async def _finish_offline(s: Session, worker: workers.Worker, agent_name: str) -> None:
+    """Cuts the worker off, and lets an agent succeed. The control plane does not learn of that."""
+    uid = uid_of(await s.get("Pod", agent_name))
+
+    async def has_no_stored_spec() -> bool:
+        return not any(worker.process.folder.rglob(f"{uid}/spec.json"))
+
+    worker.link.up.clear()
+    await _ask(_pod_port(s, worker), agent_name, "/", bytes(Script(("proc_exit", 0))))
+    await s.until(f"the node to forget pod {agent_name}", has_no_stored_spec)
+
+
 @scenario("Service", disruptive=True, may_skip=True)
 async def offline_start(s: Session) -> None:
     """After a power cut, pods that nobody would replace start without the control plane, with their settings."""
@@ -214,11 +227,12 @@ async def offline_start(s: Session) -> None:
     for name in ("tied", "deleted", "once", "guarded"):
         await workers.count(s, name)
     await pods.snapshot(s, "guarded", worker.name, "?periodic=true")
+    await agent.start(s, "finished", None, _STAYS, restartPolicy="OnFailure", **here)
+    port = _pod_port(s, worker)
+    await _finish_offline(s, worker, "finished")
     await worker.cut_power()
     await s.call("DELETE", f"{s.path('Pod', 'deleted')}?gracePeriodSeconds=0")
 
-    worker.link.up.clear()
-    port = _pod_port(s, worker)
     starting = asyncio.ensure_future(worker.start("--pod-port", str(port.port)))
     s.cleanup.callback(starting.cancel)
     for name in ("tied", "caller", "deleted"):
@@ -231,7 +245,11 @@ async def offline_start(s: Session) -> None:
     await _ask(port, "tied", "/count")
     s.expect(
         "pods that wait",
-        [name for name in ("once", "guarded") if f"{s.namespace}/{name}" in str(await port.ask())],
+        [
+            name
+            for name in ("once", "guarded", "finished")
+            if f"{s.namespace}/{name}" in str(await port.ask())
+        ],
         [],
     )
 
@@ -303,3 +321,19 @@ async def slow_control_plane(s: Session) -> None:
     # The first one was in flight, and is lost if its request has timed out.
     later = [line for line in await containers.logged(s, "far", lines[-1]) if line != lines[0]]
     s.expect("events on another node", later, ["started", *lines[2:]])
+
+
+@scenario(disruptive=True, may_skip=True)
+async def images(s: Session) -> None:
+    """The Node lists each stored module by its digest and by the images that named it, the largest first."""
+    worker = await workers.join(s, "--ephemeral")
+    expected = []
+    for module in ("probe", "saver"):
+        await pods.run_pod(s, module, module=module, nodeName=worker.name)
+        data = pods.module_bytes(module)
+        names = [f"wasm-sha256:{hashlib.sha256(data).hexdigest()}", await pods.image(s, module)]
+        expected.append({"names": names, "sizeBytes": len(data)})
+    await s.call("POST", s.path("Pod", "saver", "proxy/"))  # new saved state makes the node report at once
+    await s.wait(
+        "Node", worker.name, f"to list {expected}", lambda node: node["status"]["images"] == expected
+    )
