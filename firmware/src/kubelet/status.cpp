@@ -252,7 +252,7 @@ void write_conditions(JsonWriter &json, const client::Object &pod, PodRecord &re
     for (size_t number = 0; number < mine.size(); number++) {
         write(json, mine[number], before, record.transitions[number]);
     }
-    constexpr std::string_view engine_type = "kube32.io/NativeCode";
+    constexpr std::string_view engine_type = names::condition_native_code;
     if (EngineRecord *engine = record.engine.get()) {
         write(json, {engine_type, engine->is_native, engine->reason, engine->message}, before,
               engine->transition);

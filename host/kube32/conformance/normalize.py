@@ -7,6 +7,8 @@ import re
 from collections import defaultdict
 from typing import Any
 
+from kube32.conformance._engine import common_conditions
+
 _UID = re.compile(r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b")
 # Scenarios send addresses from 192.0.2.0/24 and times in 2001, which are compared as they are.
 _ADDRESS = re.compile(r"\b(?!192\.0\.2\.)\d{1,3}(?:\.\d{1,3}){3}\b")
@@ -41,6 +43,8 @@ class Normalizer:
         if isinstance(value, list | tuple):
             if key == "managedFields":  # servers order them by the second of their last change
                 value = sorted(value, key=lambda entry: [entry.get(name, "") for name in _MANAGER])
+            if key == "conditions":
+                value = common_conditions(value)
             return [self(item) for item in value]
         if key in _VOLATILE and isinstance(value, str | int) and value != "":
             return f"<{type(value).__name__}>"

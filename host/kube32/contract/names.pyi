@@ -104,6 +104,7 @@ class Names:
     label_worker: Final = "node-role.kubernetes.io/worker"
     label_board: Final = "kube32.io/board"
     finalizer_checkpoint: Final = "kube32.io/checkpoint-in-progress"
+    condition_native_code: Final = "kube32.io/NativeCode"
     finalizer_job: Final = "batch.kubernetes.io/job-tracking"
     job_name: Final = "batch.kubernetes.io/job-name"
     job_uid: Final = "batch.kubernetes.io/controller-uid"

@@ -844,6 +844,7 @@ names:
   label_worker: node-role.kubernetes.io/worker
   label_board: kube32.io/board                   # of a Node that is a board: which one
   finalizer_checkpoint: kube32.io/checkpoint-in-progress
+  condition_native_code: kube32.io/NativeCode    # of a pod, only on a chip that compiles its modules
   finalizer_job: batch.kubernetes.io/job-tracking      # of a Job's pod that is not in the counts yet
   job_name: batch.kubernetes.io/job-name               # labels of its pods; the older names are without the prefix
   job_uid: batch.kubernetes.io/controller-uid

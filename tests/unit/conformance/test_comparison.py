@@ -39,6 +39,10 @@ def differing(tested, reference):
             {"managedFields": [{"manager": "b"}, {"manager": "a"}]},
         ),
         ("node board is a board.", "node sim is a board."),
+        (
+            {"conditions": [{"type": "Ready"}, {"type": "kube32.io/NativeCode", "reason": "Compiling"}]},
+            {"conditions": [{"type": "Ready"}]},
+        ),
     ],
 )
 def test_incidental_values_are_alike(tested, reference):
@@ -53,6 +57,7 @@ def test_incidental_values_are_alike(tested, reference):
         ({"a": None}, {}, ".a"),
         ([True], [1], "[0]"),
         ([1], [1, 1], ""),
+        ({"conditions": [{"type": "kube32.io/Other"}]}, {"conditions": []}, ".conditions"),
         ("2001-02-03T04:05:06Z", "2001-02-03T03:05:06Z", ""),
         ("node board", "node other", ""),
         ({"code": 200, "body": "a"}, {"code": 404, "body": "b"}, ".code"),

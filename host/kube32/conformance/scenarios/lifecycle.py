@@ -8,6 +8,7 @@ from typing import Any
 
 from kube32.conformance import agent, containers, pods
 from kube32.conformance._conditions import Needs
+from kube32.conformance._engine import common_conditions
 from kube32.conformance.agent import MEMORY, Call, Errors
 from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
@@ -157,7 +158,7 @@ async def several_containers(s: Session) -> None:
     s.expect("ends of the init containers", ends, ["Completed"] * 2)
     s.expect(
         "conditions",
-        sorted(row["type"] for row in status["conditions"] if row["status"] == "True"),
+        sorted(row["type"] for row in common_conditions(status["conditions"]) if row["status"] == "True"),
         ["ContainersReady", "Initialized", "PodReadyToStartContainers", "PodScheduled", "Ready"],
     )
     s.expect("request count", (await pods.probe(s, "staged")).counter, 1)
@@ -268,6 +269,12 @@ async def deadlines_and_gates(s: Session) -> None:
     await containers.event(s, "timed", "DeadlineExceeded", "longer than the specified deadline")
 
 
+def _lasting_part(status: Obj) -> Any:
+    """What stays the same while a pod runs."""
+    conditions = common_conditions(status["conditions"])
+    return without({**status, "conditions": conditions}, "lastTransitionTime")
+
+
 @scenario(on_node=True, pods=1)
 async def status_repair(s: Session) -> None:
     """The kubelet corrects a status that somebody has overwritten."""
@@ -282,7 +289,7 @@ async def status_repair(s: Session) -> None:
             "Pod",
             "probe",
             f"to have its {', '.join(wrong)} again",
-            lambda pod: without(pod["status"], "lastTransitionTime") == without(right, "lastTransitionTime"),
+            lambda pod: _lasting_part(pod["status"]) == _lasting_part(right),
         )
     s.expect("starts", (await pods.probe(s, "probe")).inits, 1)
 
