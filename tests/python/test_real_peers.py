@@ -105,7 +105,7 @@ async def test_umqtt_has_qos_1_retained_messages_and_a_last_will(deployed, broke
 async def test_umqtt_sends_no_password_to_an_untrusted_broker(deployed, broker):
     broker.ca = self_signed("localhost")[0]
     async with deployed(mqtt_program(programs.MQTT_UNTRUSTED, broker, "context")) as log_until:
-        await log_until("the server's certificate is not trusted")
+        await log_until("The certificate is not correctly signed by the trusted CA")
     assert "New connection" in broker.log
     assert "New client connected" not in broker.log
 
