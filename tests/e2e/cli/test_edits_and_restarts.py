@@ -126,6 +126,10 @@ class Garden:
 
     def on_stop(self):
         """The sequence is edited while its valve is open."""
+        # A flag that is already on when the rules first read it starts no sequence.
+        self.devkit.wait(
+            f"{CORE}/pods/rules/proxy/", lambda status: status.get("ready") and not status["unavailable"]
+        )
         assert self.devkit.cli("devices", "set", "go", "on").exit_code == 0
         self.devkit.turns(self.node, VALVE, True)
         self.try_to_deploy(self.version, self.seconds + 1)
