@@ -31,12 +31,12 @@ class Outcome:
         missing = [name for name in wanted if not any(what.startswith(name) for what in figures)]
         assert not missing, f"{missing} not in {list(figures)}:\n{self.printed}"
 
-    def has_or_skips(self, rival: str, *wanted: str) -> None:
+    def has_or_skips(self, rival: str, *wanted: str, zero: str = "") -> None:
         """As `has`, but skips the test if the bench says that it did without this rival or tool."""
         for line in self.printed.splitlines():
             if line.startswith(f"no figures of {rival}: "):
                 pytest.skip(line)
-        self.has(*wanted)
+        self.has(*wanted, zero=zero)
 
 
 def start(*arguments: str, **environment: str) -> subprocess.Popen[str]:

@@ -201,7 +201,7 @@ def test_interpreter() -> None:
 
 @pytest.mark.nightly
 def test_operations() -> None:
-    outcome("operations").has_or_skips("Xtensa", "i64.shl", "memory.copy of 12", "slower as native code")
+    outcome("operations").has_or_skips("Xtensa", "i64.shl", "memory.copy of 12", zero="slower as native code")
 
 
 def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: Path) -> None:
