@@ -12,11 +12,11 @@ import wasmtime
 from kube32_build import emulate, toolchain, xtensa
 from kube32_build.build import BuildError
 
-from bench.harness import OUTPUT, Report, sized
+from bench.harness import OUTPUT, Report
 from bench.programs import BenchFailed, output
 
-# The emulator's counter ticks once in 25 instructions.
-ROUNDS = sized(200, 50)
+# The emulator's counter ticks once in 25 instructions, and a native operation can have only one.
+ROUNDS = 500
 _OPERANDS = {
     "i32": ("123456", "37"),
     "i64": ("0x123456789abc", "37"),
