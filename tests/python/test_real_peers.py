@@ -106,7 +106,8 @@ async def test_umqtt_sends_no_password_to_an_untrusted_broker(deployed, broker):
     broker.ca = self_signed("localhost")[0]
     async with deployed(mqtt_program(programs.MQTT_UNTRUSTED, broker, "context")) as log_until:
         await log_until("The certificate is not correctly signed by the trusted CA")
-    assert "New connection" in broker.log
+    # mosquitto logs "New connection from", or "Client connection from" if the handshake fails at once.
+    await until(lambda: "connection from" in broker.log)
     assert "New client connected" not in broker.log
 
 
