@@ -31,26 +31,26 @@ fi
 
 if [ "${1:-}" = --base ]; then packages=$base; fi
 
+# Usage: from_conda_forge PREFIX PACKAGE...
+from_conda_forge() {
+    if { command -v micromamba || command -v mamba || command -v conda; } >/dev/null; then
+        "$(dirname "$0")/conda_forge.sh" "$@"
+    else
+        shift
+        echo "Without micromamba, mamba or conda, the tests that need these are skipped: $*" >&2
+    fi
+}
+
 # Upstream Kubernetes, its clients and an OCI client come from conda-forge, into the build folder.
-upstream="kubernetes-server=1.34 etcd kubernetes-helm=4 k9s oras"
 prefix=${KUBE32_BUILD_DIR:-$PWD/build}/toolchain/kubernetes
 if [ "$packages" != "$base" ] && { [ ! -x "$prefix/bin/kube-apiserver" ] || [ ! -x "$prefix/bin/oras" ]; }; then
-    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
-        echo "Installing: $upstream"
-        if [ -d "$prefix/conda-meta" ]; then verb=install; else verb=create; fi
-        "$conda" $verb --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge $upstream
-    else
-        echo "Without micromamba, mamba or conda, the tests that need these are skipped: $upstream" >&2
-    fi
+    from_conda_forge "$prefix" kubernetes-server=1.34 etcd kubernetes-helm=4 k9s oras
 fi
 
 # The newer compiler of `make firmware-compilers`.
 compiler=${prefix%/*}/gcc-16
-if [ "$packages" != "$base" ] && [ "$(uname -m)" = x86_64 ] && [ ! -d "$compiler/conda-meta" ]; then
-    if conda=$(command -v micromamba || command -v mamba || command -v conda); then
-        echo "Installing: GCC 16"
-        "$conda" create --quiet --yes --prefix "$compiler" --override-channels --channel conda-forge gxx_impl_linux-64=16.2
-    fi
+if [ "$packages" != "$base" ] && [ "$(uname -m)" = x86_64 ] && [ ! -x "$compiler/bin/x86_64-conda-linux-gnu-g++" ]; then
+    from_conda_forge "$compiler" gxx_impl_linux-64=16.2
 fi
 
 if ! command -v apt-get >/dev/null; then

@@ -69,8 +69,8 @@ def _install_wine(folder):
 
 
 def _create(folder, package, subdir="linux-64"):
-    command = [conda(), "create", "--quiet", "--yes", "--override-channels", "--channel", "conda-forge"]
-    run([*command, "--prefix", str(folder), package], {**os.environ, "CONDA_SUBDIR": subdir})
+    command = [str(ROOT / "scripts/conda_forge.sh"), str(folder), package]
+    run(command, {**os.environ, "CONDA_SUBDIR": subdir})
 
 
 def _install_python(folder):
