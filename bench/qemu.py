@@ -5,9 +5,7 @@ Both go through the API server, the controller and the node agents, which run as
 
 import asyncio
 import io
-import json
 import os
-import signal
 import statistics
 import time
 from collections import defaultdict
@@ -17,6 +15,7 @@ from functools import partial
 from pathlib import Path
 
 import aiohttp
+from kube32_build._guest_processes import kill_guests
 from kube32_build.guest import guest
 
 from bench.cluster import BIN, BenchCluster, free_port
@@ -99,10 +98,8 @@ def _kill_guests(bench: BenchCluster) -> None:
     """Guests outlive their runtime, which is stopped first so that it starts no more."""
     for process in reversed(bench.processes):
         process.stop()
-    for path in bench.folder.glob("*/vms/*/vm.json"):
-        if pid := json.loads(path.read_text())["pid"]:
-            with suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGKILL)
+    for root in bench.folder.glob("*/"):
+        kill_guests(root)
 
 
 async def _until(what: str, check: Callable[[], Awaitable[object]], interval_s: float = 0.1) -> None:

@@ -19,6 +19,7 @@ from contextlib import suppress
 from pathlib import Path
 from types import FrameType
 
+from kube32_build._guest_processes import kill_guests
 from kube32_build.build import BuildError
 from kube32_build.guest import guest
 from kube32_build.system_packages import MissingPackages
@@ -268,9 +269,8 @@ class Demo:
         for process in self.processes:
             with suppress(subprocess.TimeoutExpired):
                 process.wait(20)
-        for record in self.folder.glob("*/vms/*/vm.json"):
-            with suppress(ProcessLookupError, ValueError, TypeError, KeyError):
-                os.kill(json.loads(record.read_text())["pid"], signal.SIGKILL)
+        for root in self.folder.glob("*/"):
+            kill_guests(root)
 
 
 def _end(number: int, _: FrameType | None) -> None:

@@ -2,7 +2,6 @@
 
 import http.client
 import json
-import os
 import shutil
 import signal
 import socket
@@ -13,6 +12,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+
+from kube32_build._guest_processes import kill_guests
 
 from kairon.kinds import certificates
 from tests.patience import PATIENCE_S
@@ -139,11 +140,7 @@ def shell(node: Daemon, script: str) -> str:
 
 def kill_machines(root: Path) -> None:
     """Ends the guests of a daemon, which outlive it."""
-    for file in root.glob("vms/*/vm.json"):
-        with suppress(ProcessLookupError, ValueError):
-            record = json.loads(file.read_text())
-            if record["pid"] and record["hardware"]["machine_type"] != "fake":
-                os.kill(record["pid"], signal.SIGKILL)
+    kill_guests(root)
 
 
 def certified(folder: Path, *nodes: tuple[str, str]) -> dict[str, list[str]]:
