@@ -51,7 +51,14 @@ def pool(vms):
 
 
 def shell(vms, name, script):
-    return vms.ctl("exec", name, "--", "/bin/sh", "-ec", script).split()
+    try:
+        return vms.ctl("exec", name, "--", "/bin/sh", "-ec", script).split()
+    except AssertionError as error:
+        # Only these logs tell whether the guest has panicked or its QEMU has exited.
+        machine = vms.root / "vms" / vms.machine(name)["status"]["runtimeID"]
+        for log in (vms.cluster.folder / "a-runtime/log.txt", machine / "console.log"):
+            error.add_note(f"{log}:\n{log.read_text(errors='replace')[-4000:]}")
+        raise
 
 
 def test_copies_have_the_saved_state_and_their_own_disk_clock_and_random_numbers(vms):

@@ -223,6 +223,16 @@ async def test_failures_leave_nothing_behind_and_damaged_files_can_be_replaced(s
     await site.pool(1)
 
 
+async def test_the_node_replaces_a_copy_that_has_rebooted(site, monkeypatch):
+    (rebooted,) = await site.pool(1)
+    has_rebooted = property(lambda guest: guest.folder.name == rebooted)
+    monkeypatch.setattr(FakeGuest, "has_rebooted", has_rebooted, raising=False)
+    await site.create("s", template="base")
+    machine = await site.world.reach("s", "Running")
+    assert machine["status"]["runtimeID"] != rebooted and not machine["status"]["message"]
+    assert rebooted not in await site.filled(1)
+
+
 async def test_the_proxy(site, monkeypatch):
     seen = []
 

@@ -40,6 +40,7 @@ class QemuGuest:
         self.folder, self.host, self.machine = folder, host, machine
         self.status, self.error = "creating", ""
         self.stall = self._crash = ""
+        self.has_rebooted = False
         self.monitor = Monitor(machine.request.name, self._heard)
         self.process: process.Process
         self._changed = changed
@@ -161,6 +162,11 @@ class QemuGuest:
             self._changed()
         if event == "SHUTDOWN" and data.get("reason") != "host-signal":
             self._stopping = True
+        if event == "RESET":
+            self.has_rebooted = True
+            _LOG.info(
+                "machine %s has rebooted: see %s", self.machine.request.name, self.folder / "console.log"
+            )
         if event == "BLOCK_IO_ERROR":
             self._storage.failed(data)
         if event == "JOB_STATUS_CHANGE":

@@ -12,7 +12,7 @@ from kairon.runtime.errors import BadRequest, Conflict
 from kairon.runtime.http import body, number, whole
 from kairon.runtime.machines import Held, Machines
 from kairon.runtime.request import ShortName, Strict, VmRequest, read
-from kairon.runtime.sandboxes import guest
+from kairon.runtime.sandboxes import _evidence, guest
 from kairon.runtime.sandboxes.pools import PoolRequest, Pools
 from kairon.runtime.sandboxes.templates import TemplateRequest, Templates
 
@@ -80,6 +80,7 @@ class Sandboxes:
             try:
                 await held.live.resume()
                 await guest.set_clock(held.live)
+                _evidence.check_copy(held)
                 self._machines.claim(held, request)
             except BaseException:
                 await self._templates.discard(held)

@@ -16,7 +16,7 @@ from kairon.runtime import records
 from kairon.runtime.errors import BadRequest, Conflict, NotFound, RuntimeFault, Unheard, VmmFault
 from kairon.runtime.machines import Held, Machines, disk_faults
 from kairon.runtime.request import Agent, ShortName, Strict, VmRequest, read
-from kairon.runtime.sandboxes import guest
+from kairon.runtime.sandboxes import _evidence, guest
 from kairon.runtime.vmm import Template
 
 _LOG = logging.getLogger(__name__)
@@ -134,13 +134,14 @@ class Templates:
         return request.model_copy(update=inherited | {"cpu_model": ""})
 
     async def clone(self, request: VmRequest) -> Held:
-        """Returns a paused, unclaimed copy for a resolved request."""
+        """Returns a paused, unclaimed copy for a resolved request. Raises VmmFault if its guest fails."""
         async with self._unclaimed(request, self.get(request.template)) as held:
             await held.live.resume()
             await guest.reseed(held.live)
             # The claim sets it again, which is faster once an emulator has translated that code.
             await guest.set_clock(held.live)
             await self._machines.pause(held)
+            _evidence.check_copy(held)
         return held
 
     @asynccontextmanager
@@ -164,12 +165,9 @@ async def _provision(held: Held, order: TemplateRequest) -> None:
     try:
         await held.live.ask_agent("guest-ping", {}, order.timeout_seconds)
     except Unheard as error:
-        console = ""
-        with suppress(OSError):  # the log is deleted with the machine
-            console = (held.folder / "console.log").read_bytes()[-300:].decode(errors="replace")
         raise VmmFault(
             f"{error}; the guest's kernel must support virtio-mmio, and qemu-guest-agent must start at boot. "
-            f"Last console output: {console!r}"
+            f"Last console output: {_evidence.last_console_output(held)!r}"
         ) from None
     # A guest in which these fail is refused now, instead of in every copy.
     await guest.reseed(held.live)
