@@ -99,10 +99,12 @@ def test_a_killed_pool_member_is_replaced(vms):
 
 @pytest.mark.nightly
 def test_a_halted_sandbox_boots_from_its_disk(vms):
-    shell(vms, "copied", "echo unsynced >/data/g")
-    vms.ctl("halt", "copied")
-    vms.ctl("start", "copied")
-    assert shell(vms, "copied", "cat /data/g; [ ! -e /tmp/f ]") == ["unsynced"]
+    # The other tests need the memory of the shared sandboxes. With egress, this one takes no member of the pool.
+    vms.ctl("create", "halted", "--template=base", "--egress")
+    shell(vms, "halted", "echo unsynced >/data/g")
+    vms.ctl("halt", "halted")
+    vms.ctl("start", "halted")
+    assert shell(vms, "halted", "cat /data/g; [ ! -e /tmp/f ]") == ["unsynced"]
     assert "did not shut down" not in (vms.cluster.folder / "a-runtime/log.txt").read_text()
 
 
