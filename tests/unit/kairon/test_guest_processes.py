@@ -11,7 +11,9 @@ from tests.patience import PATIENCE_S
 
 def recorded(folder, argument):
     """Starts a process that runs until its input ends, and records it as the machine in `folder`."""
-    process = subprocess.Popen([sys.executable, "-c", "open(0).read()", argument], stdin=subprocess.PIPE)
+    command = [sys.executable, "-c", "print(flush=True); open(0).read()", argument]
+    process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process.stdout.readline()  # its command line in /proc is empty until exec has finished
     folder.mkdir(parents=True)
     (folder / "vm.json").write_text(json.dumps({"pid": process.pid, "hardware": {"machine_type": "microvm"}}))
     return process
