@@ -18,7 +18,6 @@ MIRRORS = {
     "firmware/modules/rules": "rules",
     "examples": "examples",
     "host/kairon": "kairon",
-    "host/kube32/_compat": "releases",
     "host/kube32": "",
     "kube32_build": "build",
     "tests/unit": "",

@@ -40,7 +40,7 @@ _SERVER.set_forkserver_preload(
         "uvloop",
         "kube32.sim.command",
         "kube32.cli.command",
-        "kube32.cli.deploy",
+        "kube32.cli.projects._deploy",
         "kube32.cli.projects._deploy",
         "kube32.cli.projects.removal",
         "kube32.cli.python.installing",

@@ -7,9 +7,10 @@ import textwrap
 
 import pytest
 
-from kube32.cli import deploy, device_project
+from kube32.cli import device_project
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
+from kube32.cli.python import pods
 from kube32.contract import NAMES
 from kube32.python.builder import source
 from kube32.sdk import python_stubs
@@ -31,7 +32,7 @@ def project(tmp_path):
 
 
 def template_of(folder):
-    template = deploy.planned(folder, "", PodFlags()).main["spec"]["template"]
+    template = pods.planned(folder, "", PodFlags()).main["spec"]["template"]
     return template["metadata"]["annotations"], template["spec"]["containers"][0]
 
 
@@ -39,7 +40,7 @@ def test_a_script_without_hardware_gets_no_permission(project):
     folder = project("import time\nimport machine\nprint('requests', time.time())")
     _, container = template_of(folder)
     assert not container["resources"] and "securityContext" not in container
-    assert [obj["kind"] for obj in deploy.planned(folder, "", PodFlags()).objects] == ["Deployment"]
+    assert [obj["kind"] for obj in pods.planned(folder, "", PodFlags()).objects] == ["Deployment"]
 
 
 def test_permissions_follow_the_code(project):
@@ -72,11 +73,11 @@ def test_permissions_follow_the_code(project):
 
 def test_an_earlier_option_gives_the_same_wiring_as_a_new_one(project):
     folder = project("import machine, os\nmachine.I2C(0, os.getenv('A'), os.getenv('B'))")
-    plan = deploy.planned(folder, "", PodFlags())
+    plan = pods.planned(folder, "", PodFlags())
     assert "grant it with --hardware gpio-N" in plan.script.warnings(plan)[0]
     plan.flags = PodFlags(hardware="i2c-bus-0")
     plan.script.fill(plan)
-    assert plan.main == deploy.planned(folder, "", plan.flags).main
+    assert plan.main == pods.planned(folder, "", plan.flags).main
 
 
 def test_only_imported_modules_are_deployed(project):
@@ -84,7 +85,7 @@ def test_only_imported_modules_are_deployed(project):
     folder = project(
         "from pkg import a\ntry:\n    import network\nexcept ImportError:\n    import c", **files
     )
-    modules = deploy.planned(folder, "", PodFlags()).script.program.modules
+    modules = pods.planned(folder, "", PodFlags()).script.program.modules
     assert list(modules) == ["c.py", "main.py", "pkg/__init__.py", "pkg/a.py", "pkg/b.py"]
 
 
@@ -109,7 +110,7 @@ def test_only_imported_modules_are_deployed(project):
 )
 def test_a_mistake_is_named_with_its_place(project, main, message):
     with pytest.raises(CliError) as error:
-        deploy.planned(project(main, **{"bad.py": "x = 1\n  y = 2"}), "", PodFlags())
+        pods.planned(project(main, **{"bad.py": "x = 1\n  y = 2"}), "", PodFlags())
     assert message in str(error.value)
 
 

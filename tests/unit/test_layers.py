@@ -12,7 +12,6 @@ ROOT = Path(__file__).resolve().parents[2]
 HOST = ROOT / "host" / "kube32"
 KAIRON = ROOT / "host" / "kairon"
 MAY_KNOW = {
-    "_compat": {"contract", "formats", "store", "wasm"},
     "system": set(),
     "contract": set(),
     "formats": {"contract"},
@@ -284,7 +283,7 @@ def test_the_cli_has_no_import_cycle() -> None:
         name = ".".join(path.relative_to(HOST.parent).with_suffix("").parts)
         graph[name] = members | {module for module, _ in found}
     order = list(graphlib.TopologicalSorter(graph).static_order())  # raises CycleError
-    assert order.index("kube32.cli.projects.planning") < order.index("kube32.cli.deploy")
+    assert order.index("kube32.cli.projects.planning") < order.index("kube32.cli.projects._deploy")
 
 
 def test_no_import_of_the_api_is_for_type_checkers_only() -> None:

@@ -74,7 +74,7 @@ class Cluster:
     # HOST:PORT where nodes without TLS are served; "" nowhere.
     plain: str = ""
     # Why no other node could take a pod now, in the scheduler's words; "" if one could, or nobody knows.
-    no_target: Callable[[Obj], str | Awaitable[str]] | None = lambda _: ""
+    no_target: Callable[[Obj], Awaitable[str]] | None = None
     _end_own_service: Callable[[], None] | None = None
     # Whether the cluster_* limits apply.
     has_board_limits: bool = False

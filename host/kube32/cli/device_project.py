@@ -1,16 +1,11 @@
 """Reads the Devices and rules of a project (docs/guide/projects.md)."""
 
-import copy
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.cli import _release_defaults, device_file, device_settings
-from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _adoption, planning
-from kube32.cli.projects._wanted import Wanted
-from kube32.cli.projects.plan import Options, Plan
-from kube32.cli.projects.planning import bind as bind
+from kube32.cli.projects import planning
 from kube32.formats import _findings
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj, spec_of
@@ -32,21 +27,6 @@ class DeviceProject:
         """The manifests of devices.yaml."""
         return [entry.device for entry in self.entries]
 
-    def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
-        """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
-        return self._wanted().printed_rule_objects(others)
-
-    def _wanted(self) -> Wanted:
-        return Wanted(
-            self.name, self.entries, self.rules, self.node, defaults=self.defaults, reread=self._with_defaults
-        )
-
-    def _with_defaults(self, release: str) -> Wanted:
-        wanted = copy.deepcopy(replace(self, defaults=release))._wanted()
-        for device, program in wanted.python_programs:
-            _release_defaults.keep_earlier(device, program.library)
-        return wanted
-
 
 @read_once()
 def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
@@ -66,7 +46,7 @@ def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
     for device in project.devices:
         planning.label(device, project.name)
         if node:
-            bind(device, node)
+            planning.bind(device, node)
     return project
 
 
@@ -75,17 +55,3 @@ def check_drivers(project: DeviceProject) -> None:
     for entry in project.entries:
         if device_settings._driver_problems(spec_of(entry.device)):
             raise CliError(planning._mistake_in(entry))
-
-
-async def plan(cluster: Cluster, project: DeviceProject, options: Options) -> Plan:
-    """Changes nothing. Raises CliError if the project cannot be deployed."""
-    return await planning._make(cluster, await _adoption.resolved(cluster, project._wanted()), options)
-
-
-async def deploy(
-    cluster: Cluster, project: DeviceProject, *, quiet: bool, options: Options | None = None
-) -> None:
-    """Checks everything, then applies it and waits until it runs. Raises CliError."""
-    from kube32.cli.projects import _deploy  # slow to import, and `check` needs only the reader
-
-    await _deploy.run(cluster, project._wanted(), options or Options(), quiet=quiet)

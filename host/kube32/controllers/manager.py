@@ -70,10 +70,6 @@ class Controllers:
         if self._devices is not None:
             self._devices.health.heard((namespace, name), payload)
 
-    def no_target(self, pod: Obj) -> str:
-        """Like `no_restore_target`, by the scheduler's rules alone: it queries no node."""
-        return "" if self._placer is None else self._placer.best_other(pod, {}).reason.rstrip(".")
-
     async def no_restore_target(self, pod: Obj) -> str:
         """Returns why `pod` could not move to any other node now; "" if it could, or if that is not known yet."""
         return "" if self._placer is None else (await self._placer.elsewhere(pod)).reason.rstrip(".")
@@ -221,7 +217,6 @@ class Controllers:
                 Replacements(self._client),
                 pods,
                 nodes,
-                checkpoints,
                 placer.bookings,
                 {kind: watches[kind] for kind in _WORKLOADS},
             ),

@@ -60,18 +60,6 @@ class Placer:
         self._notes: dict[Key, _Notes] = {}
         pods.subscribe(self._on_pod)
 
-    @classmethod
-    def of(
-        cls, bookings: "Bookings | Placer", nodes: Informer | None = None, checkpoints: Informer | None = None
-    ) -> "Placer":
-        """Controllers take a shared Placer, or plain Bookings as in earlier releases, which get one of their own."""
-        if isinstance(bookings, Placer):
-            return bookings
-        client = bookings.pods.client
-        nodes = Informer(client, "Node") if nodes is None else nodes
-        checkpoints = Informer(client, "Checkpoint") if checkpoints is None else checkpoints
-        return cls(client, bookings.pods, nodes, checkpoints, bookings)
-
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
         key = key_of(pod)
         if kind == "DELETED":

@@ -9,7 +9,7 @@ from kube32.rules import _sequences
 from kube32.rules import format as fmt
 from kube32.rules._commands import Command, parse
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Reading, RulesError, _FadingAction, quoted, unknown
+from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
 from kube32.rules.words import Words, duration, is_number
 
 _SWITCHING = {"on": fmt.DO_ON, "off": fmt.DO_OFF, "toggle": fmt.DO_TOGGLE}
@@ -127,7 +127,7 @@ def _with_fade(action: Action, typed: str) -> Action:
     if not typed:
         return action
     text = f"{action.text} over {typed}"
-    return _FadingAction(action.kind, action.device, text, action.argument, action.value, duration(typed))
+    return Action(action.kind, action.device, text, action.argument, action.value, duration(typed))
 
 
 def _level_argument(command: Command, device: Known) -> int:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Rule, _FadingAction
+from kube32.rules.model import Action, Rule
 from kube32.rules.words import WEEK_MS
 
 # Each wait can end a tick late, and so can a fade begin.
@@ -27,7 +27,7 @@ def time_until_off(actions: Sequence[Action], at: int) -> int:
     total = 0
     for action in actions[at + 1 :]:
         if action.kind == fmt.DO_OFF and action.device == actions[at].device:
-            if total and isinstance(action, _FadingAction):
+            if total and action.fade_ms is not None:
                 return total + action.fade_ms + _FADE_MARGIN_MS
             return total
         total += action.value * (action.kind == fmt.DO_WAIT)

@@ -77,13 +77,8 @@ class Action:
     text: str = field(compare=False, repr=False)
     argument: int | str | Reading = 0
     value: int = 0
-
-
-@dataclass(frozen=True, slots=True)
-class _FadingAction(Action):
-    """An on, off or toggle with `over`. It is a class of its own, so that other actions keep their repr."""
-
-    fade_ms: int = 0
+    fade_ms: int | None = None
+    """The time after `over`, for an on, off or toggle."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,7 +11,7 @@ from kube32.formats.text_files import TextError
 from kube32.rules import format as fmt
 from kube32.rules._sun import SunTerm, halves
 from kube32.rules.catalog import Known
-from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term, _FadingAction
+from kube32.rules.model import Action, Condition, Reading, Rule, RuleSet, Term
 from kube32.rules.zones import table_of
 
 T = TypeVar("T", bound=Hashable)
@@ -104,7 +104,7 @@ class _Encoder:
             argument = self.texts.index(argument) if isinstance(argument, str) else self._reading(argument)
         device = self.devices.index(action.device) if action.device else fmt.NONE
         kind, texts = action.kind | mark, [action.text]
-        if isinstance(action, _FadingAction):
+        if action.fade_ms is not None:
             kind |= fmt.ACTION_FADES
             texts.append(str(action.fade_ms / 1000).removesuffix(".0"))
         return _RECORD.pack(kind, device, argument, self.texts.index(*texts), action.value)
@@ -142,7 +142,7 @@ def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
 
 
 def _needs_second_format(rule: Rule) -> bool:
-    fades = any(isinstance(action, _FadingAction) for action in rule.actions)
+    fades = any(action.fade_ms is not None for action in rule.actions)
     ends_with_wait = rule.actions[-1].kind == fmt.DO_WAIT
     return fades or ends_with_wait or rule.retrigger in _RETRIGGER_BITS or not rule._has_trigger
 

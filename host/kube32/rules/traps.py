@@ -11,7 +11,7 @@ from kube32.rules import format as fmt
 from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
 from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
-from kube32.rules.model import Action, Condition, Rule, RuleSet, _FadingAction
+from kube32.rules.model import Action, Condition, Rule, RuleSet
 
 # A sequence that is shorter is meant to finish, whatever becomes of its `if`.
 _LONG_SEQUENCE_MS = 60_000
@@ -41,7 +41,7 @@ def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> 
             continue
         device, holds = devices[action.device], bool(rule.flags & fmt.RULE_HOLDS)
         yield from _in_held(action, rule, rules, device) if holds else _in_sent(action, device)
-        if isinstance(action, _FadingAction) and not device._can_fade:
+        if action.fade_ms is not None and not device._can_fade:
             yield Note(_no_fade(device))
         if rule.override_ms and _is_set(device, "restore"):
             yield f"a power cut ends the override, although {device.name} has 'restore'; a flag in 'if' would last"

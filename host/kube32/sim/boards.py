@@ -22,7 +22,6 @@ from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
 from kube32.system import processes
 
-CLONE = Path(__file__).resolve().parents[3]  # kept for compatibility; use kube32.contract.paths
 PROGRAM_VARIABLE = "KUBE32_K32NODE"
 _PROGRAM = "k32node"
 _QUIET_S = 3  # a build that takes longer is told

@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 import wasmtime
 
-from kube32.cli import deploy
 from kube32.cli.cluster import Target, connected
 from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _deploy, _folder
+from kube32.cli.projects.plan import Options
 from kube32.client.api import ApiClient
 from tests.conftest import ROOT, SimCluster
 from tests.patience import PATIENCE
@@ -86,8 +87,9 @@ def test_deploy_keeps_a_change_made_between_its_read_and_its_write(cluster, monk
         return await update(*arguments)
 
     monkeypatch.setattr(ApiClient, "update", overtaken)
-    plan = deploy.planned(ROOT / COUNTER, "busy", PodFlags())
-    asyncio.run(connected(Target(cluster.kubeconfig, "", ""), lambda it: deploy.send(it, plan, False, True)))
+    wanted = _folder.read(ROOT / COUNTER, "busy", PodFlags())
+    target = Target(cluster.kubeconfig, "", "")
+    asyncio.run(connected(target, lambda it: _deploy.run(it, wanted, Options(), quiet=True)))
     found = cluster.get("deployment", "busy")
     assert found["metadata"]["labels"] == {"app": "busy", "first": "1", "second": "2"}
     assert found["spec"]["template"]["spec"]["containers"][0]["image"] == "wasm://inline/busy"

@@ -2,13 +2,12 @@
 
 import copy
 import hashlib
-import subprocess
-import sys
 
 import pytest
 from tests.unit.api.legacy_pods import module, pod
 
 from kube32.api import admission
+from kube32.api.kinds import standalone
 from kube32.api.status import ApiFailure
 from kube32.contract import LIMITS, resource_of
 from kube32.formats.call_rules import rules_of
@@ -52,33 +51,23 @@ async def test_an_embedded_module_is_pinned_served_and_decides_the_mark(api, par
     assert (await api.send("PATCH", f"{PODS}/a", other, media=MERGE)).status == 422
 
 
-@pytest.mark.long
-def test_the_released_names_import_first_in_a_new_process():
-    program = (
-        "from kube32.api.admission.defaults import default, qos_class\n"
-        "from kube32.api.admission import *\n"
-        "print(ModuleLookup, check_fields, generate_selector, pin_module, validate_create, validate_update)"
-    )
-    assert subprocess.run([sys.executable, "-c", program]).returncode == 0
-
-
 def test_admission_works_without_a_cluster():
     resource, obj = resource_of("Pod"), pod() | {"typo": 1}
     obj["metadata"]["namespace"] = "default"
     assert admission.check_fields(resource, obj, "") == ['unknown field "typo"']
-    admission.default(resource, obj)
-    assert (obj["spec"]["restartPolicy"], admission.qos_class(obj)) == ("Always", "BestEffort")
-    admission.validate_create(resource, obj)
+    standalone.default(resource, obj)
+    assert (obj["spec"]["restartPolicy"], standalone.qos_class(obj)) == ("Always", "BestEffort")
+    standalone.validate_create(resource, obj)
     admission.pin_module(obj, None)
     assert "kube32.io/wasm-sha256" in obj["metadata"]["annotations"]
     changed = copy.deepcopy(obj)
     changed["spec"]["restartPolicy"] = "Never"
     with pytest.raises(ApiFailure, match="Forbidden"):
-        admission.validate_update(resource, obj, changed)
+        standalone.validate_update(resource, obj, changed)
     with pytest.raises(ApiFailure, match=r"spec\.containers"):
-        admission.validate_create(resource, obj | {"spec": {}})
+        standalone.validate_create(resource, obj | {"spec": {}})
     job = {"metadata": {"name": "a", "uid": "1"}, "spec": {"template": pod()}}
-    admission.generate_selector(job)
+    standalone.generate_selector(job)
     assert list(job["spec"]["selector"]["matchLabels"].values()) == ["1"]
 
 

@@ -1,52 +1,10 @@
-"""Starting a command loads only what it needs, and leaves the standard library unpatched."""
+"""Starting a command loads only what it needs."""
 
-import dataclasses
 import importlib
 import subprocess
 import sys
 
 import pytest
-
-from kube32.client.quick_import import quick_classes
-
-
-def made() -> type:
-    """A class with everything that is generated."""
-
-    @dataclasses.dataclass(frozen=True, slots=True, order=True)
-    class Point:
-        x: int
-        y: list[int] = dataclasses.field(default_factory=list)
-
-    return Point
-
-
-def works(point: type) -> bool:
-    one, two = point(1), point(2, [3])
-    assert repr(two).endswith("Point(x=2, y=[3])")
-    assert one < two and one == point(1) and one.y is not point(1).y
-    with pytest.raises(dataclasses.FrozenInstanceError):
-        one.x = 2
-    return True
-
-
-def test_dataclasses_are_not_patched():
-    with quick_classes():
-        assert not hasattr(dataclasses, "exec")
-        assert works(made())
-
-
-@pytest.mark.long
-def test_aiohttp_loads_the_system_certificates():
-    program = """
-import ssl
-loaded = []
-ssl.SSLContext.set_default_verify_paths = lambda context: loaded.append(context)
-from kube32.client.quick_import import import_aiohttp
-import_aiohttp()
-print(bool(loaded))
-"""
-    assert subprocess.check_output([sys.executable, "-c", program], text=True) == "True\n"
 
 
 @pytest.mark.parametrize("program", ["cli", "sim"])

@@ -30,7 +30,7 @@ async def test_a_pod_leaves_a_small_node_that_reports_no_memory_pressure():
     async def replace(old, node, restore_from):
         pod["spec"]["nodeName"] = node
 
-    policy = FullNodes(SimpleNamespace(replace=replace), pods, nodes, informer({}), Bookings(pods))
+    policy = FullNodes(SimpleNamespace(replace=replace), pods, nodes, Bookings(pods))
     await policy._work(("default", "big"))
     assert pod["spec"]["nodeName"] == "b"
     with pytest.raises(NotYet, match="no other node"):

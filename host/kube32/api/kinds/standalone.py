@@ -1,4 +1,4 @@
-"""Defaults and validation of single objects, without a cluster. `kube32.api.admission` exports these.
+"""Defaults and validation of single objects, without a cluster.
 
 `limits` defaults to the profile sim.
 """

@@ -224,8 +224,7 @@ async def _no_room(call: Call, pod: Obj) -> str:
     others = (node for node in _all(call, resource_of("Node")) if name_of(node) != node_of(pod))
     if not any(is_true(node, "Ready") and not _is_cordoned(node) for node in others):
         return text.answers.no_other_node()
-    reason = "" if call.cluster.no_target is None else call.cluster.no_target(pod)
-    return reason if isinstance(reason, str) else await reason
+    return "" if call.cluster.no_target is None else await call.cluster.no_target(pod)
 
 
 def _move(call: Call, pod: Obj, *, waits: bool) -> None:

@@ -29,7 +29,7 @@ from kube32.client.api import ApiError
 from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of, uid_of
-from kube32.rules import RulesError, pod_name
+from kube32.rules import RulesError
 from kube32.rules.objects import name_in
 from kube32.sdk._project_files import DEVICES, RULES, ProjectFiles, files_of
 
@@ -201,13 +201,6 @@ async def fate_of(cluster: Cluster, found: Inventory, device: Obj) -> str:
     """Says "deleted", and what is lost with the Device."""
     value = await values.value_of(cluster, found, device)
     return f"deleted with {value}" if value else "deleted"
-
-
-async def delete_rules(cluster: Cluster, name: str, report: Callable[[str], None]) -> None:
-    """Keeps their numbers."""
-    if await cluster.found("ConfigMap", pod_name(name)) is not None:
-        await rule_sets.stop(cluster, name)
-        report(f"rules/{name} deleted")
 
 
 async def delete_devices(

@@ -6,11 +6,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.cli import _release_defaults, _socket_settings, device_file, device_project, drivers, manifests
-from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
-from kube32.cli.projects import _objects, _program, _sockets
-from kube32.cli.projects.plan import Options
+from kube32.cli.projects import _program, _sockets
 from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
 from kube32.contract import ABI, CONSTANTS, NAMES
 from kube32.formats._user_files import read_once
@@ -30,11 +28,9 @@ _HISTORY_BYTES = 320 << 10
 
 @dataclass(slots=True)
 class Script:
-    """The Python part of a program. `devices` are those of a devices.yaml beside the program."""
+    """The Python part of a program."""
 
     program: Program
-    devices: device_project.DeviceProject | None
-    options: Options = field(default_factory=Options)
     minimum: MinimumMemory = installing.MINIMUM
     defaults: str = ""
     own_lists: frozenset[str] = frozenset()
@@ -90,28 +86,19 @@ class Script:
         needs = self.program.needs
         return _wiring.warnings(plan.main, needs) + _topics.warnings(plan.main, needs, self.own_lists)
 
-    async def prepare(self, cluster: Cluster, plan: _program.Program, quiet: bool) -> None:
-        """Deploys only what the program relies on: the runtime, and the project's Devices and rules."""
-        for warning in self.warnings(plan):
-            _objects.warn(warning)
-        await installing.prepare(cluster, [plan.main])
-        if self.devices:
-            await device_project.deploy(cluster, self.devices, quiet=quiet, options=self.options)
-
 
 @read_once()
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Program:
-    """As deploy.planned. Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests."""
+    """Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests. Raises CliError."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
     device_names = tuple(map(name_of, devices.devices)) if devices else ()
-    return _read(folder, name, flags, devices, _release_defaults.chosen_in(folder), device_names)
+    return _read(folder, name, flags, _release_defaults.chosen_in(folder), device_names)
 
 
 def _read(
     folder: Path,
     name: str,
     flags: manifests.PodFlags,
-    beside: device_project.DeviceProject | None = None,
     defaults: str = "",
     device_names: tuple[str, ...] = (),
 ) -> _program.Program:
@@ -132,7 +119,7 @@ def _read(
     minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
     own_lists = _topics.lists_in(main) if main else frozenset()
     script = Script(
-        program, beside, minimum=minimum, defaults=defaults, own_lists=own_lists, device_names=device_names
+        program, minimum=minimum, defaults=defaults, own_lists=own_lists, device_names=device_names
     )
     plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
     plan.name = check_name(name_of(main)) if objects else ""

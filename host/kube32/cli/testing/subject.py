@@ -6,7 +6,7 @@ from datetime import UTC, tzinfo
 from pathlib import Path
 
 from kube32._page.objects import name_for as page_name_for
-from kube32.cli import device_project, manifests
+from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _deploy, _folder, planning
@@ -173,7 +173,7 @@ def _isolate(workload: Program, node: str) -> None:
     for obj in workload.objects:
         spec = obj.get("spec") or {}
         if obj["kind"] == "Device":
-            device_project.bind(obj, node)
+            planning.bind(obj, node)
         if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
             spec["type"] = "ClusterIP"
             spec.pop("externalTrafficPolicy", None)

@@ -6,7 +6,6 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, Limits, resource_of, text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed, blocked
 from kube32.controllers.checkpoint.preparation import Plan, Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
@@ -24,13 +23,13 @@ class Checks:
         self,
         client: ApiClient,
         preparation: Preparation,
-        bookings: Bookings | Placer,
+        placer: Placer,
         limits: Limits | None = None,
     ) -> None:
         self._limits = limits
         self._client = client
         self._preparation = preparation
-        self._placer = Placer.of(bookings)
+        self._placer = placer
 
     async def carry_out(self, record: CheckpointRecord) -> None:
         """Writes what a move would do: Completed with its target, or Failed with its message and every blocker."""

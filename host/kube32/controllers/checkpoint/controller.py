@@ -9,7 +9,6 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import NAMES, Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.check import Checks
 from kube32.controllers.checkpoint.failure import CheckpointGone
 from kube32.controllers.checkpoint.journey import Journey
@@ -45,7 +44,7 @@ class CheckpointController:
         pods: Informer,
         nodes: Informer,
         checkpoints: Informer,
-        bookings: Bookings | Placer,
+        placer: Placer,
         limits: Limits,
         events: EventRecorder,
     ) -> None:
@@ -53,7 +52,6 @@ class CheckpointController:
         self._pods = pods
         self._nodes = nodes
         self._checkpoints = checkpoints
-        placer = Placer.of(bookings, nodes, checkpoints)
         self._bookings = placer.bookings
         self._line = Line()
         self._retention = Retention(client, checkpoints, pods, limits)

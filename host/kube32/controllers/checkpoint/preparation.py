@@ -6,7 +6,6 @@ from http import HTTPStatus
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.transport import TransportError
 from kube32.contract import resource_of, text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import NoRoom, OtherPod, StepFailed, blocked
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
 from kube32.controllers.checkpoint.snapshot import PodPlace
@@ -51,9 +50,9 @@ class Plan:
 class Preparation:
     """Checks against the API as it is now, since watches may be behind."""
 
-    def __init__(self, client: ApiClient, bookings: Bookings | Placer) -> None:
+    def __init__(self, client: ApiClient, placer: Placer) -> None:
         self._client = client
-        self._placer = Placer.of(bookings)
+        self._placer = placer
 
     async def pod(self, record: CheckpointRecord) -> Obj | None:
         """Returns the pod, None if there is none."""

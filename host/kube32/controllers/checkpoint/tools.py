@@ -1,11 +1,10 @@
 """What all moves share."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.contract import Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.line import Line, NodeTurns
 from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.replacement import Replacements
@@ -25,8 +24,4 @@ class Tools:
     events: EventRecorder
     limits: Limits
     checkpoints: Informer
-    bookings: Bookings | Placer
-    placer: Placer = field(init=False)
-
-    def __post_init__(self) -> None:
-        object.__setattr__(self, "placer", Placer.of(self.bookings, checkpoints=self.checkpoints))
+    placer: Placer

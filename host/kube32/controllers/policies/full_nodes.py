@@ -45,7 +45,6 @@ class FullNodes:
         replacements: Replacements,
         pods: Informer,
         nodes: Informer,
-        checkpoints: Informer,  # unused; part of the released signature
         bookings: Bookings,
         owners: Mapping[str, Informer] | None = None,
     ) -> None:

@@ -7,7 +7,6 @@ import asyncio
 
 from kube32.client.informer import Informer
 from kube32.contract import Limits
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.placer import Placer
 from kube32.controllers.policies.own_moves import OwnMoves
@@ -21,11 +20,11 @@ class MemoryPressure:
     """Follows nodes."""
 
     def __init__(
-        self, pods: Informer, nodes: Informer, bookings: Bookings | Placer, moves: OwnMoves, limits: Limits
+        self, pods: Informer, nodes: Informer, placer: Placer, moves: OwnMoves, limits: Limits
     ) -> None:
         self._pods = pods
         self._nodes = nodes
-        self._placer = Placer.of(bookings, nodes)
+        self._placer = placer
         self._moves = moves
         self._pause_s = limits.pressure_move_ms / 1000
         self._moved_at: dict[str, float] = {}

@@ -16,7 +16,6 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import NotYet, WorkQueue
 from kube32.contract import text
-from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.lost_pods import is_lost
@@ -53,14 +52,14 @@ class Rescue:
         pods: Informer,
         nodes: Informer,
         checkpoints: Informer,
-        bookings: Bookings | Placer,
+        placer: Placer,
         events: EventRecorder,
     ) -> None:
         self._replacements = replacements
         self._pods = pods
         self._nodes = nodes
         self._checkpoints = checkpoints
-        self._placer = Placer.of(bookings, nodes, checkpoints)
+        self._placer = placer
         self._events = events
         self._queue: WorkQueue[Key] = WorkQueue(_RETRY_MAX_S)
         pods.subscribe(self._on_pod)
