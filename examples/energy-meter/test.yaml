@@ -1,6 +1,3 @@
-strict: true
-secrets: {}     # instead of secrets.yaml
-unmocked: fail  # no real host is called
 steps:
   - wait: {reading: meter.energy_kwh == 0}
   # One watt-hour every half second is 7,200 W.

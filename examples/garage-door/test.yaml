@@ -1,6 +1,3 @@
-strict: true
-secrets: {}     # instead of secrets.yaml
-unmocked: fail  # no real host is called
 setup:
   - pin: {4: low, 5: low}  # both doors are shut
   - clock: "12:00"

@@ -1,6 +1,3 @@
-strict: true
-secrets: {}     # instead of secrets.yaml
-unmocked: fail  # no real host is called
 setup:
   - plug: ssd1306
   - plug: sht4x

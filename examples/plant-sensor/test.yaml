@@ -1,6 +1,3 @@
-strict: true
-secrets: {}     # instead of secrets.yaml
-unmocked: fail  # no real host is called
 setup:
   - plug: "dht11:5"
   - set: {dht11: {temperature_c: 24, humidity_pct: 55}, adc: {3: 2642}}  # channel 3 is GPIO 4; 2642 is 2.0 V

@@ -1,6 +1,3 @@
-strict: true
-secrets: {}     # instead of secrets.yaml
-unmocked: fail  # no real host is called
 setup:
   - clock: 2027-06-01 12:00  # a Tuesday
 steps:

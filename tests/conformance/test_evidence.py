@@ -83,15 +83,16 @@ def turn_off(cluster):
         pytest.param(turn_off, "it is not Ready", marks=pytest.mark.nightly),
     ],
 )
-def test_an_absent_board_is_named_and_fails_only_a_strict_run(cluster, tmp_path, make_absent, reason):
+def test_an_absent_board_is_named_and_fails_the_run(cluster, tmp_path, make_absent, reason):
     make_absent(cluster)
     command = ("conformance", "--only=node/request-pod", f"--junit={tmp_path / 'report.xml'}")
-    output = cluster.cli(*command)
+    output = cluster.cli(*command, code=1)
     assert f"Node tiny runs the firmware, but was not tested: {reason}" in output
     assert "Tested node tiny" not in output and "the simulator was only compared with itself" in output
-    assert "node tiny could not take part" in cluster.cli(*command, "--strict", code=1)
+    assert "node tiny could not take part" in output
     (failure,) = ElementTree.parse(tmp_path / "report.xml").iter("failure")
     assert "tiny" in failure.text and reason in failure.text
+    assert "could not take part" not in cluster.cli(*command, "--node=control")
 
 
 async def test_a_crash_fails_the_scenario_in_which_it_happened(own_cluster, tmp_path, monkeypatch):

@@ -16,6 +16,7 @@ from tests.e2e.support import cardputer
 from tests.patience import PATIENCE_S
 from tests.python.cluster import pod_of, write
 from tests.python.near_limits import Case, Site
+from tests.support.checking import run
 
 GROWS = '(func (export "k32_tick") (param i32) (result i32) (drop (memory.grow (i32.const 1))) (i32.const 0))'
 FILES = {"main.py": "import kube32\nopen('log.txt', 'a')"}
@@ -81,34 +82,40 @@ def site(tmp_path_factory):
         yield Site(cluster, "control")
 
 
-def test_other_projects_count_and_strict_changes_nothing(site, tmp_path):
+def test_a_simulated_board_refuses_what_does_not_fit_beside_other_projects(site, tmp_path):
     cli = site.cluster.cli
     first, second = write(tmp_path / "first", devices(5, "a")), write(tmp_path / "second", devices(4, "b"))
-    assert "warning" not in cli("deploy", first, "--strict", code=None)
-    assert "would need 9" in cli("deploy", second, "--strict", code=1)
+    assert "warning" not in cli("deploy", first, code=None)
+    for options in ((), ("--plan",)):
+        refusal = cli("deploy", second, *options, code=1)
+        assert "a real cardputer runs at most 8 pods, and would need 9" in refusal
     assert len(site.listed("pods")) == 5
-    assert "warning: a real cardputer runs at most 8 pods" in cli("deploy", second, code=None)
-    assert "would need 9" in cli("deploy", second, "--strict", "--plan", code=1)  # although it is unchanged
-    cli("remove", first, "--yes")
-    site.remove("second")
+    site.remove("first")
 
 
-def test_only_a_strict_deployment_gets_the_lower_memory_of_the_board(site, tmp_path):
+def test_python_gets_the_lower_memory_of_the_real_board(site, tmp_path):
     wanted = read(tmp_path / "tight", {"main.py": ECHO} | devices(2, memory="32Ki"))
 
-    def deployed(**options):
+    def deployed():
         problems = []
-        chosen = Options(warn_of_limit=problems.append, **options)
+        chosen = Options(warn_of_limit=problems.append)
         site.run(lambda cluster: _deploy.run(cluster, wanted, chosen, quiet=True))
         pod = pod_of(site.cluster, "tight")
         return pod["spec"]["containers"][0]["resources"]["limits"]["memory"], problems, pod["metadata"]["uid"]
 
-    memory, (warning,), _ = first = deployed()
-    assert memory == "60Ki" and "would get only 48Ki on a real cardputer" in warning
-    assert deployed() == first
-    lowered = deployed(strict=True)
-    assert lowered[:2] == ("48Ki", []) and deployed(strict=True) == lowered
+    lowered = deployed()
+    assert lowered[:2] == ("48Ki", []) and deployed() == lowered
     site.remove("tight")
+
+
+def test_check_fails_for_what_deploy_refuses_and_warns_of_what_may_work(tmp_path):
+    pins = (4, 5, 6, 7, 10, 11, 12, 13, 14, 15)
+    lights = {f"l{pin}": {"driver": "light", "pins": {"pin": pin}} for pin in pins}
+    folder = write(tmp_path / "lights", {"devices.yaml": json.dumps({"devices": lights})})
+    done = run("check", folder, "--board", "devkit")
+    assert done.exit_code == 1 and "error: a real devkit control plane has 8 PWM outputs" in done.stdout
+    done = run("check", write(tmp_path / "files", FILES), "--board", "generic-s3-4mb")
+    assert done.exit_code == 0 and "warning: deployment/files uses files" in done.stdout
 
 
 def test_growth_without_a_memory_limit_is_logged(site, tmp_path):
@@ -146,18 +153,19 @@ ECHO_TEST = {"main.py": ECHO, "test.yaml": "hardware: cardputer\nsteps: [request
 
 
 def test_a_test_counts_each_exceeded_limit_once(tmp_path):
-    code, printed = run_test(tmp_path / "echo", ECHO_TEST | devices(8, memory="4Ki"))
-    assert "at most 8 pods" in printed
+    code, printed = run_test(
+        tmp_path / "echo", ECHO_TEST | {"test.yaml": f"strict: false\n{ECHO_TEST['test.yaml']}"}
+    )
     for verb in ("publishes", "receives"):
         assert printed.count(f"{verb} messages of at most 1024 bytes, and one on 'news' has 1100") == 1
     assert code == 0 and printed.endswith(f" 0 failed, 0 skipped, {printed.count('warning:')} warnings\n")
 
 
 @pytest.mark.nightly
-def test_a_strict_test_fails_at_the_limits_of_the_boards_role(tmp_path):
-    code, printed = run_test(tmp_path / "echo", ECHO_TEST, "--strict")
+def test_a_test_fails_at_the_limits_of_the_boards_role(tmp_path):
+    code, printed = run_test(tmp_path / "echo", ECHO_TEST)
     assert code == 1 and "FAILED test.yaml:2 request" in printed
-    large, steps = devices(9, memory="128Ki"), "strict: true\nsteps: [sleep: 1ms]"
+    large, steps = devices(9, memory="128Ki"), "steps: [sleep: 1ms]"
     code, printed = run_test(tmp_path / "large", large | {"test.yaml": steps})
     assert code == 1 and "a real devkit control plane lacks" in printed
     assert run_test(tmp_path / "large", large | {"test.yaml": f"worker: true\n{steps}"})[0] == 0

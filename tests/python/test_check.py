@@ -1,6 +1,7 @@
 """`check DIR` on Python projects, and on every example and template."""
 
 import json
+import re
 import shutil
 
 import pytest
@@ -107,7 +108,7 @@ def test_correct_code_gets_no_warning(tmp_path, code):
 def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
     copy = shutil.copytree(folder, tmp_path / folder.name)
     assert findings(copy) == []
-    assert all("strict: true" in file.read_text() for file in folder.glob("test.yaml"))
+    assert all("strict" not in file.read_text() for file in folder.glob("test.yaml"))
 
 
 @pytest.mark.parametrize(
@@ -122,7 +123,7 @@ def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
 def test_a_template_has_no_warning_and_a_strict_test(tmp_path, language, template):
     new_project(tmp_path / "app", language, template)
     assert findings(tmp_path / "app") == []
-    assert "strict: true" in (tmp_path / "app/test.yaml").read_text()
+    assert not re.search("strict|secrets|unmocked", (tmp_path / "app/test.yaml").read_text())
 
 
 def test_a_failed_build_does_not_hide_the_other_mistakes(tmp_path):

@@ -31,8 +31,6 @@ SEED = int(os.environ.get("KUBE32_LIMIT_SEED", "1"))
 # These have no fixed limit: the same project fits or fails depending on the heap's fragmentation. The warning
 # starts at what a full board holds, and a new, empty one holds less than these multiples of that.
 FRAGMENTED = {("cardputer", "secret"): 2.5, ("cardputer", "scratch"): 2.5, ("cardputer", "variable"): 3.5}
-# A simulated board has no more of these than a real one.
-PERIPHERALS = ("dimmers", "frequencies", "meters", "senders")
 TICKS = '(memory 1) (func (export "k32_tick") (param i32) (result i32) (i32.const 0))'
 REFUSALS = {
     "pods": r"at most \d+ pods",
@@ -70,18 +68,20 @@ def sites(request, tmp_path_factory):
 
 def disagreement(case, simulated, firmware):
     outcome = simulated.trial(case)
-    if outcome.failure and case.limit in PERIPHERALS:
-        outcome = replace(outcome, warnings=[*outcome.warnings, f"warning: {outcome.failure}"])
-    elif outcome.failure:
-        return f"the simulated board must accept it: {outcome.failure}"
-    planned = [line for line in outcome.warnings if "warning:" in line and "add --strict" not in line]
-    if bool(found := _board_fit.check(simulated.read(case), case.board).problems) != bool(planned):
-        return f"deploy warns of {planned}, but the check without a cluster of {found}"
+    lowered = [line for line in outcome.warnings if "of memory instead" in line]
+    planned = [line for line in outcome.warnings if "warning:" in line and line not in lowered]
+    found = _board_fit.check(simulated.read(case), case.board)
+    if bool(found.refused) != bool(outcome.failure):
+        return f"deploy refuses {outcome.failure!r}, but the check without a cluster {found.refused}"
+    if outcome.failure:
+        outcome = replace(outcome, warnings=[outcome.failure])
+    elif bool(found.problems) != bool(planned):
+        return f"deploy warns of {planned}, but the check without a cluster of {found.problems}"
     if not outcome.warnings:
         failure = firmware.trial(case).failure
         print(f"{case}: no warning; firmware: {failure or 'works'}")
         return failure and f"it has no warning, but fails on the firmware: {failure}"
-    if all("add --strict" in line for line in outcome.warnings):
+    if outcome.warnings == lowered:
         return lowering_disagreement(outcome, firmware.trial(case))
     spare = FRAGMENTED.get((case.board, case.limit), 1.1)
     with mock.patch.object(rollout, "_MEMORY_S", 3):  # no other pod is about to free memory
@@ -94,8 +94,8 @@ def disagreement(case, simulated, firmware):
 
 def lowering_disagreement(simulated, firmware):
     """A project that fits only with lower limits gets those that the simulated board names, and works with them."""
-    named = re.findall(r"(\w+)/(d\d+)?\S* has .* would get only (\w+)", "\n".join(simulated.warnings))
-    given = re.findall(r"(\w+)/(d\d+)?\S* gets (\w+) of memory instead", "\n".join(firmware.warnings))
+    pattern = r"(\w+)/(d\d+)?\S* gets (\w+) of memory instead"
+    named, given = (re.findall(pattern, "\n".join(each.warnings)) for each in (simulated, firmware))
     print(f"lowered to {named}; firmware: {firmware.failure or 'works'}")
     if (
         not firmware.failure
@@ -141,13 +141,13 @@ def test_the_firmware_has_the_amount_of_the_model(sites, tmp_path, limit, resour
 
     folder = write(
         tmp_path / "excess",
-        excess.files()[0] | {"test.yaml": "hardware: devkit\nstrict: true\nsteps: [sleep: 1ms]"},
+        excess.files()[0] | {"test.yaml": "hardware: devkit\nsteps: [sleep: 1ms]"},
     )
     of_model = rf"\b{amount}\b.* would need {amount + 1}|{amount + 1} topics"
     of_deploy = REFUSALS[limit] if limit in ("ports", "topics") else of_model  # the API server refuses these
     assert re.search(of_model, simulated.cluster.cli("check", folder, code=1))
     assert re.search(of_model, simulated.cluster.cli("test", folder, code=1))
-    assert re.search(of_deploy, firmware.cluster.cli("deploy", folder, "--strict", code=1))
+    assert re.search(of_deploy, firmware.cluster.cli("deploy", folder, code=1))
     assert not firmware.listed("pods")
 
 

@@ -8,7 +8,7 @@ import pytest
 
 from kube32.cli.errors import CliError
 from kube32.cli.source_lines import SourceLines
-from kube32.cli.testing import _outside, plan
+from kube32.cli.testing import plan
 from kube32.cli.testing.subject import subject_of
 from tests.conftest import BIN, ROOT, node_program
 from tests.e2e.support.egress_mock import GUARDED, OPEN, serving
@@ -64,7 +64,6 @@ def subject(folder, files):
 def test_the_secrets_of_a_test_replace_the_real_ones_and_an_unmocked_call_fails_it(tmp_path, server):
     test = """\
 secrets: {URL: "SERVER/a", TOKEN: made-up}
-unmocked: fail
 steps:
 - request: {path: /, contains: "error 1: the call is refused: see the pod's log"}
 - wait: {log: the test has no mock for this host}
@@ -80,49 +79,35 @@ steps:
     done = run(write(tmp_path / "app", files))
     assert done.returncode == 1 and done.stdout.endswith(" 1 failed, 0 skipped\n")
     assert (
-        f"FAILED test.yaml:4 request GET /\n    a pod tried to call {GUARDED}, which has no mock"
+        f"FAILED test.yaml:3 request GET /\n    a pod tried to call {GUARDED}, which has no mock"
         in done.stdout
     )
     assert "secrets.yaml" not in done.stderr
 
 
-def test_a_test_warns_before_and_after_it_calls_a_real_host(tmp_path, server):
+def test_by_default_a_test_reads_no_secret_and_calls_no_real_host(tmp_path, server):
+    main = (
+        CALLER.replace('env("URL"), data=env("TOKEN")', f'"{server.url}/a"') + 'print("token", env("TOKEN"))'
+    )
     files = {
-        "main.py": CALLER,
+        "main.py": main,
         "secrets.yaml": REAL % server.url,
-        "test.yaml": "strict: true\nsteps: [request: /]",
+        "test.yaml": "steps:\n- wait: {log: token None}\n- request: /",
     }
     done = run(write(tmp_path / "app", files))
-    assert done.returncode == 0
-    assert "may call the real host in the secret URL" in done.stderr and "real secrets.yaml" in done.stderr
-    assert f"warning: a pod called the real host {GUARDED}" in done.stdout
-    assert "real-to" not in done.stdout + done.stderr
+    assert done.returncode == 1 and "ok     test.yaml:2" in done.stdout
+    assert f"a pod tried to call {GUARDED}, which has no mock" in done.stdout
+    assert 'add "unmocked: call" to test.yaml' in done.stdout
 
 
-@pytest.mark.parametrize(
-    ("call", "head", "named"),
-    [
-        ("requests.get('https://a.example/x')", "", ["a.example"]),
-        ("requests.get('https://a.example/%s' % input())", "", ["a.example"]),
-        ("requests.get('https://a.example/x')", "setup: [mock: {url: 'https://a.example/y'}]", []),
-        ("requests.get('https://a.example/x')", "unmocked: call", []),
-        ("requests.get('http://service/x')", "", []),
-        ("print('https://a.example/x')", "", []),
-        ("requests.get(env('URL'))", "", ["in the secret URL"]),
-        ("requests.get(env('URL'))", "secrets: {}", []),
-        ("requests.get(env('URL', 'https://b.example'))", "secrets: {}", ["b.example"]),
-    ],
-)
-def test_the_hosts_that_a_test_warns_of(tmp_path, call, head, named):
-    code = f"import requests\nfrom kube32 import env\n{call}"
+def test_a_test_may_ask_for_the_real_secrets_and_hosts(tmp_path, server):
     files = {
-        "main.py": code,
-        "secrets.yaml": REAL % "https://c.example",
-        "test.yaml": f"{head}\nsteps: [restart]",
+        "main.py": CALLER + 'print("token", env("TOKEN"))',
+        "secrets.yaml": REAL % server.url,
+        "test.yaml": "secrets: secrets.yaml\nunmocked: call\nsteps: [wait: {log: token real-token}, request: /]",
     }
-    steps, tested = subject(tmp_path / "app", files)
-    warnings = _outside.warnings(steps, tested._projects)
-    assert [each.partition("real host ")[2].partition(":")[0] for each in warnings] == named
+    done = run(write(tmp_path / "app", files))
+    assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped\n")
 
 
 @pytest.mark.nightly
@@ -148,7 +133,7 @@ def test_mocks_work_on_a_boards_control_plane(tmp_path):
     with (folder / "test.yaml").open("a") as test:
         test.write("  - power-cut\n  - pin: {4: low}\n  - wait: {log: 'sent: Water'}\n")
     done = run(folder, "--control-plane=devkit")
-    assert done.returncode == 0 and "firmware   ok     test.yaml:12 wait mock" in done.stdout
+    assert done.returncode == 0 and "firmware   ok     test.yaml:10 wait mock" in done.stdout
 
 
 @pytest.mark.parametrize(
@@ -164,8 +149,6 @@ def test_mocks_work_on_a_boards_control_plane(tmp_path):
 )
 def test_another_project_runs_on_a_second_board(tmp_path, options):
     test = """\
-strict: true
-unmocked: fail
 projects: [../heating]
 setup:
 - set: {air: {temperature_c: 23.3}}
@@ -224,6 +207,7 @@ def test_a_failed_step_shows_the_log_of_the_rules_beside_a_program(tmp_path):
     ("text", "problem"),
     [
         ("secrets: [a]", "secrets must be a mapping"),
+        ("secrets: other.yaml", "or secrets.yaml for the real ones"),
         ("secrets: {1a: b}", "a name has letters"),
         ("secrets: {A: [b]}", "the value must be text"),
         ("unmocked: no", "unmocked must be fail or call"),

@@ -47,9 +47,11 @@ def do(job):
     return f"request: {{method: POST, path: /do, body: {job}}}"
 
 
-def run(folder, steps, *options):
+def run(folder, steps, *options, head=""):
     (folder / "main.py").write_text(PROGRAM)
-    (folder / "test.yaml").write_text("hardware: devkit\nsteps:\n" + "".join(f"- {step}\n" for step in steps))
+    (folder / "test.yaml").write_text(
+        f"{head}hardware: devkit\nsteps:\n" + "".join(f"- {step}\n" for step in steps)
+    )
     command = [BIN / "kube32-cli", "test", "--junit=report.xml", f"--timeout={PATIENCE_S}", *options]
     environment = os.environ | {"KUBE32_K32NODE": str(node_program())}
     done = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True)
@@ -57,25 +59,32 @@ def run(folder, steps, *options):
     return done, ElementTree.parse(folder / "report.xml")
 
 
-def test_an_exception_and_a_reused_line_are_warnings(tmp_path):
-    done, report = run(tmp_path, [do("raise"), "wait: {log: ding}", "wait: {log: ding}"])
-    assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped, 2 warnings\n")
-    reused, raised = (element.text for element in report.iter("system-err"))
-    assert "'ding' only in lines that earlier steps have matched" in reused
+@pytest.mark.parametrize(
+    ("head", "code", "element"), [("", 1, "failure"), ("strict: false\n", 0, "system-err")]
+)
+def test_an_exception_fails_a_test_unless_its_file_allows_it(tmp_path, head, code, element):
+    done, report = run(tmp_path, [do("raise"), "wait: {log: ding}"], head=head)
+    assert done.returncode == code
+    (raised,) = (each.text for each in report.iter(element))
     for text in (raised, done.stdout):
         assert 'File "main.py", line 15' in text and "ValueError: in a timer" in text
+
+
+def test_a_log_line_satisfies_only_one_wait(tmp_path):
+    done, _ = run(tmp_path, ["wait: {log: started}", "wait: {log: started}"], "--timeout=5")
+    assert done.returncode == 1 and "'started' only in lines that earlier steps have matched" in done.stdout
 
 
 @pytest.mark.nightly
 def test_a_crash_fails_also_without_the_control_plane(tmp_path):
     steps = ["stop-control-plane", do("crash"), "wait: {log: started}", "wait: {log: started}"]
-    done, report = run(tmp_path, steps, "--board=devkit", "--strict")
+    done, report = run(tmp_path, steps, "--board=devkit")
     failures = [element.text for element in report.iter("failure")]
     assert done.returncode == 1 and len(failures) == 2
     assert all(" exited, " in text and "TypeError: in the main program" in text for text in failures)
 
 
-def test_a_strict_test_reports_only_what_no_step_expects(tmp_path):
+def test_a_test_reports_only_what_no_step_expects(tmp_path):
     steps = [
         "mock: {url: https://notify.example/a}",
         do("call"),
@@ -87,7 +96,7 @@ def test_a_strict_test_reports_only_what_no_step_expects(tmp_path):
         do("crash"),
         "wait: {log: started}",
     ]
-    done, report = run(tmp_path, steps, "--board=devkit", "--strict")
+    done, report = run(tmp_path, steps, "--board=devkit")
     failures = [element.text for element in report.iter("failure")]
     assert done.returncode == 1 and len(failures) == 2
     for text in failures:
@@ -98,12 +107,12 @@ def test_a_strict_test_reports_only_what_no_step_expects(tmp_path):
 @pytest.mark.nightly
 def test_expected_failures_and_disruptions_pass(tmp_path):
     steps = [do("raise"), "wait: {exception: ValueError}", "migrate", "migrate", "restart", do("reset")]
-    done, _ = run(tmp_path, [*steps, "wait: {exit: 1}", "power-cut"], "--board=devkit", "--strict")
+    done, _ = run(tmp_path, [*steps, "wait: {exit: 1}", "power-cut"], "--board=devkit")
     assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped\n")
 
 
-def test_a_deliberate_restart_is_a_warning(tmp_path):
-    done, _ = run(tmp_path, [do("reset"), "wait: {log: started 2}"])
+def test_a_deliberate_restart_is_a_warning_if_the_test_is_not_strict(tmp_path):
+    done, _ = run(tmp_path, [do("reset"), "wait: {log: started 2}"], head="strict: false\n")
     assert done.returncode == 0 and "warning: pod " in done.stdout and "exited with code 1" in done.stdout
 
 

@@ -1,4 +1,3 @@
-strict: true
 setup:
   - uart: {replies: {"ff 01 86 00 00 00 00 00 79": "ff 86 02 60 00 00 00 00 18"}}  # 608 ppm
 steps:

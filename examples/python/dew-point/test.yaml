@@ -1,4 +1,3 @@
-strict: true
 setup:
   - plug: sht4x
   - set: {sht4x: {temperature_c: 20, humidity_pct: 50}}

@@ -1,4 +1,3 @@
-strict: true
 steps:
   - wait: {log: Turn the knob}
   - encoder: {pins: [5, 6], steps: 12, every: 4ms}

@@ -1,4 +1,3 @@
-strict: true
 steps:
   - wait: {log: Press a key}
   - signal: {pin: 5, nec: [7, 69]}

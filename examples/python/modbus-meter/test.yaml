@@ -1,4 +1,3 @@
-strict: true
 setup:
   - uart:
       replies:

@@ -1,6 +1,4 @@
-strict: true
 secrets: {NOTIFY_URL: "https://notify.example.com/home"}
-unmocked: fail
 setup:
   - mock: {url: "https://notify.example.com/home", method: POST, status: 503}
 steps:

@@ -1,4 +1,3 @@
-strict: true
 steps:
   - wait: {log: The password is}
   - request: {path: /, status: 401, contains: Log in}

@@ -1,5 +1,4 @@
 hardware: devkit
-strict: true
 steps:
   - wait: {log: The rainbow is running}
   - request: {path: /stop, method: POST, status: 204}

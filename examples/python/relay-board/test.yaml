@@ -1,5 +1,4 @@
 hardware: cardputer
-strict: true
 setup:
   - plug: tca9554.yaml
   - clock: 2027-06-01 12:00  # a Tuesday

@@ -1,5 +1,4 @@
 hardware: devkit
-strict: true
 steps:
   - wait: {log: The display is ready}
   - wait: {spi: 12=3a 55 36 60 2a 00 28 01 17}

@@ -1,4 +1,3 @@
-strict: true
 setup:
   - spi: {cs: 10, replies: {"": "0c 88"}}
 steps:

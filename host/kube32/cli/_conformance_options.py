@@ -65,7 +65,7 @@ def shared_options(junit: Path | None = None) -> Callable[[Verb], Verb]:
             "--strict",
             is_flag=True,
             help="Fail if a scenario is skipped although it applies to the cluster and needs no further "
-            "option or optional service, or if a board cannot take part.",
+            "option or optional service.",
         ),
         click.option(
             "--disruptive",

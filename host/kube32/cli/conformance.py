@@ -54,7 +54,8 @@ def conformance(
     """Compare the cluster with the simulator.
 
     Runs the same scenarios on both, in temporary namespaces, and prints each difference. Exits with 0 if they
-    match, 1 if they differ or a node restarts, and 2 if the comparison could not run or a node was lost.
+    match, 1 if they differ, a node restarts or a board cannot take part, and 2 if the comparison could not run or
+    a node was lost.
     """
     target = context.obj
     options = _options(

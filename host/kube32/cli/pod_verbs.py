@@ -257,7 +257,7 @@ def check(
 @click.option(
     "--strict",
     is_flag=True,
-    help="Refuse what may exceed the limits of a board, also of a simulated one, instead of warning.",
+    help="Also refuse a project that only may exceed a board's limits, such as its flash.",
 )
 @output_option
 @click.pass_context

@@ -183,15 +183,14 @@ class _Queue:
         ]
 
     def absent_boards(self) -> list[Result]:
-        """With --strict, a failure for each board that could not take part."""
+        """A failure for each board that could not take part."""
         return [
             Result(
                 f"boards/{name}",
-                problems=[f"node {name} could not take part, which fails with --strict: {obstacle}"],
+                problems=[f"node {name} could not take part: {obstacle}; repair or remove it, or use --node"],
                 _is_scenario=False,
             )
             for name, obstacle in self._obstacles.items()
-            if self._options.strict
         ]
 
     def _why_not_run(self, scenario: Scenario) -> str:

@@ -62,9 +62,9 @@ test:
     hardware: {type: string, doc: "The board, such as devkit or cardputer."}
     worker: {<<: *flag, doc: Whether the board is only a worker and not its own control plane.}
     timeout: {<<: *number, doc: The seconds that each step may take.}
-    strict: {<<: *flag, doc: Whether a warning fails the test.}
-    secrets: {<<: *mapping, doc: "The values that the test uses instead of secrets.yaml, or {} for none."}
-    unmocked: {enum: [fail, call], doc: What a call or a socket to an outside host without a mock or a peer does. By default it is made with a warning.}
+    strict: {<<: *flag, doc: "With false, an unexpected exception or restart is only a warning."}
+    secrets: {anyOf: [*mapping, {enum: [secrets.yaml]}], doc: "The values that the test uses, or secrets.yaml for the real ones. By default it has none."}
+    unmocked: {enum: [fail, call], doc: What a call or a socket to an outside host without a mock or a peer does. The default is fail.}
     projects:
       doc: The folders of other projects, each of which runs on a board of its own.
       type: array

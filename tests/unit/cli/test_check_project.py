@@ -127,8 +127,8 @@ def test_rules_may_use_the_devices_of_another_project(tmp_path, monkeypatch):
     ("test", "options", "mark"),
     [
         ("", (), ""),
-        ("", ("--board", "devkit"), "# warning: GPIO 19 is reserved"),
-        ("strict: true\nsteps: [restart]", (), "# error: GPIO 19 is reserved"),
+        ("", ("--board", "devkit"), "# error: GPIO 19 is reserved"),
+        ("steps: [restart]", (), "# error: GPIO 19 is reserved"),
     ],
 )
 def test_the_board_is_that_of_the_option_or_of_the_test(tmp_path, test, options, mark):

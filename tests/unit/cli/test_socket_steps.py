@@ -105,10 +105,9 @@ steps:
     assert no_port.startswith("test.yaml:8 ") and "no host port 21/udp; add it to listen" in no_port
 
 
-def test_a_socket_without_a_peer_is_not_called_a_call(tmp_path):
-    steps = read(tmp_path, "unmocked: fail\nsteps: [restart]")
-    problems, _ = _outside.verdict(steps, "db.example:5432")
-    assert problems == ["a pod tried to connect to db.example:5432, which has no peer"]
+def test_a_socket_without_a_peer_is_not_called_a_call():
+    problem = _outside.problem_with("db.example:5432")
+    assert problem.startswith("a pod tried to connect to db.example:5432, which has no peer; script one")
 
 
 def test_the_request_that_ends_first_wins():

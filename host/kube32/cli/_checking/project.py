@@ -214,7 +214,7 @@ class _Checker:
                 warn(f"{step.title}: {problem}")
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
-        """Returns the board that it has checked, or "", and its table. A problem is an error if the test is strict."""
+        """Returns the board that it has checked, or "", and its table. What deploy or the test refuses is an error."""
         board = board or (test.hardware if test else "")
         try:
             if board:
@@ -233,10 +233,8 @@ class _Checker:
             with within(wanted.rules or ""):  # it compiles them again
                 verdict = _board_fit.check(wanted, board, is_worker=is_worker, others=others)
             for problem in verdict.problems:
-                if test and test.strict:
+                if problem in verdict.refused or (test and test.strict):
                     _findings.report(CliError(problem))
-                elif problem in verdict.refused:
-                    warn(f"{problem}. On that board, deploy will refuse the project")
                 else:
                     warn(problem)
             return board, verdict.table

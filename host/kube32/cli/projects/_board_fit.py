@@ -27,12 +27,8 @@ from kube32.formats._capacity.offers import offers as offers_of
 from kube32.formats._capacity.resources import Need
 from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
-from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj, annotation, name_of, node_of, spec_of, status_of
 from kube32.sdk.projects import MANIFEST
-
-# A node admits no pod beyond these.
-_ADMITTED = (resources.PODS, resources.MEMORY, resources.REQUESTS)
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,9 +69,10 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
     sites = list(map(site_of, nodes))
     plan.warnings += certificate_notes(wanted, sites)
     verdict = judge(plan, wanted, sites)
-    missing = {problem: start for site in sites for start, problem in _missing_hardware(site)}
-    refused = verdict.refused.union(problem for problem, start in missing.items() if not start.may_wait)
-    return Verdict([*missing, *verdict.problems], verdict.table + plan.warnings, refused)
+    missing = dict.fromkeys(problem for site in sites for problem in _missing_hardware(site))
+    return Verdict(
+        [*missing, *verdict.problems], verdict.table + plan.warnings, verdict.refused.union(missing)
+    )
 
 
 def _named_node(obj: Obj) -> str:
@@ -92,24 +89,16 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     """What may keep the plan from working on its boards. `capacity.check` has refused what a node does not admit."""
     problems, table, own = [*_storage.warnings(plan)], list[str](), _titles(plan)
     refused = set[str]()
-    must_fit = bool(plan.steps) or capacity._has_large_program(plan)
     for site in sites:
-        lower_limits, lowered = list[str](), dict[str, int]()
-        if wanted.python_programs and site.board:
-            from kube32.cli.projects import _python_memory  # slow to import
-
-            lower_limits = _python_memory.lower_limits_on(wanted, site)
-            lowered = {pod.title: pod.limit - size for pod, size in _python_memory._lowered_on(wanted, site)}
-        settled = _settled(site, has_lower_limits=bool(lower_limits))
+        settled = _settled(site)
         offers = {each: amount for each, amount in site.offers.items() if each not in settled}
         for shortage in fit.fit(offers, site.users):
             if own.intersection(shortage.users):
                 problems.append(_message(plan, site, shortage))
-                if shortage.resource in _ADMITTED and must_fit:
+                if not shortage.resource.may_work:
                     refused.add(problems[-1])
-        problems += lower_limits
         if resources.MEMORY in site.offers:
-            table += _table(plan, site, lowered)
+            table += _table(plan, site)
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 
@@ -118,17 +107,12 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     return Verdict(list(dict.fromkeys(filter(None, problems))), table, frozenset(refused))
 
 
-def _table(plan: Plan, site: Site, lowered: dict[str, int]) -> list[str]:
-    """Python pods have the limits that the board gives them, or the lowest ones if those do not fit either.
-
-    `lowered` is by how much the board would lower each limit.
-    """
+def _table(plan: Plan, site: Site) -> list[str]:
+    """Python pods have the limits that the board gives them, or the lowest ones if those do not fit either."""
     offers, users = dict(site.offers), list(site.users)
-    savings = lowered or (plan.spare_memory if site.shortages(resources.MEMORY) else {})
+    savings = plan.spare_memory if site.shortages(resources.MEMORY) else {}
     for start in site.pods:
         users.append((start.title, [Need(resources.MEMORY, -savings.get(start.title, 0))]))
-        if not request_of(start.pod):
-            users.append((start.title, [Need(resources.FLASH, -lowered.get(start.title, 0))]))
     if resources.FLASH in offers and not site.board and (flash := _flash_bytes(plan, site.node)):
         users.append(("other data", [Need(resources.FLASH, flash - offers[resources.FLASH])]))
         offers[resources.FLASH] = flash
@@ -154,12 +138,10 @@ def certificate_notes(wanted: Wanted, sites: list[Site]) -> list[str]:
     ]
 
 
-def _settled(site: Site, *, has_lower_limits: bool) -> set[resources.Resource]:
+def _settled(site: Site) -> set[resources.Resource]:
     """The resources whose shortage is reported in another way, or has no effect."""
     if not site.board:
         return {resources.PODS, resources.MEMORY, resources.REQUESTS}
-    if has_lower_limits:  # the board would also save less memory
-        return {resources.MEMORY, resources.REQUESTS, resources.FLASH}
     is_scheduled = any(not node_of(start.pod) for start in site.pods)
     return set() if is_scheduled and not site.shortages(resources.MEMORY) else {resources.REQUESTS}
 
@@ -325,7 +307,7 @@ def _plan_without_cluster(wanted: Wanted, board: str, others: list[Obj] | None) 
     return plan
 
 
-def _missing_hardware(site: Site) -> Iterator[tuple[_sites.Start, str]]:
+def _missing_hardware(site: Site) -> Iterator[str]:
     """In a cluster, the planner has already checked this against the node's own pins and parts."""
     name, board, load = site.node, site.board, Load(())
     assert board
@@ -340,6 +322,6 @@ def _missing_hardware(site: Site) -> Iterator[tuple[_sites.Start, str]]:
         bound = replace(start, pod=start.pod | {"spec": spec_of(start.pod) | {"nodeName": name}})
         _, refusal = capacity._place(bound, {name: node}, load)
         if refusal:
-            yield start, f"{start.subject}: {refusal.message}"
+            yield f"{start.subject}: {refusal.message}"
         else:
             load.put(bound.pod)

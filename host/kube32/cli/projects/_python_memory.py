@@ -77,23 +77,9 @@ async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[lis
 
 def lower_for_board(plan: Plan, wanted: Wanted, site: Site) -> list[Obj]:
     """Gives Python the memory that it gets on a real board. Returns the edited manifests."""
-    return _resize(plan, wanted, _lowered_on(wanted, site), f", as on {site.title}")
-
-
-def lower_limits_on(wanted: Wanted, site: Site) -> list[str]:
-    """Warnings for a simulated board whose pods have more memory than they get on the real one."""
-    return [
-        f"{pod.title} has {quantity(pod.limit)} of memory here, but would get only "
-        f"{quantity(size)} on {site.title}; to try it with that, add --strict"
-        for pod, size in _lowered_on(wanted, site)
-    ]
-
-
-def _lowered_on(wanted: Wanted, site: Site) -> list[tuple[PythonPod, int]]:
     titles = {start.title for start in site.pods}
-    return _sizing.lowered(
-        [pod for pod in _sizing.pods_of(wanted) if pod.title in titles], site.lacking_bytes
-    )
+    pods = [pod for pod in _sizing.pods_of(wanted) if pod.title in titles]
+    return _resize(plan, wanted, _sizing.lowered(pods, site.lacking_bytes), f", as on {site.title}")
 
 
 def _resize(plan: Plan, wanted: Wanted, sizes: list[tuple[PythonPod, int]], reason: str) -> list[Obj]:

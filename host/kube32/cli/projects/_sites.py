@@ -30,14 +30,13 @@ from kube32.formats.objects import (
 class Start:
     """A pod that the plan starts or keeps. `node` is "" if the scheduler chooses it. `subject` begins a refusal.
 
-    One that `may_wait` for capacity gets a warning instead. `memory` is what it reserves, if its limit does not
-    tell. `held` is what a node reports for a pod that it already has.
+    `memory` is what it reserves, if its limit does not tell.
+    `held` is what a node reports for a pod that it already has.
     """
 
     subject: str
     pod: Obj
     node: str
-    may_wait: bool = False
     memory: int = 0
     held: int | None = None
 

@@ -42,8 +42,6 @@ from kube32.rules import pod_name
 
 _CAPACITY_S = 10.0
 _MOST_REPLICAS = 32  # more than a board runs
-# Earlier releases let any new pod wait for capacity, but did not have these.
-_SIGNALS = {"esp32.io/spi", "esp32.io/strip", "esp32.io/edges"}
 _LACKS_MEMORY = (text.scheduling.insufficient, (("resource", "memory"),))
 
 
@@ -106,11 +104,9 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
         """Leaves out crashed pods, because a simulated board reserves no memory for them."""
         return _problem(plan, among, gone, budgets)
 
-    if cause := certain_problem([start for start in starts if not start.may_wait]):
-        raise _error(plan, cause)
     page = [start for change in plan.changes if change.is_page for start in _starts_of(plan, change)]
     for change in [change for change in plan.changes if change.restarts and change.homes]:
-        others = [start for start in parts if not start.may_wait] + ([] if change.is_page else page)
+        others = parts + ([] if change.is_page else page)
         old, new = _keys(change.pods), _starts_of(plan, change)[:1]
         change.stops_first = bool(problem(others, old))
         if not (problem(others + new, old) or any(_is_full(plan, start, budgets) for start in new)):
@@ -120,10 +116,10 @@ def _fit(plan: Plan, budgets: dict[str, Obj]) -> None:
             for obj in (change.manifest, change.after):
                 manifests.avoid_rolling_update(obj, is_node_small=True)
             starts = [start for start in starts if start not in new] + in_place
-        elif change.is_main and change.kind == "Deployment" and (cause := certain_problem(others + new)):
-            raise _error(plan, cause)
+    if cause := certain_problem(starts):
+        raise _error(plan, cause)
     if cause := problem(starts, set()):
-        plan.warnings.append(f"not all pods can start now: {cause.message}")
+        plan.warnings.append(f"a crashed pod reserves memory, so not all pods may start: {cause.message}")
     # Otherwise the old objects stay until the new Devices run, so that the old rules work meanwhile.
     running = _keys([pod for change in plan.changes if not change.stops_first for pod in change.pods])
     drivers = [start for start in parts if NAMES.label_device in labels_of(start.pod)]
@@ -183,7 +179,6 @@ def _keys(pods: list[Obj]) -> set[tuple[str, str]]:
 
 
 def _starts_of(plan: Plan, change: Change) -> list[_Start]:
-    """The program must fit on the node that it names, unless it is new and the project has nothing else."""
     template = manifests.pod_of(change.after)
     if template is None or not change.restarts:
         return []
@@ -191,28 +186,12 @@ def _starts_of(plan: Plan, change: Change) -> list[_Start]:
     if change.is_main and (program := plan.program) and len(spec_of(template)["containers"]) == 1:
         memory = reserved_bytes(_program.limit_of(program, change.after), program.info.memory_maximum)
         memory = memory or program.info.memory_minimum * K32S.page_bytes
-    is_needed = any(not step.may_wait for step in plan.steps) or (
-        change.kind == "Deployment" and change.homes
-    )
-    may_wait = not (change.is_page or (change.is_main and change.node and is_needed))
-    if change.is_main and not change.homes and requests(template).keys() & _SIGNALS:
-        may_wait = False
-    if change.is_main and _has_large_program(plan):
-        may_wait = False
     subject, starts = _objects.short_title(change.manifest), []
     for number in range(min(change.replicas, _MOST_REPLICAS)):
         identity = {"name": f"{subject}/{number}", "uid": f"{subject}/{number}"}
         metadata = {"namespace": plan.inventory.namespace} | template.get("metadata", {}) | identity
-        starts.append(
-            _Start(subject, {"metadata": metadata, "spec": spec_of(template)}, change.node, may_wait, memory)
-        )
+        starts.append(_Start(subject, {"metadata": metadata, "spec": spec_of(template)}, change.node, memory))
     return starts
-
-
-def _has_large_program(plan: Plan) -> bool:
-    """Earlier releases refused such a Python program, so none relies on waiting for capacity."""
-    script = plan.program and plan.program.script
-    return bool(script and script.program.is_large)
 
 
 def _fits_elsewhere(plan: Plan, change: Change) -> bool:
@@ -266,7 +245,7 @@ def _starts(plan: Plan) -> list[_Start]:
         )
         if step.restarts or not (is_settled or found.is_down(step.node)):
             driver = _driver_pod(step, found.namespace)
-            starts.append(_Start(f"{step.place}: {step.name}", driver, step.node, step.may_wait))
+            starts.append(_Start(f"{step.place}: {step.name}", driver, step.node))
     if plan.rules and plan.rules_outcome in ("created", "restarted"):
         name = pod_name(plan.rules.rule_set.name)
         pod = plan.rules.pod | {"metadata": {"name": name, "namespace": found.namespace, "uid": name}}

@@ -21,7 +21,8 @@ class Options:
     With `plugs_parts`, a simulated board gets the parts that its Devices describe. `replace` allows
     the deletion of a bare pod that has the program's name.
 
-    `strict` refuses what may exceed a board's limits. Otherwise that goes to `warn_of_limit`, or the plan's warnings.
+    `strict` also refuses what only may exceed a board's limits. Otherwise that goes to `warn_of_limit`, or the
+    plan's warnings.
     """
 
     prune: bool = False

@@ -95,7 +95,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     if wanted.python_programs:
         async for resized in _python_memory.fit(cluster, plan, wanted):
             await _preview_again(cluster, plan, resized)
-        for site in await _board_fit.sites_of(cluster, plan, wanted) if options.strict else ():
+        for site in await _board_fit.sites_of(cluster, plan, wanted):
             if site.board:  # a simulated board gets the limits of the real one
                 await _preview_again(cluster, plan, _python_memory.lower_for_board(plan, wanted, site))
     try:
@@ -119,8 +119,8 @@ async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: O
     plan.warnings += _board_fit.certificate_notes(wanted, sites)
     verdict = _board_fit.judge(plan, wanted, sites)
     problems, plan.capacity = verdict.problems, verdict.table
-    if problems and options.strict:
-        raise CliError("\n".join(problems), 1)
+    if refused := [each for each in problems if options.strict or each in verdict.refused]:
+        raise CliError("\n".join(refused), 1)
     warn = options.warn_of_limit or plan.warnings.append
     for problem in problems:
         if not any(warning.endswith(f": {problem}") for warning in plan.warnings):

@@ -1,6 +1,5 @@
 """Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
 
-import copy
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
@@ -21,7 +20,7 @@ from kube32.formats._capacity.resources import (
     Offers,
 )
 from kube32.formats._programs import is_constants_runtime, stored_bytes
-from kube32.formats.footprint import memory_limit, reserved_bytes
+from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python import _limits, runtime
 from kube32.python.program import Program
@@ -104,14 +103,6 @@ def code_offers(pods: list[PythonPod], offers: Offers) -> Offers:
         return {}
     code_bytes = min(_limits.most_code_bytes(program, offers[REQUESTS]) for program in large)
     return {PYTHON_CODE: code_bytes, PROGRAM_BYTES: offers[MODULE_BYTES]}
-
-
-def least_bytes(wanted: Wanted) -> int:
-    """The least memory with which the project's Python program and Python drivers are deployed."""
-    wanted = copy.deepcopy(wanted)
-    if wanted.program and wanted.program.script:
-        wanted.program.script.add_defaults(wanted.program)
-    return sum(reserved_bytes(pod.lowest, None) for pod in pods_of(wanted))
 
 
 def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:

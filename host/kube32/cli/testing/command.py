@@ -37,12 +37,6 @@ from kube32.sdk.projects import Project
     metavar="SECONDS",
     help="Time limit for each step (default: timeout in test.yaml, or 30).",
 )
-@click.option(
-    "--strict",
-    is_flag=True,
-    help="Fail on an unexpected exception or an exceeded limit of the board, and require a new log line "
-    "for each wait, as strict: true in test.yaml does.",
-)
 @click.pass_context
 def run_test(
     context: click.Context,
@@ -51,14 +45,13 @@ def run_test(
     junit: Path | None,
     timeout: float | None,
     control_plane: str = "",
-    strict: bool = False,
 ) -> None:
     """Build a project and run its test.yaml in a temporary cluster.
 
     A compiled program is built first.
     Your own clusters and kubeconfig are not used. Screenshots are saved in build/test. Exits with 1 if the
-    build or a step fails, a pod crashes or the firmware differs from the simulator, and with 2 if the test
-    could not run.
+    build or a step fails, a pod crashes or raises an exception, or the firmware differs from the simulator,
+    and with 2 if the test could not run.
     """
     from dataclasses import replace
 
@@ -79,7 +72,7 @@ def run_test(
             raise CliError("give either --board or --control-plane")
         project, chosen = Project(folder), board or control_plane
         steps = plan.read(folder / plan.FILE, _default_board(project))
-        steps = replace(steps, timeout_s=timeout or steps.timeout_s, strict=strict or steps.strict)
+        steps = replace(steps, timeout_s=timeout or steps.timeout_s)
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
         )

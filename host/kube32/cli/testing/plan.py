@@ -151,12 +151,12 @@ class Plan:
     timeout_s: float
     setup: list[Step]
     steps: list[Step]
-    strict: bool = False
+    strict: bool = True
     is_worker: bool = False
-    secrets: dict[str, str] | None = field(default=None, repr=False)
-    """They replace the secrets.yaml of every project in the test."""
-    unmocked: str = ""
-    """FAIL or CALL for a call of a host without a mock, or "" to call it with a warning."""
+    secrets: dict[str, str] | None = field(default_factory=dict, repr=False)
+    """They replace the secrets.yaml of every project in the test. With None, the test reads those files."""
+    unmocked: str = FAIL
+    """FAIL or CALL, for a call of a host without a mock."""
     neighbors: tuple[_neighbors.Neighbor, ...] = ()
 
     def first(self, matches: Callable[[Action], bool]) -> Step | None:
@@ -191,17 +191,21 @@ def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
         fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
         _steps(given["setup"], "setup", file) if "setup" in given else [],
         _steps(given["steps"], "steps", file),
-        fields.flag(given.get("strict"), "strict", False),
+        fields.flag(given.get("strict"), "strict", True),
         fields.flag(given.get("worker"), "worker", False),
-        _own_secrets(given["secrets"], text, file) if "secrets" in given else None,
-        _unmocked(given["unmocked"]) if "unmocked" in given else "",
+        _own_secrets(given["secrets"], text, file) if "secrets" in given else {},
+        _unmocked(given["unmocked"]) if "unmocked" in given else FAIL,
         _neighbors.read(given["projects"], file) if "projects" in given else (),
     )
 
 
-def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str]:
+def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str] | None:
+    if isinstance(node, yaml.ScalarNode) and node.value == _secrets.FILE:
+        return None
     if not isinstance(node, yaml.MappingNode):
-        raise error_at(node, "secrets must be a mapping such as {TOKEN: 'abc'}, or {} for none")
+        raise error_at(
+            node, f"secrets must be a mapping such as {{TOKEN: 'a'}}, or {_secrets.FILE} for the real ones"
+        )
     return _secrets.values_of(node.value, text, file)
 
 

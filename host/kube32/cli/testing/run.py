@@ -11,11 +11,10 @@ from pathlib import Path
 from kube32.cli.cluster import Cluster, connected
 from kube32.cli.errors import CliError
 from kube32.cli.nodes import invite
-from kube32.cli.projects._objects import warn
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import _outside, screenshots
 from kube32.cli.testing.cluster import NAME, WORKER, TemporaryCluster
-from kube32.cli.testing.plan import FAIL, FILE, START, STOP, Disruption, Input, Plan, Wait, read
+from kube32.cli.testing.plan import FAIL, START, STOP, Disruption, Input, Plan, Wait
 from kube32.cli.testing.steps import Observation, Steps
 from kube32.cli.testing.subject import Subject, _neighbor_nodes, subject_of
 from kube32.client import simulated_parts
@@ -59,7 +58,6 @@ class Run:
         """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
         subject = subject_of(self.folder, NAME, self.lines, plan=self.plan)  # fails before a cluster starts
         subject.check(self.plan)
-        _check_python_memory(subject, hardware, self.folder)
         pins = ["--hardware", hardware] if hardware else []
         second = ["--nodes", "2"] if subject.has_code else []
         is_worker = self.plan.first(lambda action: action == Disruption(STOP)) is not None
@@ -83,8 +81,6 @@ class Run:
             )
         elif board:
             sides.append(_Side("firmware", ["--board", board], ""))
-        for warning in _outside.warnings(self.plan, subject._projects):
-            warn(warning)
         try:
             async with asyncio.TaskGroup() as group:
                 for side in sides:
@@ -130,7 +126,6 @@ class Run:
             subject.devices,
             has_rules=bool(subject.name) and not subject.has_code,
             zone=subject.zone,
-            strict=self.plan.strict,
             _shares_name=subject._shares_name,
             _rules=subject._rules,
             _homes=subject._homes,
@@ -166,7 +161,7 @@ class Run:
                 continue
             begun = time.monotonic()
             steps.begin(title)
-            result.warnings = steps.warnings if step else subject.warnings
+            result.warnings = [] if step else subject.warnings
             try:
                 work: Awaitable[Observation] = steps.run(step.action) if step else _deploy(steps, subject)
                 seen[number] = await work
@@ -197,12 +192,10 @@ class Run:
 
     def _add_unmocked_calls(self, steps: Steps, result: Result) -> None:
         side = result.name.partition("/")[0]
-        for host in steps.nodes.unmocked_hosts():
+        for host in steps.nodes.unmocked_hosts() if self.plan.unmocked == FAIL else ():
             if (side, host) not in self._reported_hosts:
                 self._reported_hosts.add((side, host))
-                problems, warnings = _outside.verdict(self.plan, host)
-                result.problems += problems
-                result.warnings += warnings
+                result.problems.append(_outside.problem_with(host))
 
     async def _add_incidents(self, steps: Steps, result: Result) -> None:
         """An unexpected crash is a failure. An exception or a deliberate restart is one only in a strict test."""
@@ -265,20 +258,6 @@ def _limits_of(hardware: str, *, is_worker: bool) -> _board_limits.BoardLimits |
         return _board_limits.named(hardware, is_worker=is_worker)
     except BoardError:  # the simulator reports it
         return None
-
-
-def _check_python_memory(subject: Subject, hardware: str, folder: Path) -> None:
-    """Python that alone exceeds the board that test.yaml names fails even a test that is not strict."""
-    limits = _limits_of(hardware, is_worker=True)
-    if limits is None:
-        return
-    budget = limits.board.external_heap_bytes or limits.memory_bytes
-    if subject.python_bytes > budget and read(folder / FILE, "").hardware == hardware == limits.board.id:
-        raise CliError(
-            f"the Python code has {subject.python_bytes >> 10}Ki of memory, and a {hardware} has {budget >> 10}Ki "
-            f"for pods; lower the limits, or name a larger board as hardware in {FILE}",
-            1,
-        )
 
 
 async def _deploy(steps: Steps, subject: Subject) -> None:

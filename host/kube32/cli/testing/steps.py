@@ -58,8 +58,6 @@ class Steps:
     devices: dict[str, Obj] = field(default_factory=dict)
     has_rules: bool = False
     zone: tzinfo = UTC
-    strict: bool = False
-    warnings: list[str] = field(default_factory=list)
     """Those of the current step."""
     _shares_name: bool = False
     """Whether a Device has the name of the workload."""
@@ -97,9 +95,7 @@ class Steps:
         self._board = RemoteBoard(self.cluster.client, self.node)
         self._peers = SocketPeers(lambda target, port: self.nodes._add_peer(target, port))
         self._clients = Clients(self._host_ports)
-        self._workload = Workload(
-            test, self._rules.values(), shares_name=self._shares_name, strict=self.strict
-        )
+        self._workload = Workload(test, self._rules.values(), shares_name=self._shares_name)
         self._devices = Devices(test, self._homes)
         self._inputs = Inputs(test, self._devices)
         self._disruptions = Disruptions(
@@ -109,8 +105,7 @@ class Steps:
         self._previous_start_s = self._start_s = time.time()
 
     def begin(self, title: str) -> None:
-        """Starts the step to which warnings, exceptions and exits are attributed from now on."""
-        self.warnings = []
+        """Starts the step to which exceptions and exits are attributed from now on."""
         self._incidents.step = title
         self._previous_start_s, self._start_s = self._start_s, time.time()
 
@@ -132,8 +127,7 @@ class Steps:
                 for target, values in action.targets.items():
                     await self._inputs.change(target, values)
             case Wait("log", wanted):
-                if warning := await self._workload.wait_for_log(wanted):
-                    self.warnings.append(warning)
+                await self._workload.wait_for_log(wanted)
             case ExpectedCall():
                 await self._until(lambda: self._match_call(action))
             case Wait():

@@ -14,7 +14,6 @@ from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
-from kube32.cli.python import _sizing
 from kube32.cli.source_lines import SourceLines
 from kube32.cli.testing import _host_ports, _step_checks
 from kube32.cli.testing.cluster import WORKER
@@ -33,9 +32,8 @@ class Subject:
     send: Callable[[Cluster], Awaitable[None]]
     has_code: bool
     zone: tzinfo = UTC
-    python_bytes: int = 0
     warnings: list[str] = field(default_factory=list)
-    """The limits of the board that `send` has found exceeded."""
+    """The limits of the board that `send` has found may be exceeded."""
     _shares_name: bool = False
     _rules: dict[str, str] = field(default_factory=dict)
     """The pod of each project's rules, by the project's node."""
@@ -62,7 +60,7 @@ def subject_of(
     folder: Path, node: str, lines: SourceLines, *, strict: bool = False, plan: Plan | None = None
 ) -> Subject:
     """The project in a folder, with everything on `node`, and the plan's other projects. Raises CliError."""
-    secrets = plan.secrets if plan else None
+    secrets = plan.secrets if plan else {}
     wanted = _read(folder, node, secrets)
     projects = [wanted]
     for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
@@ -109,7 +107,6 @@ def subject_of(
         send,
         wanted.program is not None,
         wanted.zone or UTC,
-        _sizing.least_bytes(wanted),
         warnings,
         _shares_name=has_workload and name_of(main) in devices,
         _rules={board: name_of(pod) for board, pod in rule_pods.items()},

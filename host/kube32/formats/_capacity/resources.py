@@ -11,7 +11,7 @@ class Resource:
     """`title` names its row in the table, or is "". `shortage` is a template for `Usage.message`, or "".
 
     The amounts of a resource that `is_per_user` do not add up: each user may have all of it. `absence` replaces
-    `shortage` where none is offered.
+    `shortage` where none is offered. A project `may_work` despite the shortage, so that it is not refused.
     """
 
     title: str
@@ -19,6 +19,7 @@ class Resource:
     is_bytes: bool = False
     is_per_user: bool = False
     absence: str = ""
+    may_work: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +78,7 @@ FLASH = Resource(
     "for {users}. It would then refuse a reboot, and an OTA update without --restart POD. "
     "Lower the memory limits of those pods",
     is_bytes=True,
+    may_work=True,
 )
 SOCKETS = Resource(
     "sockets",
@@ -100,28 +102,31 @@ def host_port(port: str) -> Resource:
     return Resource(f"host port {port}", shortage)
 
 
-STORAGE = Resource("", is_bytes=True, is_per_user=True)  # for files, whose size no manifest tells
+STORAGE = Resource("", is_bytes=True, is_per_user=True, may_work=True)  # no manifest tells the size of files
 
 
-def _ceiling(shortage: str) -> Resource:
-    return Resource("", shortage, is_per_user=True)
+def _ceiling(shortage: str, *, may_work: bool = False) -> Resource:
+    return Resource("", shortage, is_per_user=True, may_work=may_work)
 
 
 TOPICS = _ceiling("{user} subscribes to {used} topics, and {place} allows {offered}")
 OBJECT_BYTES = _ceiling("{user} takes about {used} bytes, and {place} stores at most {offered}")
 CONFIG_BYTES = _ceiling(
     "{user} takes about {used} bytes as JSON, and {place} may lack the memory for over {offered}, "
-    "so its readers may not start; remove or shorten values"
+    "so its readers may not start; remove or shorten values",
+    may_work=True,
 )
 POD_SETTINGS = _ceiling(
     "{user} has {used} bytes of variables, arguments and annotations, and {place} may lack the memory "
-    "for its Pod object; shorten them"
+    "for its Pod object; shorten them",
+    may_work=True,
 )
 OBJECT_HEAP = Resource(
     "",
     "{place} may lack the memory for its Pod objects, mostly for {users}; shorten their variables, arguments "
     "and annotations",
     is_bytes=True,
+    may_work=True,
 )
 LEGACY_ABI = _ceiling(
     "{user}: {place} does not run the legacy pod ABI; build the module with the current SDK"

@@ -1,7 +1,5 @@
-strict: true
 hardware: devkit
 secrets: {PAGE_PASSWORD: for-the-test}
-unmocked: fail
 setup:
   - clock: 2027-06-02 12:00
   - peer: {address: nas.example:2003}

@@ -1,6 +1,5 @@
 """Steps that find the workload's pod, send it requests and read its logs."""
 
-import time
 from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
@@ -17,7 +16,6 @@ from kube32.client.transport import TransportError
 from kube32.formats.objects import Obj, controller_of, is_deleting, is_true, name_of, spec_of, status_of
 
 _LOG_LINES = 20
-_NEW_LINE_S = 1  # how long a test that is not strict waits before it accepts a matched log line again
 _SHOWN_BYTES = 400
 # Responses of the API server and of a node to a request that has not reached the pod.
 _UNDELIVERED = (b'"kind":"Status"', b'{"error":"unavailable"')
@@ -44,17 +42,15 @@ def python_devices(devices: dict[str, Obj]) -> list[str]:
 class Workload:
     """`shares_name` is whether a Device has the workload's name. `rules` are the names of the rules' pods."""
 
-    def __init__(self, test: Context, rules: Iterable[str], *, shares_name: bool, strict: bool) -> None:
+    def __init__(self, test: Context, rules: Iterable[str], *, shares_name: bool) -> None:
         self._test = test
         self._rules = set(rules)
         self._shares_name = shares_name
-        self._strict = strict
         self.last_pod: Obj = {}
         """The pod that is used while the control plane is stopped."""
 
-    async def wait_for_log(self, wanted: str) -> str:
-        """Returns a warning if an earlier step has matched the same line, and otherwise an empty string."""
-        return await self._test.until(partial(self._match_log, wanted, time.monotonic() + _NEW_LINE_S))
+    async def wait_for_log(self, wanted: str) -> None:
+        await self._test.until(partial(self._match_log, wanted))
 
     async def running_pod(self) -> Obj:
         pod = await self._pod()
@@ -131,18 +127,15 @@ class Workload:
         drivers = [{"metadata": {"name": f"{name}-driver"}} for name in names]
         return [await self._pod(), *drivers] if self._test.name else drivers
 
-    async def _match_log(self, wanted: str, reuse_at_s: float) -> str:
-        """Each line satisfies one wait. Unless the test is strict, a matched one is accepted with a warning."""
+    async def _match_log(self, wanted: str) -> None:
+        """Each line satisfies one wait."""
         found = [
             line for pod in await self._logging_pods() for line in _logs.matches(await self._log(pod), wanted)
         ]
         if not found:
             raise NotYet(f"expected log {wanted!r}")
-        if new := next((line for line in found if line not in self._test.monitor.incidents.matched), None):
-            self._test.monitor.incidents.matched.add(new)
-            return ""
-        problem = f"the log has {wanted!r} only in lines that earlier steps have matched"
-        can_wait = time.monotonic() < reuse_at_s and self._test.timeout_s > 2 * _NEW_LINE_S
-        if self._strict or can_wait:
-            raise NotYet(problem)
-        return f"{problem}; with strict: true, this step waits for a new line"
+        matched = self._test.monitor.incidents.matched
+        new = next((line for line in found if line not in matched), None)
+        if new is None:
+            raise NotYet(f"the log has {wanted!r} only in lines that earlier steps have matched")
+        matched.add(new)

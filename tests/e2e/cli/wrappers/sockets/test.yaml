@@ -1,5 +1,4 @@
 hardware: devkit
-unmocked: fail
 setup:
   - peer: {address: db.example:5432, greeting: "01", replies: {"01": "02"}}
 steps:
