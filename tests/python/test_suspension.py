@@ -165,6 +165,22 @@ def test_waiting_for_a_slow_client_is_not_computing():
     assert (pod.request("GET /")[0], pod.log) == (200, [])
 
 
+def test_a_response_that_is_cut_off_closes_its_generator_and_is_no_failure():
+    source = """
+        from kube32 import route
+        @route("/")
+        def rows(request):
+            try:
+                while True:
+                    yield "row"
+            finally:
+                print("closed")
+    """
+    results = iter([3, 3, -5])
+    pod = Pod(source, k32_resp_write=lambda pod, data, length: next(results, -5))
+    assert (pod.request("GET /")[0], pod.log) == (200, ["closed"])
+
+
 def test_a_failing_handler_is_counted_without_flooding_the_log():
     source = """
         from kube32 import every

@@ -134,3 +134,10 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
         update();
     return 0;
 }
+
+// The node's write limit allows a further save every few seconds.
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    while (is_unsaved && k32_state_save(&value, sizeof value) == K32_ERR_AGAIN)
+        esp32_delay_ms(RETRY_MS);
+    return 0;
+}

@@ -6,7 +6,7 @@
 #include "sensor.h"
 
 // The first saves do not wait for save-s, nor do those after a quiet time.
-enum { SAVE_BURST = 10, MILLION = 1000000 };
+enum { SAVE_BURST = 10, STOP_RETRY_MS = 200, MILLION = 1000000 };
 
 // The values of the setting `unit`, and the factors from units per second to the unit of the rate.
 enum { KWH, LITRES, CUBIC_METRES, COUNT };
@@ -160,4 +160,14 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     save_ms = thousandths(real_setting(SETTING_SAVE_S));
     const int32_t mode = modes[choice_setting(SETTING_PULL)];
     return is_misconfigured ? 1 : set_pin_mode(pin, mode);
+}
+
+// The node's write limit allows a further save every few seconds.
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    count_pulses();
+    while (unsaved_pulses && is_loaded && save(live_total()) == too_often) {
+        esp32_delay_ms(STOP_RETRY_MS);
+        count_pulses();
+    }
+    return 0;
 }

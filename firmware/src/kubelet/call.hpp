@@ -54,7 +54,9 @@ class Call final : public wasm::Client {
         piece.clear();
     }
     bool is_abandoned() const { return abandoned_; }
-    bool has_room() const { return abandoned_ || piece.size() < ahead_bytes_; }
+    // The node no longer waits for this client. A further write fails, and leaves the response cut off.
+    void close() { is_closed_ = true; }
+    bool has_room() const { return abandoned_ || is_closed_ || piece.size() < ahead_bytes_; }
     void finish(Refused why) {
         refused = why;
         ended = true;
@@ -67,7 +69,8 @@ class Call final : public wasm::Client {
         news.set();
     }
     int32_t body(Bytes data) override {
-        if (abandoned_) {
+        if (abandoned_ || is_closed_) {
+            is_cut_off = true;
             return -1;
         }
         const auto fitting = [&] {
@@ -98,6 +101,7 @@ class Call final : public wasm::Client {
     std::vector<wasm::RequestHeader> headers_;
     wasm::Request request_;
     bool abandoned_ = false;
+    bool is_closed_ = false;
 };
 using CallPtr = std::shared_ptr<Call>;
 

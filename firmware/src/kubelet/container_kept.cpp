@@ -49,13 +49,16 @@ async::Task<std::string> Container::save() {
     if (!run_->entry_point().empty()) {
         co_return words(text::blockers::entry_point, run_->entry_point());
     }
+    const std::shared_ptr<Run> run = run_;
     if (pod_.claim() != nullptr) { // without k32_init it would find unconfigured pins and an empty screen
+        if (run->announce_stop()) {
+            co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms);
+        }
         co_return words(text::hardware::not_saved);
     }
     if (is_listed(pod_, node_.restarted_pods)) {
         co_return words(text::fit::restarted);
     }
-    const std::shared_ptr<Run> run = run_;
     const bool is_frozen = co_await run->freeze(Run::move, limits::pod_freeze_timeout_ms);
     if (!is_frozen) {
         co_return run->why_not_frozen(limits::pod_freeze_timeout_ms);

@@ -85,6 +85,10 @@ bool Run::owes_response() const {
     return may_continue && request_port() != nullptr && request_port()->has_open_request(awaited_since_ms_);
 }
 
+bool Run::owes_stop_call() const {
+    return stop_call_ == StopCall::due && !is_frozen() && !holds(fence) && !interrupted_;
+}
+
 // --- clocks
 
 uint64_t Run::now_us() const {
@@ -162,7 +166,8 @@ void Run::hold(Holder holder) {
     if (RequestPort *port = request_port()) {
         port->refuse_waiting(Refused::frozen);
     }
-    if (running_.empty() && !owes_response() && has_begun() && !ended_ && !has_lost_memory_) {
+    if (running_.empty() && !owes_response() && !owes_stop_call() && has_begun() && !ended_ &&
+        !has_lost_memory_) {
         enter_freeze();
     }
 }
@@ -225,6 +230,10 @@ async::Task<bool> Run::freeze(Holder holder, uint64_t timeout_ms) {
         hold(holder);
     }
     if (!is_frozen()) {
+        co_await async::wait_for(loop_, rest_, timeout_ms);
+    }
+    if (!is_frozen() && holder == move && served_ && served_->status != 0) {
+        served_->close(); // its client may be all that keeps the call from returning
         co_await async::wait_for(loop_, rest_, timeout_ms);
     }
     const bool holds_now = is_frozen() && !ended_ && !has_lost_memory_;
@@ -317,7 +326,16 @@ bool Run::deliver(Event event) {
     return true;
 }
 
+bool Run::announce_stop() {
+    if (stop_call_ == StopCall::none && pod_ && pod_->takes_stop()) {
+        stop_call_ = StopCall::due;
+        stir_.set();
+    }
+    return stop_call_ != StopCall::none;
+}
+
 void Run::stop() {
+    announce_stop();
     stopping_ = true;
     refuse_waiting(Refused::not_delivered);
     stir_.set();
@@ -345,7 +363,7 @@ bool Run::is_allowed() {
     if (settings_.is_guarded && !node_.lease_is_fresh()) {
         holders_ = uint8_t(holders_ | fence);
     }
-    return holders_ == 0 || owes_response();
+    return holders_ == 0 || owes_response() || owes_stop_call();
 }
 
 // Whether an edge or a socket needs an early tick.
@@ -372,6 +390,9 @@ async::Task<void> Run::pause() {
 // Held events first, then ticks, then requests and events in turn. One of those goes between two ticks, so
 // that a tick which is always due cannot starve them.
 Run::Next Run::pick() const {
+    if (owes_stop_call() && !owes_response()) {
+        return Next::stop;
+    }
     if (first_events_ != 0 && !events_.empty()) {
         return Next::event;
     }
@@ -425,6 +446,11 @@ async::Task<void> Run::serve_one(std::optional<Exit> &exit) {
         events_turn_ = false;
         running_ = "k32_event";
         progress = pod_->event(event.topic, as_bytes(event.payload));
+        progress = co_await finish(progress);
+    } else if (next == Next::stop) {
+        stop_call_ = StopCall::made;
+        running_ = "k32_stop";
+        progress = pod_->before_stop();
         progress = co_await finish(progress);
     } else if (next == Next::tick) {
         running_ = "k32_tick";
@@ -519,8 +545,8 @@ Exit Run::end(std::optional<Exit> &exit) {
 async::Task<Exit> Run::live() {
     std::optional<Exit> exit;
     co_await begin(exit);
-    while (!exit && (!stopping_ || owes_response()) && !has_lost_memory_) {
-        if (holders_ != 0 && !owes_response()) {
+    while (!exit && (!stopping_ || owes_response() || owes_stop_call()) && !has_lost_memory_) {
+        if (holders_ != 0 && !owes_response() && !owes_stop_call()) {
             enter_freeze();
         }
         if (!is_frozen() && take_news()) {

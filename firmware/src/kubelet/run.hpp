@@ -145,7 +145,8 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     bool is_frozen() const { return frozen_at_.has_value(); }
     bool holds(Holder holder) const { return holders_ & holder; }
     // Returns true if the pod freezes before the timeout; otherwise it keeps running. Requests accepted
-    // on a socket first get that long to finish. A migration then closes them, and a save leaves them open.
+    // on a socket, and a response that k32_handle streams, first get that long to finish. A migration then
+    // ends them, and a save leaves them open.
     async::Task<bool> freeze(Holder holder, uint64_t timeout_ms);
     // The blocker, after `freeze` has failed.
     std::string why_not_frozen(uint64_t timeout_ms) const;
@@ -173,7 +174,9 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     wasm::Instance &instance() { return instance_; }
 
     // --- stopping ---
-    // No further call begins.
+    // Makes k32_stop the next call, ahead of a freeze. Returns whether the module has that export.
+    bool announce_stop();
+    // No further call begins, except k32_stop.
     void stop();
     // Ends the call that runs.
     void interrupt();
@@ -241,13 +244,15 @@ class Run final : public wasm::PodServices, public wasm::Carried {
 
   private:
     using Progress = wasm::Pod::Progress;
-    enum class Next : uint8_t { nothing, request, event, tick };
+    enum class Next : uint8_t { nothing, request, event, tick, stop };
+    enum class StopCall : uint8_t { none, due, made };
 
     std::list<Event>::const_iterator event_at(size_t place) const {
         return std::next(events_.begin(), ptrdiff_t(place));
     }
     RequestPort *request_port() const;
     bool owes_response() const;
+    bool owes_stop_call() const;
     bool take_news();
     void hold(Holder holder);
     void enter_freeze();
@@ -311,6 +316,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint64_t outputs_ = 0;             // the pins that it has set, as bits
     std::unique_ptr<hardware::SignalCalls> signals_;
     std::unique_ptr<SocketTable> sockets_;
+    StopCall stop_call_ = StopCall::none;
     bool stopping_ = false;
     bool interrupted_ = false;
     bool is_waiting_ = false; // in a call, for something that does not lie in its memory

@@ -60,11 +60,13 @@ async::Task<bool> Run::wait_for(const Wish &wish, Outcome &outcome, std::string 
         co_return resumes;
     }
     // In microseconds, because a deadline in whole milliseconds would end a sleep up to 1 ms early.
-    const uint64_t wait_ms = wish.kind == Wish::Kind::room ? limits::stream_write_stall_ms : wish.ms;
+    const uint64_t wait_ms = wish.kind == Wish::Kind::room ? limits::pod_response_stall_ms : wish.ms;
     const uint64_t until = now_us() + wait_ms * 1000;
     while (!interrupted_) {
         const uint64_t now = now_us();
-        if (now >= until) {
+        if (now >= until && wish.kind == Wish::Kind::room && served_) {
+            served_->close();
+        } else if (now >= until) {
             outcome.late = wish.kind != Wish::Kind::time;
             co_return true;
         }

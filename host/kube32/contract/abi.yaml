@@ -245,6 +245,7 @@ exports:
   k32_tick:     {type: i(i),    kind: request, doc: "At startup, then every kube32.io/tick-interval. A positive result requests another tick in 10 ms."}
   k32_event:    {type: i(iiii), kind: request, doc: "For each event on a subscribed topic, with the address and length of the topic and the payload."}
   k32_restored: {type: i(),     kind: life-cycle, doc: "Instead of k32_init after a restore. A nonzero result fails the restore."}
+  k32_stop:     {type: i(),     kind: life-cycle, doc: "The last call before a graceful stop discards the pod's memory. The result is ignored."}
   _start:       {type: i(),     kind: entry-point, doc: "Entry point: runs once, on its own thread. Such a pod cannot migrate."}
   app_main:     {type: i(),     kind: entry-point, doc: "Entry point that returns its exit code."}
   main:         {type: i(), other_type: i(ii), kind: entry-point, doc: "Entry point that returns its exit code."}

@@ -382,7 +382,8 @@ released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
                    "5dface28fc2ec994", "4d50108115a34098", "bcaf81a6db4b4286", "1b241e84df786114", "55e34a0f6dc96f44",
                    "d8874de2f97927dc", "d9496d36e8fa48c6", "2b8ff6cb875450f7", "61b65d9b5b925a52", "a535cb22c7e78501",
                    "2b8ff6cb875450f7", "0643c051f442ef69",
-                   "73284b4f003e3443", "d764560100f4175b", "04e8d196510f298b", "3f93f53a479fc51f"]
+                   "73284b4f003e3443", "d764560100f4175b", "04e8d196510f298b", "3f93f53a479fc51f",
+                   "e9bab3a5d7819383", "0d6c8bc5b57efe15"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

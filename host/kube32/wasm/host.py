@@ -21,7 +21,7 @@ from kube32.wasm.heap import Heap
 _NS_PER_MS = 1_000_000
 
 
-Call = Literal["begin", "request", "event", "tick", "run"]
+Call = Literal["begin", "request", "event", "tick", "stop", "run"]
 """What a node asks of a pod. `run` is the one call of an entry point, between `begin` and its end."""
 
 
@@ -32,6 +32,7 @@ class Takes:
     requests: bool
     events: bool
     ticks: bool
+    stop: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -174,8 +175,17 @@ class HttpCall:
     answered: bool = False
     # Where the body goes while the pod writes it; what is left at the end is in `response_body`. None: all of it.
     sink: BodySink | None = None
-    # Whether the node has ended a socket's response in the middle of its body.
+    # Whether the node has ended the response in the middle of its body.
     is_cut_off: bool = False
+    # Whether a part of the body has gone to the sink.
+    is_streaming: bool = False
+    is_closed: bool = False
+
+    def close(self) -> None:
+        """Stops waiting for the client: a further write fails, and leaves the response cut off. Any thread."""
+        self.is_closed = True
+        if self.sink is not None:
+            self.sink.on_room()
 
 
 @dataclass(slots=True)

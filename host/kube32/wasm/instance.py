@@ -225,6 +225,10 @@ class Instance:
         """Lets the pod do something on its own; returns the ms until its next tick, None for its interval."""
         return self._abi.tick()
 
+    def before_stop(self) -> None:
+        """Tells the pod that its memory is about to be discarded."""
+        self._abi.before_stop()
+
     def run(self) -> int:
         """Runs the entry point to its end, without a deadline; returns the exit code."""
         return self._abi.run()
@@ -248,10 +252,6 @@ class Instance:
         """Ends the running call, within 10 ms or when its host function returns, and all later ones. Any thread."""
         self._interrupted.set()
         self._waits.interrupt()
-
-    def hurry(self, wanted: bool) -> None:
-        """While `wanted`, the pod's calls do not wait for other pods, so that it can freeze. Any thread."""
-        self._waits.hurry(wanted)
 
     def blockers(self) -> list[str]:
         """Why the pod cannot move, as far as the instance knows: open files, dropped segments."""

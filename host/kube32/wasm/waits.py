@@ -15,7 +15,6 @@ class Waits:
     def __init__(self, aside: Callable[[], AbstractContextManager[None]]) -> None:
         self._aside = aside
         self._news = threading.Event()
-        self._hurried = False
         self.interrupted = False
 
     def wake(self, *_: object) -> None:
@@ -27,15 +26,10 @@ class Waits:
         self.interrupted = True
         self._news.set()
 
-    def hurry(self, wanted: bool) -> None:
-        """The pod is to freeze, so that its calls must not wait for other pods any more; or they may again."""
-        self._hurried = wanted
-        self._news.set()
-
     def until(self, done: Callable[[], bool], most_s: float | None = None) -> bool:
         """Waits until `done`, which is looked at after each `wake`; returns what it says at the end.
 
-        With `most_s` it ends after this time, or when the pod is to freeze. It also ends when the pod is interrupted.
+        With `most_s` it ends after this time. It also ends when the pod is interrupted.
         """
         if done():
             return True
@@ -43,7 +37,7 @@ class Waits:
         with self._aside():
             while True:
                 self._news.clear()
-                if done() or self.interrupted or (end is not None and self._hurried):
+                if done() or self.interrupted:
                     break
                 left_s = None if end is None else end - time.monotonic()
                 if left_s is not None and left_s <= 0:

@@ -61,6 +61,34 @@ def test_a_display_shows_a_total_that_survives_a_power_cut(own_cluster, tmp_path
     assert "displays are: ssd1306" in board("screenshot", str(tmp_path / "x.png"), "--part", "oled", code=2)
 
 
+@pytest.mark.both_control_planes
+def test_an_edit_and_a_stop_of_the_node_keep_the_pulses_that_were_not_yet_saved(own_cluster):
+    def start():
+        program = BIN / "kube32-sim" if own_cluster.control_plane_kind == "firmware" else node_program()
+        kubeconfig = str(own_cluster.kubeconfig.with_name("worker.kubeconfig"))
+        arguments = ("--worker", "--kubeconfig", kubeconfig, "--hardware", "devkit")
+        return own_cluster.start("card", *arguments, program=program, keeps=True)
+
+    def count_50():
+        """The first ten readings use up the saves that do not wait."""
+        own_cluster.cli("board", "card", "pulse", "4", "--count", "50", "--width", "5ms", "--every", "50ms")
+
+    def has_total(total):
+        desk.wait(meter, lambda answer: answer.get("readings", {}).get("total") == total)
+
+    own_cluster.control_plane()
+    node, desk = start(), Desk(own_cluster)
+    meter = desk.create("meter", **METER | {"intervalMs": 100, "config": {"unit": "count", "save-s": 3600}})
+    has_total(0)
+    count_50()
+    own_cluster.kubectl("patch", "device", "meter", "--type=merge", "-p", '{"spec": {"intervalMs": 101}}')
+    has_total(50)
+    count_50()
+    node.stop(signal.SIGTERM)
+    start()
+    has_total(100)
+
+
 def test_a_board_counts_and_displays_without_its_control_plane(own_cluster):
     def kubelet(method, path, body=None):
         proof = hmac.digest(token.partition(".")[0].encode(), b"kubelet", "sha256").hex()

@@ -82,6 +82,7 @@ class Pod {
     bool takes_requests() const { return takes("k32_handle"); }
     bool takes_events() const { return takes("k32_event"); }
     bool takes_ticks() const { return takes("k32_tick"); }
+    bool takes_stop() const { return takes("k32_stop"); }
 
     // Constructors and k32_init, or k32_restored in a restored instance.
     Progress begin();
@@ -90,6 +91,7 @@ class Pod {
     Progress handle(const Request &request, Client &client);
     Progress event(std::string_view topic, Bytes payload);
     Progress tick();
+    Progress before_stop();
     // The entry point, to its end: never done, but ended.
     Progress run();
 
@@ -117,6 +119,7 @@ class Pod {
         room_for_event,
         event,
         tick,
+        before_stop,
         run
     };
 

@@ -83,7 +83,7 @@ async::Task<int32_t> PodStorage::send_file(const std::string &path, wasm::Client
         if (got <= 0) {
             co_return got == 0 ? 0 : int32_t(abi::K32_ERR_IO);
         }
-        const uint64_t end_ms = loop_.now_ms() + limits::stream_write_stall_ms;
+        const uint64_t end_ms = loop_.now_ms() + limits::pod_response_stall_ms;
         for (Bytes rest = as_bytes(piece); !rest.empty();) {
             const int32_t taken = client.body(rest);
             if (taken < 0 || (taken == 0 && loop_.now_ms() > end_ms)) {

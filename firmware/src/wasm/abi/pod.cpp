@@ -148,6 +148,10 @@ Pod::Progress Pod::tick() {
     return call(Step::tick, "k32_tick", {now_ms()});
 }
 
+Pod::Progress Pod::before_stop() {
+    return call(Step::before_stop, "k32_stop", {});
+}
+
 Pod::Progress Pod::run() {
     const Module &module = instance_.module();
     const std::string_view name = entry_point(module);

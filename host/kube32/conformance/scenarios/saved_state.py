@@ -57,6 +57,19 @@ async def belongs_to_the_workload(s: Session) -> None:
     s.expect("state of a new workload of the same name", await _state(s, pod), _NO_STATE)
 
 
+@scenario("Deployment", on_node=True, pods=2)
+async def saved_at_a_stop(s: Session) -> None:
+    """k32_stop runs once, before a deleted pod ends."""
+    await pods.run_deployment(
+        s, "last", 1, module="saver", affinity=pods.on_nodes(s.nodes[0]), terminationGracePeriodSeconds=30
+    )
+    pod = await _pod_of(s, "last")
+    s.expect("state before the stop", await _state(s, pod, "DELETE"), _NO_STATE)
+    await s.delete("Pod", pod)
+    await s.gone("Pod", pod)
+    s.expect("state in the next pod", await _state(s, await _pod_of(s, "last", pod)), (4, 1))
+
+
 @scenario(on_node=True, pods=1)
 async def outlasts_a_bare_pod(s: Session) -> None:
     """A pod without an owner is redeployed by deleting it and creating it again."""

@@ -22,7 +22,10 @@ first and the clock goes on. An entry point is never between two calls, so its p
 
 **A web server on a socket** answers a request over several ticks. A freeze or a stop therefore refuses new requests
 at once, but lets the calls go on until the accepted ones are answered, or until the freezer stops waiting for them
-(`await_requests`). The fence does not wait.
+(`await_requests`). The fence does not wait. A response that is being streamed keeps its call running, so the freezer
+ends it after the same wait (`close_stream`).
+
+**The last call** of a graceful stop is the stop call, if the module takes it and the pod is not frozen.
 
 **The fence.** `may_call`, if there is one, is asked before each call. Where it says no, the node may have been declared
 lost and the pod may run elsewhere: the thread freezes the pod instead, until the kubelet has looked and thaws it.
@@ -36,7 +39,7 @@ import time
 from collections import deque
 from collections.abc import Callable, Iterable
 from http import HTTPStatus
-from typing import Any
+from typing import Any, Literal
 
 from kube32.contract import Limits, text
 from kube32.contract.hardware import HARDWARE_LIMITS
@@ -104,13 +107,21 @@ class PodThread:
         self._ended = False
         self._stopping = False
         self._is_grace_over = False
+        self._stop_call: Literal["none", "due", "made"] = "none"
+        # The request whose call is running.
+        self._served: HttpCall | None = None
         self._has_socket_news = False
         # Set before `start` if the requests go to a socket.
         self._socket_requests: SocketRequests | None = None
         # A freeze or a stop waits for the socket's requests that were accepted since this monotonic time.
         self._awaited_since = -math.inf
         self._time = ThreadTime()
-        self._jobs = {"request": self._run_request, "event": self._run_event, "tick": self._run_tick}
+        self._jobs = {
+            "request": self._run_request,
+            "event": self._run_event,
+            "tick": self._run_tick,
+            "stop": self._run_stop,
+        }
         self._thread = threading.Thread(target=self._main, name=settings.name, daemon=True)
 
     # --- what the kubelet sees ---
@@ -247,9 +258,13 @@ class PodThread:
         if self._socket_requests:
             self._socket_requests.end_accepted()
 
-    def hurry(self, wanted: bool) -> None:
-        """While `wanted`, the call that runs does not wait for other pods, which may themselves wait for this one."""
-        self.instance.hurry(wanted)
+    def close_stream(self) -> bool:
+        """Makes further writes of the response that the running call streams fail. Returns whether there is one."""
+        call = self._served
+        if call is None or not call.is_streaming:
+            return False
+        call.close()
+        return True
 
     def fence(self) -> None:
         """Freezes without waiting: the node may be declared lost soon. Any thread."""
@@ -296,12 +311,20 @@ class PodThread:
 
     def _owes_response(self) -> bool:
         """Whether calls go on despite a freeze or a stop, for a request that the pod's socket has accepted."""
-        may_go_on = self._frozen is None and not self.fenced and not self._is_grace_over
         requests = self._socket_requests
-        return may_go_on and requests is not None and requests.has_open_request(self._awaited_since)
+        return self._may_go_on() and requests is not None and requests.has_open_request(self._awaited_since)
+
+    def _owes_stop_call(self) -> bool:
+        return self._stop_call == "due" and self._may_go_on()
+
+    def _owes_calls(self) -> bool:
+        return self._owes_response() or self._owes_stop_call()
+
+    def _may_go_on(self) -> bool:
+        return self._frozen is None and not self.fenced and not self._is_grace_over
 
     def _should_freeze(self) -> bool:
-        return bool(self._holders) and self._frozen is None and not self._owes_response()
+        return bool(self._holders) and self._frozen is None and not self._owes_calls()
 
     def _enter_freeze(self) -> None:
         self._clock.freeze()
@@ -324,9 +347,17 @@ class PodThread:
 
     # --- stopping ---
 
-    def stop(self) -> None:
-        """Refuses waiting requests. The thread ends after the current call, or its socket's last response."""
+    def announce_stop(self) -> None:
+        """Makes the stop call the next one, ahead of a freeze, if the module takes it."""
         with self._lock:
+            if self._stop_call == "none" and self.instance.takes.stop:
+                self._stop_call = "due"
+                self._bell.ring()
+
+    def stop(self) -> None:
+        """Refuses waiting requests. The thread ends after the current call, and those that it still owes."""
+        with self._lock:
+            self.announce_stop()
             self._stopping = True
             self._reject_waiting("not_delivered")
             self._bell.ring()
@@ -422,14 +453,14 @@ class PodThread:
     def _allowed(self) -> bool:
         if self.may_call is not None and not self.may_call():
             self._holders.add(FENCE)
-        return not self._holders or self._owes_response()
+        return not self._holders or self._owes_calls()
 
     def _next(self) -> Callable[[], None] | None:
         """The next call to make, with `_running` set for it; None if the thread is to end."""
         with self._lock:
             while True:
                 self._tell()
-                if self._stopping and not self._owes_response():
+                if self._stopping and not self._owes_calls():
                     return None
                 if self._should_freeze():
                     self._enter_freeze()
@@ -439,7 +470,8 @@ class PodThread:
                 now = time.monotonic()
                 if self._edges.take_news() or self._has_socket_news:
                     self._backlog.ticks.start(now, at_once=True)
-                call = self._backlog.pick(now)
+                is_last = self._owes_stop_call() and not self._owes_response()
+                call: Call | None = "stop" if is_last else self._backlog.pick(now)
                 if call is None:
                     wait_s = self._backlog.ticks.wait_s(now)
                     self._bell.wait(min(wait_s, _EDGE_POLL_S) if wait_s and self._edges.watches else wait_s)
@@ -460,12 +492,18 @@ class PodThread:
         with self._lock:
             self._backlog.ticked(time.monotonic(), again_ms)
 
+    def _run_stop(self) -> None:
+        self._stop_call = "made"
+        self.instance.before_stop()
+        self._call_ends()
+
     def _run_request(self) -> None:
         with self._lock:
             waiting = self._backlog.pop_request()
         if waiting is None:
             self._call_ends()
             return
+        self._served = waiting.call
         try:
             self.instance.handle(waiting.call)
         except Trap as trap:
@@ -485,7 +523,7 @@ class PodThread:
     def _call_ends(self) -> None:
         self._time.note()
         with self._lock:
-            self._running = None
+            self._running = self._served = None
             if self._should_freeze() and not self._stopping:
                 self._enter_freeze()
 

@@ -64,6 +64,8 @@ class Keeper:
             await self._restored(container)
             if container.restoring:
                 return
+            if worker.context.claim is not None and container.thread is not None:
+                container.thread.announce_stop()  # its memory will not be saved
             try:
                 timeout_ms = self._limits.pod_freeze_timeout_ms
                 await self._freezer.hold(container.thread, container.name, timeout_ms)

@@ -160,8 +160,12 @@ class Freezer:
             raise NotMovable([_not_running(container)]) from None
         if not frozen.done():
             await self._wait_for_responses(thread, frozen, holder, timeout_ms)
-        took_effect = frozen.result() if frozen.done() else await _end_of_call(thread, frozen, timeout_ms)
-        if not took_effect:
+        if not frozen.done():
+            await asyncio.wait([frozen], timeout=timeout_ms / 1000)
+        # The stream's client may be all that keeps the call from returning.
+        if not frozen.done() and holder == MOVE and thread.close_stream():
+            await asyncio.wait([frozen], timeout=timeout_ms / 1000)
+        if not _took_effect(thread, frozen, timeout_ms):
             raise NotMovable([text.blockers.restarted()])
         if holder == MOVE:
             thread.end_responses()
@@ -250,12 +254,11 @@ def _freezable(
     return thread
 
 
-async def _end_of_call(thread: PodThread, frozen: "asyncio.Future[bool]", timeout_ms: int) -> bool:
-    """Waits for the freeze until the call that runs ends; False if it was the container's last."""
-    try:
-        return await asyncio.wait_for(frozen, timeout_ms / 1000)
-    except TimeoutError:
-        export = thread.running_call
-        if export is not None and not thread.frozen:
-            raise FreezeTimeout([text.blockers.call_running(export=export, ms=timeout_ms)]) from None
-        return thread.frozen
+def _took_effect(thread: PodThread, frozen: "asyncio.Future[bool]", timeout_ms: int) -> bool:
+    """False if the container has ended instead. Raises FreezeTimeout if its call still runs."""
+    if frozen.done():
+        return frozen.result()
+    export = thread.running_call
+    if export is not None and not thread.frozen:
+        raise FreezeTimeout([text.blockers.call_running(export=export, ms=timeout_ms)])
+    return thread.frozen

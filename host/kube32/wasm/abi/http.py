@@ -48,12 +48,12 @@ class ResponseFunctions:
         self.begun = False
         self._gone = False
         self._sent = False
-        self._passed = False
         self._waits = waits
         self._ended = False
         self._memory = memory
         self._body_bytes = limits.pod_response_body_bytes
         self._headers = limits.pod_response_headers
+        self._stall_s = limits.pod_response_stall_ms / 1000
 
     def functions(self) -> dict[str, Callable[..., int | None]]:
         """By ABI name."""
@@ -75,12 +75,12 @@ class ResponseFunctions:
         self.request = request
         if request.sink is not None:
             request.sink.on_room = self._waits.wake
-        self.begun = self._gone = self._sent = self._passed = self._ended = False
+        self.begun = self._gone = self._sent = self._ended = False
 
     @property
     def stands(self) -> bool:
         """Whether the client gets the response although the pod fails now: it is complete, or on its way already."""
-        return self._passed or self._ended
+        return self._ended or (self.request is not None and self.request.is_streaming)
 
     def close(self) -> None:
         """k32_handle is over: its response is in the request."""
@@ -134,7 +134,7 @@ class ResponseFunctions:
         if request.sink is None:
             if len(body) + length > self._body_bytes:
                 return _NOMEM
-        elif self._gone:
+        elif self._gone or not self._is_open(request):
             return _IO
         elif len(body) + length > _SHORT_BYTES:
             pieces = (
@@ -158,17 +158,25 @@ class ResponseFunctions:
     def _send(self, request: HttpCall, sink: BodySink, pieces: Iterable[bytes | memoryview]) -> int:
         """Sends what was held back and these pieces, as the client takes them."""
         held, request.response_body = bytes(request.response_body), bytearray()
-        if held and not self._pass(sink, held):
+        if held and not self._pass(request, sink, held):
             return _IO
-        return 0 if all(self._pass(sink, piece) for piece in pieces) else _IO
+        return 0 if all(self._pass(request, sink, piece) for piece in pieces) else _IO
 
-    def _pass(self, sink: BodySink, piece: bytes | memoryview) -> bool:
+    def _pass(self, request: HttpCall, sink: BodySink, piece: bytes | memoryview) -> bool:
         """Sends a piece when there is room for it; whether anybody reads."""
-        if not self._waits.until(sink.has_room):
-            raise Interrupted
-        self._passed = True
-        self._gone = not sink.write(piece)
+        if not self._waits.until(lambda: request.is_closed or sink.has_room(), self._stall_s):
+            if self._waits.interrupted:
+                raise Interrupted
+            request.close()
+        request.is_streaming = True
+        self._gone = not (self._is_open(request) and sink.write(piece))
         return not self._gone
+
+    @staticmethod
+    def _is_open(request: HttpCall) -> bool:
+        """Whether a write may go ahead. If not, the client learns that the body is incomplete."""
+        request.is_cut_off = request.is_closed
+        return not request.is_cut_off
 
     def flush(self) -> None:
         """The call goes on for a while. What it has written goes to the client, unless that has much to read yet."""
@@ -177,7 +185,7 @@ class ResponseFunctions:
             return
         if request.response_body and request.sink.has_room():
             held, request.response_body = bytes(request.response_body), bytearray()
-            self._passed = True
+            request.is_streaming = True
             self._gone = not request.sink.write(held)
         request.sink.push()
         if self._ended and not request.response_body:

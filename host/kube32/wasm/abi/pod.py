@@ -26,7 +26,7 @@ from kube32.wasm.memory import PodMemory
 from kube32.wasm.waits import Waits
 
 _ALLOC, _HANDLE, _EVENT, _TICK = "k32_alloc", "k32_handle", "k32_event", "k32_tick"
-_INIT, _RESTORED = "k32_init", "k32_restored"
+_INIT, _RESTORED, _STOP = "k32_init", "k32_restored", "k32_stop"
 _MOST = ABI.limits
 _WITH_EXIT_CODE = ("main", "app_main")
 
@@ -64,6 +64,7 @@ class PodAbi:
             requests=serves and _HANDLE in exports,
             events=serves and _EVENT in exports,
             ticks=serves and _TICK in exports,
+            stop=serves and _STOP in exports,
         )
         first = _RESTORED if restored else _INIT
         self.names: dict[Call, str] = {
@@ -71,6 +72,7 @@ class PodAbi:
             "request": _HANDLE,
             "event": _EVENT,
             "tick": _TICK,
+            "stop": _STOP,
             "run": entry_point or "",
         }
         self._info = info
@@ -160,6 +162,10 @@ class PodAbi:
         """k32_tick. A result above 0 asks for the next one soon."""
         result = self._call(_TICK, self._clock.now_ms() & 0xFFFFFFFF, timeout_ms=self._timeout_ms)
         return _MOST["tick_again_ms"] if result is not None and result > 0 else None
+
+    def before_stop(self) -> None:
+        """k32_stop."""
+        self._call(_STOP, timeout_ms=self._timeout_ms)
 
     def run(self) -> int:
         """The entry point; its i32 is the exit code, but for _start."""

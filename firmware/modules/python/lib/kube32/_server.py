@@ -82,9 +82,18 @@ class Response:
         for name, value in self.headers.items():
             _k32.resp_header(name, str(value))
         _k32.resp_begin(self.status, self.content_type or kind)
-        _k32.resp_write(body)
-        for chunk in chunks:
-            _k32.resp_write(chunk)
+        is_read = _write(body)
+        if chunks and not (is_read and all(map(_write, chunks))):
+            chunks.close()  # a file that the generator has open would keep the pod from being saved
+
+
+def _write(data: str | bytes) -> bool:
+    """False if the client has left, or the node has ended the response."""
+    try:
+        _k32.resp_write(data)
+    except OSError:
+        return False
+    return True
 
 
 def _text(data: bytes) -> str:
