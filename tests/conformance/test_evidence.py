@@ -92,7 +92,7 @@ def test_an_absent_board_is_named_and_fails_the_run(cluster, tmp_path, make_abse
     assert "node tiny could not take part" in output
     (failure,) = ElementTree.parse(tmp_path / "report.xml").iter("failure")
     assert "tiny" in failure.text and reason in failure.text
-    assert "could not take part" not in cluster.cli(*command, "--node=control")
+    assert "could not take part" not in cluster.cli(*command, "--node=desk")
 
 
 async def test_a_crash_fails_the_scenario_in_which_it_happened(own_cluster, tmp_path, monkeypatch):

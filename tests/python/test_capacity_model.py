@@ -203,9 +203,9 @@ def test_a_shortage_of_memory_has_the_figures_of_the_table(tmp_path):
     assert largest in problem and f"lacks {(int(used) - int(offered)) * 1024} bytes" in problem
 
 
-def test_check_says_which_warnings_stop_a_deploy(tmp_path):
+def test_check_fails_for_what_the_board_cannot_run(tmp_path):
     folder = write(tmp_path / "app", listed({"driver": "switch", "pins": {"pin": 15}}))
     done = run("check", folder, "--board", "cardputer")
-    assert done.exit_code == 0 and "keyboard. On that board, deploy will refuse the project" in done.stdout
+    assert done.exit_code == 1 and "keyboard" in done.stdout
     done = run("check", write(tmp_path / "app", listed(*on_pins("light", 9))), "--board", "devkit")
-    assert "PWM outputs" in done.stdout and "will refuse" not in done.stdout
+    assert done.exit_code == 1 and "PWM outputs" in done.stdout

@@ -71,8 +71,8 @@ def test_check_states_a_limit_that_the_cardputer_holds(tmp_path):
         assert re.search(
             r"Python code +9\dKi +\d{3}Ki", cluster.cli("check", folder, "--board", "devkit", code=None)
         )
-        findings = cluster.cli("check", folder, "--board", "cardputer")
-        assert "deploy will refuse the project" in findings
+        findings = cluster.cli("check", folder, "--board", "cardputer", code=1)
+        assert "error: deployment/app has" in findings
         stated = CARDPUTER_LIMIT.search(findings)
         widgets = LARGE * (int(stated[1]) - 2 << 10) // program.read(Path(folder, "main.py")).code_bytes
 

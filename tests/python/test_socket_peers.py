@@ -54,10 +54,8 @@ steps:
     assert "a pod tried to connect to other.example:5432, which has no peer" in done.stdout
 
 
-def test_a_destination_without_a_peer_is_named_before_the_test_starts(tmp_path):
-    folder = write(tmp_path / "app", FILES | {"test.yaml": f"setup: [{PEER}]\nsteps: [restart]"})
+def test_a_project_with_sockets_needs_the_mock_server(tmp_path):
+    folder = write(tmp_path / "app", FILES | {"test.yaml": "steps: [restart]"})
     steps = plan.read(folder / "test.yaml")
     projects = subject_of(folder, "board", SourceLines(), plan=steps)._projects
-    (warning,) = _outside.warnings(steps, projects)
-    assert warning.startswith("the test may connect to the real host other.example:5432: script a peer")
     assert _outside.needs_mocks(steps, projects)

@@ -100,16 +100,17 @@ def test_a_board_reports_the_real_size_of_a_module_that_is_too_large(desk, user)
 
 def test_deploy_prints_its_results_before_its_error_in_one_pipe(user, monkeypatch):
     create(user, "c", monkeypatch)
+    with (user.folder / "main.c").open("a") as source:
+        source.write("\n__attribute__((constructor)) static void crash(void) { __builtin_trap(); }\n")
     done = subprocess.run(
-        "kube32-cli build >/dev/null && kube32-cli deploy --node tiny --hardware gpio-19 2>&1",
+        "kube32-cli build >/dev/null && kube32-cli deploy --node tiny 2>&1",
         shell=True,
         cwd=user.folder,
         env=user.environment,
         stdout=subprocess.PIPE,
         text=True,
     )
-    warning, *lines = done.stdout.splitlines()
-    assert "warning: not all pods can start now" in warning
+    lines = done.stdout.splitlines()
     assert (lines[0], lines[-1]) == (
         "deployment.apps/hello created",
         "kube32-cli: deployment hello failed to start",

@@ -109,7 +109,7 @@ def deployment(kib, image="new", **spec):
         (0, 9, 128, 64, 60, "board", "stops first"),
         (100, 9, 0, 64, 60, "board", "lacks 26624 bytes"),
         (200, 1, 0, 64, 60, "board", "runs at most 1 pods"),
-        (0, 9, 0, 64, 0, "board", "waits"),
+        (0, 9, 0, 64, 0, "board", "lacks 66560 bytes"),
     ],
 )
 def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, expected):
@@ -192,8 +192,8 @@ def test_the_apps_that_fill_the_only_suitable_node_are_named():
         Inventory("default", {}, {}, pods, nodes),
         changes=[Change(manifest, {}, manifest, [], is_main=True)],
     )
-    capacity._fit(plan, {})
-    assert "node card is occupied by notes, quiz; remove one" in plan.warnings[0]
+    with pytest.raises(CliError, match="node card is occupied by notes, quiz; remove one"):
+        capacity._fit(plan, {})
 
 
 @pytest.mark.parametrize(
