@@ -10,9 +10,10 @@ from kube32.conformance import helpers, own
 from kube32.conformance.errors import CannotRun
 from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
+from tests.support.manual import MANUAL
 
-EXAMPLE = ROOT / "examples/conformance"
-GUIDE = (ROOT / "docs/guide/own-scenarios.md").read_text(encoding="utf-8")
+EXAMPLE = MANUAL / "examples/conformance"
+GUIDE = (MANUAL / "docs/guide/own-scenarios.md").read_text(encoding="utf-8")
 IMPORTS = "from kube32.conformance.helpers import *\n"
 VALID = IMPORTS + "@scenario()\nasync def one(s): pass\n"
 
@@ -35,7 +36,7 @@ def write(folder, **files):
 
 
 def test_the_example_migrates_its_module_and_leaves_nothing_behind(tested):
-    output = tested.cli("conformance", "--strict", "--scenarios", "examples/conformance")
+    output = tested.cli("conformance", "--strict", "--scenarios", str(EXAMPLE))
     assert "[1/1] counter/keeps-its-count ... ok" in output and "2 comparisons: 1 matching" in output
     assert tested.kubectl("get", "modules,pods,checkpoints", "-A", "-o", "name") == ""
 

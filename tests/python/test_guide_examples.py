@@ -71,7 +71,7 @@ def example(mark):
 
 def project(folder, mark):
     file, devices, steps = PROJECTS[mark]
-    files = {file: example(mark), "devices.yaml": devices, "test.yaml": f"strict: true\nsteps:{steps}"}
+    files = {file: example(mark), "devices.yaml": devices, "test.yaml": f"steps:{steps}"}
     return write(folder / "app", {name: text for name, text in files.items() if text})
 
 

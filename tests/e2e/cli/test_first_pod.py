@@ -10,11 +10,12 @@ from pathlib import Path
 import pytest
 
 from kube32.sdk.projects import LANGUAGES
-from tests.conftest import BIN, ROOT, SimCluster
+from tests.conftest import BIN, SimCluster
 from tests.e2e.support.newcomer import Newcomer, need
 from tests.e2e.support.transcripts import comparable
+from tests.support.manual import MANUAL
 
-GUIDE = (ROOT / "docs" / "guide" / "first-pod.md").read_text(encoding="utf-8")
+GUIDE = (MANUAL / "docs" / "guide" / "first-pod.md").read_text(encoding="utf-8")
 
 
 def sessions() -> list[list[tuple[str, list[str]]]]:

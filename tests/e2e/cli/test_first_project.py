@@ -5,12 +5,13 @@ from contextlib import closing
 
 import pytest
 
-from tests.conftest import ROOT, own_port
+from tests.conftest import own_port
 from tests.e2e.support.devkit import k32node
 from tests.e2e.support.shell import Shell
 from tests.e2e.support.transcripts import comparable
+from tests.support.manual import MANUAL
 
-GUIDE = (ROOT / "docs/guide/first-project.md").read_text(encoding="utf-8")
+GUIDE = (MANUAL / "docs/guide/first-project.md").read_text(encoding="utf-8")
 # A reader repeats these until the board has caught up.
 REPEATED = re.compile(r"kube32-cli (devices( get|$)|projects)")
 

@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 
 from kube32.python import runtime
-from tests.conftest import BIN, ROOT
+from tests.conftest import BIN
 from tests.e2e.support.projects import House
 from tests.e2e.support.transcripts import comparable
 from tests.patience import PATIENCE_S
+from tests.support.manual import MANUAL
 
 BLOCK = re.compile(r"```console\n(.*?)```", re.S)
 
@@ -21,7 +22,7 @@ BLOCK = re.compile(r"```console\n(.*?)```", re.S)
 def session() -> list[tuple[str, list[str]]]:
     """Every `$ ` command of the README's console blocks with the lines that it prints there."""
     found: list[tuple[str, list[str]]] = []
-    for block in BLOCK.findall((ROOT / "README.md").read_text()):
+    for block in BLOCK.findall((MANUAL / "README.md").read_text()):
         for line in block.splitlines():
             if line.startswith("$ "):
                 found.append((line[2:], []))
@@ -35,7 +36,7 @@ def home(tmp_path: Path) -> Iterator[tuple[Path, dict[str, str]]]:
     """A home directory and the environment. The cluster that the session leaves there is removed."""
     environment = {**os.environ, "HOME": str(tmp_path), "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
     environment.pop("KUBECONFIG", None)
-    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    (tmp_path / "examples").symlink_to(MANUAL / "examples")
     yield tmp_path, environment
     for lock in (tmp_path / ".kube32").glob("*/lock"):
         subprocess.run(["kube32-sim", "rm", lock.parent.name], env=environment, check=True)
@@ -59,13 +60,13 @@ def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
         assert done.returncode == 0, f"{command}\n{done.stdout}{done.stderr}"
         printed = done.stdout.replace(str(folder), "/home/you").splitlines()
         assert comparable(printed) == comparable(shown), f"{command}\n{done.stdout}"
-    program = re.findall(r"```python\n(.*?)```", (ROOT / "README.md").read_text(), re.S)[0]
+    program = re.findall(r"```python\n(.*?)```", (MANUAL / "README.md").read_text(), re.S)[0]
     assert program in (folder / "hello/main.py").read_text()
 
 
 def test_the_thermostat_of_the_readme(own_cluster, tmp_path):
     (tmp_path / "heating").mkdir()
-    for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.S):
+    for name, text in re.findall(r"```yaml\n# (\S+)\n(.*?)```", (MANUAL / "README.md").read_text(), re.S):
         (tmp_path / name).write_text(text)
     own_cluster.control_plane("shed", "--hardware", "devkit")
     own_cluster.cli("deploy", str(tmp_path / "heating"))

@@ -5,11 +5,12 @@ from contextlib import closing
 
 import pytest
 
-from tests.conftest import ROOT, own_port
+from tests.conftest import own_port
 from tests.e2e.support.shell import Shell
 from tests.e2e.support.transcripts import comparable
+from tests.support.manual import MANUAL
 
-GUIDE = (ROOT / "docs/guide/thermostat.md").read_text(encoding="utf-8")
+GUIDE = (MANUAL / "docs/guide/thermostat.md").read_text(encoding="utf-8")
 # A reader repeats these until the cluster has caught up.
 REPEATED = re.compile(r"kube32-cli devices( get|$)|kubectl (get|logs)")
 
@@ -29,7 +30,7 @@ def follow_ingress(shell, printed):
 
 @pytest.fixture
 def shell(tmp_path):
-    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    (tmp_path / "examples").symlink_to(MANUAL / "examples")
     with closing(Shell(tmp_path)) as made:
         yield made
 

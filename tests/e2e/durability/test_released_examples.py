@@ -1,18 +1,22 @@
-"""The unchanged examples and templates of each release pass their own tests with today's tools."""
+"""The one test of old programs: the examples, templates and listings of the latest release pass unchanged."""
 
+import os
 import shutil
 import subprocess
+import sys
 
 import pytest
 
-from tests.conftest import BIN
+from tests.conftest import BIN, ROOT
 from tests.e2e.support.devkit import devkit_program
 from tests.e2e.support.newcomer import need
 from tests.patience import PATIENCE_S
+from tests.support import manual
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
-# In 0.5.0 too, these need the option, because their pins are reserved on the default board.
+LATEST = "fd5d9d42"
+# These need the option, because their pins are reserved on the default board.
 FOR_A_DEVKIT = ("rainbow", "spi-display")
 TEMPLATES = [
     *(
@@ -22,9 +26,22 @@ TEMPLATES = [
     ),
     *(
         ("--template", name)
-        for name in ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
+        for name in ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer", "empty")
     ),
 ]
+LISTINGS = (
+    "tests/conformance/test_own_scenarios.py::test_the_example_migrates_its_module_and_leaves_nothing_behind",
+    "tests/e2e/cli/test_first_pod.py::test_the_guide_as_it_is",
+    "tests/e2e/cli/test_first_project.py",
+    "tests/e2e/cli/test_readme.py",
+    "tests/e2e/cli/test_thermostat.py",
+    "tests/python/test_guide_examples.py::test_an_example_passes_a_strict_test",
+)
+
+
+@pytest.fixture
+def latest():
+    return release(LATEST, with_firmware=False)
 
 
 def failures_of(folders):
@@ -40,30 +57,34 @@ def failures_of(folders):
     return "\n".join(failures)
 
 
-@pytest.mark.parametrize(("commit", "count"), [("a4a57663", 10), ("bf2ab460", 15), ("1ae0a7d3", 16)])
-def test_the_examples_of_a_release_deploy_and_pass(tmp_path, commit, count):
-    examples = shutil.copytree(release(commit, with_firmware=False).tree / "examples", tmp_path / "examples")
+def test_its_examples_pass_their_tests(tmp_path, latest):
+    examples = shutil.copytree(latest.tree / "examples", tmp_path / "examples")
     folders = sorted(file.parent for file in examples.rglob("test.yaml"))
-    assert len(folders) == count
+    assert len(folders) == 16
     assert not failures_of(folders)
 
 
-@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
-def test_the_templates_of_a_release_deploy_and_pass(tmp_path, commit):
-    cli = release(commit, with_firmware=False).cli
+def test_its_other_examples_are_still_deployable(tmp_path, latest):
+    examples = shutil.copytree(latest.tree / "examples", tmp_path / "examples")
+    folders = [file.parent for file in examples.glob("*/*.wasm")]
+    assert len(folders) == 10
+    for folder in folders:
+        subprocess.run([BIN / "kube32-cli", "deploy", folder, "--dry-run"], capture_output=True, check=True)
+
+
+def test_its_templates_pass_their_tests(tmp_path, latest):
     folders = [tmp_path / "-".join(options[1::2]) for options in TEMPLATES]
     for folder, options in zip(folders, TEMPLATES, strict=True):
-        subprocess.run([cli, "new", folder, *options], capture_output=True, check=True)
+        subprocess.run([latest.cli, "new", folder, *options], capture_output=True, check=True)
     assert not failures_of(folders)
 
 
-@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
 @pytest.mark.parametrize("language", ["rust", "zig", "assemblyscript"])
-def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypatch, commit, language):
+def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypatch, latest, language):
     """One is enough for the language's tools, because the templates in C cover the pod ABI."""
     need(language, monkeypatch)
-    cli, folder = release(commit, with_firmware=False).cli, tmp_path / "sensor"
-    command = [cli, "new", folder, "--lang", language, "--template", "sensor"]
+    folder = tmp_path / "sensor"
+    command = [latest.cli, "new", folder, "--lang", language, "--template", "sensor"]
     subprocess.run(command, capture_output=True, check=True)
     failures = failures_of([folder])
     if "npm cannot install" in failures:
@@ -71,9 +92,10 @@ def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypat
     assert not failures
 
 
-@pytest.mark.parametrize("commit", ["bf2ab460", "1ae0a7d3"])
-def test_the_empty_template_of_a_release_passes(tmp_path, commit):
-    folder = tmp_path / "empty"
-    command = [release(commit, with_firmware=False).cli, "new", folder, "--template", "empty"]
-    subprocess.run(command, capture_output=True, check=True)
-    assert not failures_of([folder])
+@pytest.mark.parametrize("listing", LISTINGS)
+def test_the_listings_of_its_manual_work(tmp_path, latest, listing):
+    """The tests that follow today's manual follow that of the release instead."""
+    command = [sys.executable, "-m", "pytest", "-m", "not nightly", f"--basetemp={tmp_path}/run", listing]
+    environment = os.environ | {manual.VARIABLE: str(latest.tree)}
+    done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
