@@ -1,7 +1,4 @@
-"""Chooses the form in which a program reaches a cluster (formats/_programs.py).
-
-Nodes of release 0.4.0 read only the plain form, which they hold in their heap.
-"""
+"""Gives a program the form in which it reaches a cluster (formats/_programs.py)."""
 
 import sys
 from collections.abc import Collection
@@ -10,13 +7,9 @@ from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.contract import NAMES, limits_for
 from kube32.formats._capacity.resources import PROGRAM_BYTES
-from kube32.formats._programs import as_upload, is_plain, resolves_references, stored_bytes
+from kube32.formats._programs import as_upload, is_plain, stored_bytes
 from kube32.formats.needs import amounts
-from kube32.formats.objects import Obj, labels_of, metadata_of, name_of, node_of, spec_of, status_of
-from kube32.python import archive
-
-PLAIN_CHARS = 24 << 10
-SMALL_BOARD_PLAIN_CHARS = 4 << 10
+from kube32.formats.objects import Obj, metadata_of, name_of, node_of, spec_of, status_of
 
 
 def memory_of(node: Obj) -> int:
@@ -36,36 +29,8 @@ def wrap(obj: Obj, nodes: Collection[Obj]) -> None:
 
 def form_for(program: str, obj: Obj, nodes: Collection[Obj]) -> str:
     """The program as it is sent for this Device, pod or workload. Raises CliError if no node can take it."""
-    if not is_plain(program):
-        return program
-    if not nodes:  # they are unknown, and all take a small plain program
-        return program if len(program) <= SMALL_BOARD_PLAIN_CHARS else as_upload(program)
-    _check_stored_size(program, obj, nodes)
-    outdated = [node for node in nodes if not resolves_references(node)]
-    if not outdated:
-        return as_upload(program)
-    candidates = _candidates(obj, nodes)
-    has_small_board = any(map(_is_small_board, candidates))
-    limit = SMALL_BOARD_PLAIN_CHARS if has_small_board else PLAIN_CHARS
-    if len(program) <= limit:
-        return program
-    if len(smaller := archive._without_font(program)) <= limit:
-        print(
-            f"kube32-cli: warning: {name_of(obj)} can draw only ASCII in size 1 until you update Kube32 on "
-            + ", ".join(sorted(map(name_of, outdated))),
-            file=sys.stderr,
-        )
-        return smaller
-    blockers = {name_of(node) for node in outdated if NAMES.label_control_plane in labels_of(node)}
-    if not any(map(resolves_references, candidates)):
-        blockers.update(map(name_of, candidates))
-    if blockers:
-        raise CliError(
-            f"{name_of(obj)}: the program takes {len(program)} bytes, compiled and packed with its library modules, "
-            f"and the limit is {limit} until you update Kube32 on {', '.join(sorted(blockers))}; "
-            "for a board, run kube32-build update NODE",
-            1,
-        )
+    if is_plain(program):
+        _check_stored_size(program, obj, nodes)
     return as_upload(program)
 
 

@@ -13,39 +13,56 @@ from kube32.cli import _socket_settings
 from kube32.cli._project_fields import parsed
 from kube32.cli.errors import CliError
 from kube32.cli.testing import fields
-from kube32.contract._release_defaults import has
 from kube32.formats import _findings
 from kube32.formats._user_files import file_at
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.python._settings import Settings
 from kube32.rules import reader, zones
-from kube32.sdk._project_files import files_of
+from kube32.rules._project_zone import zone_in
+from kube32.sdk._project_files import RULES, files_of
 
 DATA_BYTES = 32 << 10
 MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
+_CURRENT_DEFAULTS = "0.8.0"  # `new` used to write it into every project
+_BROKER_STEP = 'add "broker: cluster" to devices.yaml if umqtt must keep using the cluster\'s broker'
+_UPGRADE_STEPS = {
+    "0.5.0": _BROKER_STEP,
+    "0.4.0": f"{_BROKER_STEP}, delete a boot.py that must not run, give each UART a timeout, "
+    "pass freq=100000 to an I2C bus that needs it, and set max-age-s: 0 for readings that must not expire",
+}
 
 
-def read(folder: Path, defaults: str = "") -> Settings:
-    """`defaults` is the project's release. Reports each mistake in the settings. Raises CliError."""
+def read(folder: Path) -> Settings:
+    """Reports each mistake in the settings. Raises CliError."""
     files = files_of(folder)
     for problem in files.problems():
         _findings.report(CliError(problem))
-    zone = parsed(files, "timezone", reader._zone)
+    if setting := files.settings.get("defaults"):
+        check_defaults(f"{setting.place}: defaults", str(setting.node.value))
+    zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES].text if files.uses(RULES) else "")
     data = parsed(files, "files", partial(_files, folder))
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
         zones._hex_table_of(zone) if zone else "",
         files.value("storage", None),
         data or {},
-        files.value("callbacks", "interrupt" if has(defaults, "callbacks") else ""),
+        files.value("callbacks"),
         is_unread,
         zones._names_of(zone) if zone else {},
         _socket_settings.read(folder).wants_sockets,
-        defaults,
         files.value("broker"),
     )
+
+
+def check_defaults(subject: str, value: str) -> None:
+    """Reports a line or a label that asks for another behavior than today's. `subject` is its place and its name."""
+    if step := _UPGRADE_STEPS.get(value):
+        advice = f"remove it, and {step}. CHANGELOG.md lists all upgrade steps"
+        _findings.report(CliError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
+    elif value != _CURRENT_DEFAULTS:
+        _findings.report(CliError(f"{subject} selects nothing, because all projects behave alike; remove it"))
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:

@@ -49,7 +49,7 @@ class Entry:
     """Whether the file sets no memory limit for that driver."""
 
 
-def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Entry]:
+def read(file: Path, *, is_project: bool = True) -> list[Entry]:
     """Raises CliError with the file and line of the first problem. The API server validates the rest of the specs.
 
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
@@ -61,10 +61,10 @@ def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Ent
         if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
             found = _manifests(file) if is_project else _any_devices(file)
             _check_manifests(found, documents)
-            return _with_programs(found, file.parent, defaults)
+            return _with_programs(found, file.parent)
         if len(documents) > 1:
             raise error_at(documents[1], "expected one document, found a second")
-        return _with_programs(_short_form(documents[0], file), file.parent, defaults)
+        return _with_programs(_short_form(documents[0], file), file.parent)
     except OSError as error:
         raise CliError(f"{file}: {error.strerror}") from None
     except TextError as error:
@@ -73,22 +73,22 @@ def read(file: Path, *, is_project: bool = True, defaults: str = "") -> list[Ent
         raise CliError(str(error)) from None
 
 
-def _with_programs(entries: list[Entry], folder: Path, defaults: str) -> list[Entry]:
+def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
     """Compiles the drivers that are Python files."""
     found = []
     for entry in entries:
         is_python = str(spec_of(entry.device).get("driver")).endswith(".py")
         with _findings.within(entry.place), _findings.tolerated():
-            found.append(_with_program(entry, folder, defaults) if is_python else entry)
+            found.append(_with_program(entry, folder) if is_python else entry)
     return found
 
 
-def _with_program(entry: Entry, folder: Path, defaults: str) -> Entry:
+def _with_program(entry: Entry, folder: Path) -> Entry:
     from kube32.cli.python import devices  # slow to import
 
     file = folder / entry.device["spec"]["driver"]
     is_default, errors = "memory" not in entry.device["spec"], _findings.error_count()
-    program = devices.resolve(entry.device, folder, defaults)
+    program = devices.resolve(entry.device, folder)
     entry.notes.extend(program.warnings)
     if _findings.error_count() == errors:
         entry.notes.extend(_unused_settings.in_python(entry.device, file))

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.cli import _release_defaults, device_file, device_settings
+from kube32.cli import device_file, device_settings
 from kube32.cli.errors import CliError
 from kube32.cli.projects import planning
 from kube32.formats import _findings
@@ -20,7 +20,6 @@ class DeviceProject:
     rules: Path | None
     name: str = ""
     node: str = ""
-    defaults: str = ""
 
     @property
     def devices(self) -> list[Obj]:
@@ -29,9 +28,9 @@ class DeviceProject:
 
 
 @read_once()
-def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
-    """With `node`, all Devices are on that node. `defaults` overrides the files' choice. Raises CliError."""
-    files, defaults = Project(folder), defaults or _release_defaults.chosen_in(folder)
+def read(folder: Path, node: str = "") -> DeviceProject:
+    """With `node`, all Devices are on that node. Raises CliError."""
+    files = Project(folder)
     for wrong, right in MISNAMED.items():
         if files.uses(wrong):
             _findings.report(
@@ -40,9 +39,9 @@ def read(folder: Path, node: str = "", defaults: str = "") -> DeviceProject:
     entries: list[device_file.Entry] = []
     if files.uses(DEVICES):
         with _findings.within(folder / DEVICES), _findings.tolerated():
-            entries = device_file.read(folder / DEVICES, defaults=defaults)
+            entries = device_file.read(folder / DEVICES)
     rules = folder / RULES if files.uses(RULES) else None
-    project = DeviceProject(entries, rules, device_file.project_name(folder), node, defaults)
+    project = DeviceProject(entries, rules, device_file.project_name(folder), node)
     for device in project.devices:
         planning.label(device, project.name)
         if node:

@@ -129,3 +129,9 @@ def _start_log(driver: str, env: dict[str, str]) -> list[str]:
         with closing(instance):
             instance.begin()
     return lines
+
+
+def has_setting(device: Obj, key: str) -> bool:
+    """Whether its config has the key, in any spelling."""
+    config = device["spec"].get("config")
+    return isinstance(config, dict) and setting_key(key) in {setting_key(str(each)) for each in config}

@@ -8,7 +8,6 @@ from http import HTTPStatus
 from pathlib import Path
 from urllib.parse import quote
 
-from kube32.cli import _resident_programs
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
@@ -158,21 +157,16 @@ async def update(
     size = f"{len(image.content):,} bytes"
     again = "another build of " if image.version == node.version else ""
     tell(f"{node.node}: running {node.version}; sending {again}{image.version}, {size}")
-    residents = await _resident_programs.on_node(cluster, node.node)
     try:
         await _send(cluster, node.node, image, tell, restart)
         tell(f"{node.node}: image written; the node is saving its pods and rebooting")
         await _confirmed(cluster, node, image, tell)
-    except FellBack:
-        await _resident_programs.bring_back(cluster, node.node, residents, tell)
-        raise
     except asyncio.CancelledError:  # Ctrl-C ends only the waiting
         tell(
             f"{node.node}: the update continues if the whole image arrived; check with kube32-cli firmware status"
         )
         raise
     tell(f"{node.node}: {image.version} is verified")
-    await _resident_programs.bring_back(cluster, node.node, residents, tell)
 
 
 async def _send(

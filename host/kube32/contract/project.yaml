@@ -50,5 +50,5 @@ fields:
         hidden: {type: boolean, description: "Whether it is left out. With false, a raw or diagnostic reading is not folded away."}
         confirm: {enum: [true, false, always], description: 'Whether its controls ask first. "Off" and "Stop" ask only with always.'}
         start: {type: boolean, description: Whether a sequence has a Start button.}
-  broker: {enum: [program, cluster], description: Whether Python's umqtt uses the broker that the program names or the cluster's.}
-  defaults: {type: string, description: The release whose defaults the project keeps.}
+  broker: {enum: [program, cluster], description: Whether Python's umqtt uses the broker that the program names (the default) or the cluster's.}
+  defaults: {type: string, description: This line has no effect, and can be removed.}

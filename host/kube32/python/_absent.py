@@ -8,7 +8,6 @@ import difflib
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
-from kube32.contract._release_defaults import remedy
 from kube32.formats._findings import Note
 from kube32.python._module_names import canonical, names_of
 from kube32.sdk._loader import imports_in, is_main_test
@@ -18,9 +17,8 @@ _FALLBACKS = {"ImportError", "AttributeError"}
 _PLATFORM_WORDS = {"platform", "implementation", "uname", "sysname", "TYPE_CHECKING"}
 _REGISTERS = {"machine.mem8", "machine.mem16", "machine.mem32"}
 _ADVICE = {
-    "hashlib.sha1": remedy("sha1"),
     "hashlib.md5": "use sha256, or copy an MD5 in Python into the project",
-    "hashlib": "only sha256 is built in; get the others with kube32-cli install hashlib",
+    "hashlib": "only sha1 and sha256 are built in; get the others with kube32-cli install hashlib",
     "asyncio.Queue": "use a list and an asyncio.Event",
     "esp": "the node manages the chip",
     "esp32": "it has only RMT",

@@ -4,9 +4,8 @@ import ast
 import re
 from collections.abc import Collection, Iterator, Mapping
 
-from kube32.contract._release_defaults import remedy
 from kube32.python import _library
-from kube32.python._defaults import viper
+from kube32.python._features import viper
 from kube32.python._references import references_of
 from kube32.sdk import _loader
 
@@ -15,22 +14,17 @@ _VIPER = "@micropython.viper"
 _LAZY_PACKAGES = ("machine", "kube32")
 
 
-def adapt(
-    sources: Mapping[str, _loader.Source], *, runs_viper: bool = False, has_sha1: bool = False
-) -> list[str]:
+def adapt(sources: Mapping[str, _loader.Source]) -> list[str]:
     """Changes the text and the tree of a program's files. Returns warnings."""
     warnings: list[str] = []
     has_own_hashlib = "hashlib" in map(_library.module_name, sources)
-    needs_sha1 = has_sha1 and not has_own_hashlib and any("sha1" in each.text for each in sources.values())
+    needs_sha1 = not has_own_hashlib and any("sha1" in each.text for each in sources.values())
     for source in sources.values():
         if source.read_error or source.parse_error:
             continue
         lines = source.text.split("\n")
         _expand_stars(source.tree, lines, sources)
-        warnings += [
-            f"{source.file}:{warning}"
-            for warning in _replace_machine_code(source.tree, lines, runs_viper=runs_viper)
-        ]
+        warnings += [f"{source.file}:{warning}" for warning in _replace_machine_code(source.tree, lines)]
         if needs_sha1:
             _rename_uhashlib(source.tree, lines)
         if (text := "\n".join(lines)) != source.text:
@@ -90,7 +84,7 @@ def _emitter_of(function: ast.FunctionDef) -> str:
     return ""
 
 
-def _replace_machine_code(tree: ast.Module, lines: list[str], *, runs_viper: bool = False) -> Iterator[str]:
+def _replace_machine_code(tree: ast.Module, lines: list[str]) -> Iterator[str]:
     """Makes each such function raise an error, unless it is translated. As it is, it could compute other results."""
     for node in ast.walk(tree):
         if not (isinstance(node, ast.FunctionDef) and (emitter := _emitter_of(node))):
@@ -102,12 +96,10 @@ def _replace_machine_code(tree: ast.Module, lines: list[str], *, runs_viper: boo
             try:
                 translation = viper.translated(node, tree, lines)
             except viper.UntranslatedError as error:
-                cause += f" with {error}" * runs_viper
+                cause += f" with {error}"
             else:
-                if runs_viper:
-                    lines[:] = translation
-                    continue
-                advice = remedy("viper")
+                lines[:] = translation
+                continue
         indent = lines[node.lineno - 1].partition("def")[0]
         for at in range(node.decorator_list[0].lineno - 1, node.end_lineno or node.lineno):
             lines[at] = ""

@@ -8,9 +8,8 @@ _INSTALLABLE = {
 _ALTERNATIVES = {
     "http urllib flask": "use kube32.route for a server and requests for a client, or a MicroPython library",
     "paho mqtt_as umqttsimple": "use the built-in umqtt.simple, or kube32.mqtt",
-    "ntptime": "the node sets the clock, so remove the import and use time.time",
     "_onewire": "delete the project's onewire.py, because onewire is built in",
-    "_thread threading": "a pod has no threads: use asyncio",
+    "threading": "use asyncio, or _thread",
     "bluetooth ubluetooth aioble espnow": "a pod has no radio of its own: use kube32.publish or kube32.mqtt",
     "pyb stm rp2 microbit pycom": "this code is for another chip: use a version for the ESP32, which imports machine",
     "board busio digitalio analogio": "this code is for CircuitPython: use a MicroPython version",

@@ -10,8 +10,6 @@ from kube32.python import _library
 _SMALL_BYTES = 1024  # the margin of every limit covers buffers up to this size
 # A buffer needs one free block. A logger with three times its size free still failed now and then.
 _HEAP_PER_BUFFER_BYTE = 4
-OF_OLD_NODES = "_old_node.py"
-"""The module whose functions replace the host functions of the same names on a node of 0.6.0."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,30 +16,15 @@ _SPARE_NAME = re.compile(
 
 
 def library_for(
-    paths: Iterable[str],
-    trees: Collection[ast.Module],
-    own: Iterable[bytes],
-    *,
-    is_tight: bool,
-    is_basic: bool = False,
+    paths: Iterable[str], trees: Collection[ast.Module], own: Iterable[bytes], *, is_tight: bool
 ) -> dict[str, bytes]:
-    """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled.
-
-    With `is_basic`, declared entities do not become outputs.
-    """
+    """The library modules with these paths. `trees` and `own` are the program's files, parsed and compiled."""
     sources = {path: _library.sources()[path] for path in paths}
     sources = {path: _without(text, "not in a compact library") for path, text in sources.items()}
-    if is_basic:
-        unused = _memory._unused_parts(trees) - {_memory._OUTPUT}
-        sources = {
-            path: _without(text, "not in a basic library")
-            for path, text in sources.items()
-            if path not in unused
-        }
     has_reflection = any(map(_pruning.uses_reflection, trees))
     if not has_reflection:
         sources = _pruning.specialized(sources, trees)
-        if not _declared.may_set_levels(trees, with_entities=not is_basic):
+        if not _declared.may_set_levels(trees):
             sources = {path: _without(text, "only if `set` takes levels") for path, text in sources.items()}
     sources = {path: _library._shortened(text) for path, text in sources.items()}
     if _memory._OUTPUT in sources and _memory.is_output(trees):

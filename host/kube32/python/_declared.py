@@ -1,12 +1,9 @@
-"""The entities of a driver that the library makes outputs, and the driver without them."""
+"""The entities of a driver that the library makes outputs."""
 
 import ast
-import copy
 from collections.abc import Collection, Iterator
 
 from kube32.python import _memory
-
-_TEMPERATURE_UNITS = ("C", "F", "°C", "°F")  # as in _driver_entities.py
 
 
 def calls_of(function: str, trees: Collection[ast.Module]) -> Iterator[ast.Call]:
@@ -29,32 +26,12 @@ def outputs_in(trees: Collection[ast.Module]) -> tuple[str, ...]:
     return tuple(names)
 
 
-def whole_temperatures_in(trees: Collection[ast.Module]) -> tuple[str, ...]:
-    """The readings with a unit of temperature that an action takes as `int`."""
-    units = (each for call in calls_of("readings", trees) for each in call.keywords)
-    temperatures = {each.arg for each in units if getattr(each.value, "value", "") in _TEMPERATURE_UNITS}
-    members = (each for call in calls_of("action", trees) for each in call.keywords)
-    integers = {each.arg for each in members if getattr(each.value, "id", "") == "int"}
-    return tuple(sorted(map(str, temperatures & integers)))
-
-
-def may_set_levels(trees: Collection[ast.Module], *, with_entities: bool) -> bool:
+def may_set_levels(trees: Collection[ast.Module]) -> bool:
     """Whether the driver's action `set` may take the level of an output."""
     for node in (node for tree in trees for node in ast.walk(tree)):
         match node:
             case ast.keyword("on" | None):
                 return True
-            case ast.Attribute(_, "entity") | ast.alias("entity") if with_entities:
+            case ast.Attribute(_, "entity") | ast.alias("entity"):
                 return True
     return False
-
-
-def without_types(trees: list[ast.Module]) -> list[ast.Module]:
-    """Copies in which every entity counts as a setting, and so as no output."""
-    copies = copy.deepcopy(trees)
-    for call in calls_of("entity", copies):
-        call.keywords += [
-            ast.keyword("name", ast.Constant("")),
-            ast.keyword("category", ast.Constant("config")),
-        ]
-    return copies

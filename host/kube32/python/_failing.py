@@ -8,7 +8,6 @@ from collections.abc import Collection, Iterator
 from functools import cache
 from pathlib import Path
 
-from kube32.contract._release_defaults import remedy
 from kube32.formats._findings import Note
 from kube32.python import _library
 from kube32.python._advice import advice_for
@@ -18,14 +17,14 @@ _LEAST_PERIOD_MS = 1  # as in machine/_timer.py
 _PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
 
-def call_note(name: str, call: Call) -> Note | None:
+def call_note(name: str, call: Call, *, is_driver: bool) -> Note | None:
     """`name` is that of the function, as `Flow.calls` has it."""
-    if not call.is_live:
+    if not call.is_live or name == "machine.RTC":
         return None
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
-        cause = f"a pod has no {name}: {advice}" + f"; {remedy('rtc')}" * (name == "machine.RTC")
-    elif name == "_thread.start_new_thread":
-        cause = f"{advice_for('_thread')}; {remedy('thread')}"
+        cause = f"a pod has no {name}: {advice}"
+    elif name == "_thread.start_new_thread" and is_driver:
+        cause = "a driver cannot start a thread; use asyncio or a Timer"
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
     else:

@@ -65,11 +65,7 @@ def _numbers(keys: set[object]) -> set[int]:
 class Hardware:
     """Collects the calls with `note`, and completes the Needs with `finish`."""
 
-    def __init__(
-        self, flow: Flow, needs: "Needs", *, has_slow_i2c: bool = False, has_spi_pins: bool = False
-    ) -> None:
-        self._has_spi_pins = has_spi_pins
-        self._i2c_hz = SETTINGS["i2c-bus"]["hz"][2] if has_slow_i2c else _I2C_HZ
+    def __init__(self, flow: Flow, needs: "Needs") -> None:
         self._flow, self._needs = flow, needs
         self._named: set[int] = set()  # excludes a pin that only skipped code creates
         self._driven: set[int] = set()
@@ -122,8 +118,8 @@ class Hardware:
         return any(call.get(None, "sck") and not self._flow.are_alternatives(bus, call) for call in calls)
 
     def _default_spi(self, call: Call) -> None:
-        self._needs.default_places.setdefault("spi-pins", call.place)
-        for number in _keys(call.get(0, "id")) if self._has_spi_pins else ():
+        self._needs.has_default_spi_pins = True
+        for number in _keys(call.get(0, "id")):
             for role, pin in zip(("sck", "mosi", "miso"), _SPI_PINS.get(number, [UNKNOWN] * 3), strict=True):
                 pins = set() if call.get(None, role) else _numbers(self._pins(call, one(pin)))
                 self._drive(call, set() if role == "miso" else pins)
@@ -207,7 +203,7 @@ class Hardware:
                 self._needs.transmitter = {key: min(_numbers(keys)) for key, keys in settings.items()}
 
     def _deployed(self, name: str, found: dict[str, set[object]]) -> dict[str, int]:
-        """A bus starts on its pins if it has one known wiring, which also works on a node of 0.4.0."""
+        """A bus starts on its pins if it has one known wiring."""
         rules = SETTINGS["uart" if name.startswith("uart") else "i2c-bus"]
         pins = [keys for role, keys in found.items() if role in PIN_ROLES and keys]
         is_fixed = all(len(keys) == len(_numbers(keys) - self._with_mode) == 1 for keys in pins)
@@ -218,7 +214,7 @@ class Hardware:
             if key in ("hz", "buffer") and (numbers := _numbers(keys) - {0}):
                 settings[key] = max(rules[key][0], min(*numbers, rules[key][1]))
             elif key == "hz":
-                settings[key] = self._i2c_hz
+                settings[key] = _I2C_HZ
             elif len(keys) == len(_numbers(keys)) == 1 and (is_fixed or key not in PIN_ROLES):
                 settings[key] = min(_numbers(keys))
         return settings

@@ -1,11 +1,10 @@
-"""The heap of a large program, which is one that release 0.7.0 refused. Smaller ones keep that release's defaults."""
+"""The heap of a large program, for which the estimate of _memory.py is too low."""
 
 from collections.abc import Mapping
 
 from kube32.python import _memory, archive
 
-RELEASED_CHARS = 24 << 10
-"""The limit of 0.7.0 for a project's own modules, packed."""
+_SMALL_CHARS = 24 << 10  # of a project's own modules, packed
 # Modules of CPython's library load into 1.5 to 1.8 times their size, and their functions and classes take the rest.
 _HEAP_PER_CODE_BYTE = 2
 
@@ -13,7 +12,7 @@ _HEAP_PER_CODE_BYTE = 2
 def is_large(modules: Mapping[str, bytes]) -> bool:
     """`modules` are a project's own."""
     has_large_module = any(len(code) > archive.MODULE_BYTES for code in modules.values())
-    return has_large_module or len(archive.program(modules)) > RELEASED_CHARS
+    return has_large_module or len(archive.program(modules)) > _SMALL_CHARS
 
 
 def heap_bytes(modules: Mapping[str, bytes]) -> int:

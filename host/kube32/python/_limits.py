@@ -1,4 +1,4 @@
-"""The memory limits for the runtime with a constant segment. They derive from the flat one's, in _memory.py."""
+"""The memory limits of Python pods. They derive from the estimate for the flat runtime, in _memory.py."""
 
 from kube32.contract import K32S
 from kube32.python import _large, _memory
@@ -8,7 +8,7 @@ SAVED_BYTES = 27_000
 """How much more heap the constant segment leaves in the same memory."""
 SMALL_BYTES = 38 << 10
 """It has more heap than one page of the flat runtime, and a Cardputer holds three such pods."""
-_RELEASED_EDGES_BYTES = 1500  # 0.5.0 estimated this much more for pin handlers, and a default must not drop
+_EDGES_BYTES = 1500  # a margin for pin handlers
 _MARGIN_BYTES = 7 << 10
 _WHOLE_LIBRARY_MARGIN_BYTES = 8 << 10
 
@@ -22,7 +22,7 @@ def flat_default(program: Program, *, is_device: bool) -> int:
 def _flat_default_of(form: Program, *, is_device: bool) -> int:
     return _memory.default_bytes(
         form.code_bytes,
-        form.other_heap_bytes + _RELEASED_EDGES_BYTES * ("machine/_edges.py" in form.library),
+        form.other_heap_bytes + _EDGES_BYTES * ("machine/_edges.py" in form.library),
         is_device=is_device,
         is_compact=form.is_compact,
         makes_calls="requests.py" in form.library,
@@ -42,9 +42,9 @@ def _default_for_code(program: Program, *, is_device: bool) -> int:
     return SMALL_BYTES if is_device and flat <= K32S.page_bytes else flat
 
 
-def least(program: Program, *, is_device: bool, on_old_node: bool = True) -> int:
+def least(program: Program, *, is_device: bool) -> int:
     """The smallest limit to recommend: it also holds the largest buffer of the library functions that it names."""
-    call = program.largest_call(on_old_node=on_old_node)
+    call = program.largest_call()
     return _holding(program, call.heap_bytes, is_device=is_device)
 
 
@@ -68,18 +68,16 @@ def most_code_bytes(program: Program, limit: int) -> int:
     return program.code_bytes * available // for_code
 
 
-def for_readings(driver: Program, *, is_flat: bool = False) -> int:
+def for_readings(driver: Program) -> int:
     """The limit that a driver with many readings needs, or 0. It is too rough an estimate to raise `least`."""
     if not driver.reading_heap_bytes:
         return 0
-    loaded = _loaded_bytes(driver.compact or driver) + SAVED_BYTES * is_flat
+    loaded = _loaded_bytes(driver.compact or driver)
     return _rounded_up(loaded + driver.reading_heap_bytes)
 
 
-def holds_whole_library(driver: Program, limit: int, *, is_flat: bool) -> bool:
+def holds_whole_library(driver: Program, limit: int) -> bool:
     """Whether a driver with this limit can do without the compact library."""
-    if is_flat:
-        return limit >= _flat_default_of(driver, is_device=True)
     margin = max(_WHOLE_LIBRARY_MARGIN_BYTES, driver.reading_heap_bytes)
     return usable_bytes(limit) >= _loaded_bytes(driver) + margin
 

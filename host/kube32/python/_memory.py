@@ -9,7 +9,7 @@ from kube32.python._references import References
 RUNTIME_BYTES = 39_400
 """What a pod with one page of the flat runtime uses before it loads any code, without GROWTH_BYTES."""
 GROWTH_BYTES = 1200
-"""Of that runtime's constants since 0.5.0. The margins cover it, so that a project still fits its older board."""
+"""What that runtime uses beyond RUNTIME_BYTES. The margins cover it."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
 _MEDIUM_BYTES = 62 << 10  # fits a Cardputer beside a small pod
@@ -30,8 +30,6 @@ _RARE = {
     "_denied.py",
     "_files.py",
     "_listing.py",
-    "_old_node.py",
-    "machine/_deployed.py",
     "kube32/_calibration.py",
     "kube32/_glyphs.py",
     "kube32/_device_names.py",

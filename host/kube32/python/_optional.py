@@ -17,7 +17,7 @@ _SELECT, _SELECT_REST = "select.py", "_select.py"
 _REQUESTS = "requests.py"
 _DEVICES, _FADES = "kube32/_devices.py", "kube32/_fades.py"
 _REQUEST_FUNCTIONS = ("request", "get", "post", "put", "patch", "delete")
-_FILE_PARTS = ("_folders.py", "_volume.py", "_files.py", "_old_node.py")
+_FILE_PARTS = ("_folders.py", "_volume.py", "_files.py")
 
 
 def variant(path: str, *, is_enabled: bool = True, **values: object) -> dict[str, bytes]:
@@ -107,6 +107,12 @@ def filesystem(files: Mapping[str, bytes], mounts: Collection[str], root: str) -
     constants |= {"_USES_DATA": int(bool(files)), "_USES_ROOT": int(bool(root))}
     ordered = tuple(dict.fromkeys([root, *mounts] if root else mounts))
     return variant(FILESYSTEM, is_enabled=True, DATA=index, _MOUNTS=ordered, ROOT=root, **constants)
+
+
+def migration(root: str, *, is_root_folder: bool) -> dict[str, bytes]:
+    """The code that converts the stored files of the PVC at `root`, by the path at which the port runs it."""
+    (code,) = variant("_migration.py", _ROOT=f"{root}/".encode() * is_root_folder).values()
+    return {"__migration__.py": code}
 
 
 def heap_bytes(added: Mapping[str, bytes], library: Collection[str]) -> int:

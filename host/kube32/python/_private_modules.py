@@ -7,7 +7,7 @@ from kube32.python import _mpy, runtime
 
 _PREFIX = "@"  # as in builder/compiler.py
 # `_thread` is MicroPython's name, and translated code imports `_k32viper` and `_k32complex`.
-# Released CLIs take a program without `_repl` for one of 0.4.0.
+# `_repl` has this name in stored programs, whose tracebacks and archives the CLI reads.
 _UNCHANGED = {"_thread", "_k32viper", "_k32complex", "_repl"}
 _GENERATED = {"_renamed"}
 

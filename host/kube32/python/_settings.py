@@ -2,8 +2,6 @@
 
 from dataclasses import dataclass, field
 
-from kube32.contract import _release_defaults
-
 
 @dataclass(frozen=True, slots=True)
 class Settings:
@@ -20,17 +18,11 @@ class Settings:
     zone_names: dict[int, str] = field(default_factory=dict)
     """The time zone's abbreviations, by their offsets in minutes. It is empty for UTC."""
     wants_sockets: bool = False
-    """Whether the program gets the socket library even if its imports of it are guarded."""
-    defaults: str = ""
-    """The release whose defaults the project has, or ""."""
+    """Whether the program gets the socket library even if its code does not import it."""
     broker: str = ""
     """Either "cluster" or "program", or "" if the file does not choose."""
-
-    def has(self, row: str) -> bool:
-        """Whether the project has the newer behavior of a row of contract/release_defaults.yaml."""
-        return _release_defaults.has(self.defaults, row)
 
     @property
     def has_own_broker(self) -> bool:
         """Whether umqtt connects to the server that the program names."""
-        return self.broker == "program" if self.broker else self.has("broker")
+        return self.broker != "cluster"

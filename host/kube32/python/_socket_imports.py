@@ -1,8 +1,4 @@
-"""Decides whether a program's imports need the socket library.
-
-Up to 0.6.0, `import socket` raised ImportError. Code that guards the import, or may never reach it, worked then,
-and keeps working in the same way.
-"""
+"""Finds the imports of the socket library that always run."""
 
 import ast
 from collections.abc import Iterable, Iterator, Mapping

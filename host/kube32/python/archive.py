@@ -126,15 +126,6 @@ def _module_in(annotation: str, name: str) -> bytes:
         return b""
 
 
-def _without_font(annotation: str) -> str:
-    """The same program for a node that has no space for more than ASCII."""
-    entries = _entries_in(annotation)
-    if not entries.pop("kube32/_glyphs.mpy", None):
-        return annotation
-    rest = b"".join(entries.values()) + b"\0"
-    return annotation[:_HEADER_CHARS] + base64.b64encode(rest + bytes(-len(rest) % 3)).decode()
-
-
 def for_reload(annotation: str, salt: bytes) -> str:
     """The same program with another identity, which outlives its errors and its end, and erases the last error."""
     flags = flags_of(annotation) & ~EXITS_AT_END | SURVIVES_ERRORS

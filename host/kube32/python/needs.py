@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.contract import NAMES
 from kube32.formats import _findings
 from kube32.python import _failing, _hardware, _opens, _pwm, _silence, _socket_calls, _urls
-from kube32.python._defaults import clients, uses
+from kube32.python._features import clients, uses
 from kube32.python._flow import RESPONSE, Flow
 from kube32.python._settings import Settings
 from kube32.python._socket_use import SocketUse
@@ -70,8 +70,6 @@ class Needs:
     """The carrier and the duty of an RMT whose pin is one of the Device's."""
     opens: list[_opens.Open] = field(default_factory=list)
     """All that live code may open. Only those in `paths` get a PVC without a setting."""
-    local_time: str = ""
-    """Where it first needs the local time."""
     unknown_topics: dict[tuple[str, str], str] = field(default_factory=dict)
     """The place and the text of each call whose topic is no constant, with the annotation that must list it."""
     unknown_devices: list[tuple[str, str]] = field(default_factory=list)
@@ -86,8 +84,8 @@ class Needs:
     failing_calls: dict[str, None] = field(default_factory=dict)
     """A note for each call that always fails, except in the installed packages."""
     sockets: SocketUse = field(default_factory=SocketUse)
-    default_places: dict[str, str] = field(default_factory=dict)
-    """Where it first depends on a row of the release defaults, by that row."""
+    has_default_spi_pins: bool = False
+    """Whether it opens an SPI bus without naming the clock's pin."""
     reads_responses: bool = False
     """Whether its `requests` goes over a socket, because it needs more of a response than the node passes."""
     routes: int = 0
@@ -102,7 +100,6 @@ def needs_of(
     trees: Mapping[Path, ast.Module],
     main: Path,
     *,
-    is_of_0_4: bool = False,
     data_files: Collection[str] | None = (),
     settings: Settings | None = None,
 ) -> Needs:
@@ -119,18 +116,10 @@ def needs_of(
     def result_of(name: str, call: Call) -> Values:
         return _socket_calls.result_of(flow, name, call) or _result_of(name, call)
 
-    flow: Flow = Flow(
-        trees, main, result_of, _socket_calls.star_names(), skips_placeholders=settings.has("placeholders")
-    )
+    flow: Flow = Flow(trees, main, result_of, _socket_calls.star_names())
     flow.run()
     needs = Needs(flow.names, {grant for name, grant in _GRANTS.items() if name in flow.names})
-    hardware = _hardware.Hardware(
-        flow,
-        needs,
-        has_slow_i2c=is_of_0_4 or not settings.has("i2c-speed"),
-        has_spi_pins=settings.has("spi-pins"),
-    )
-    needs.default_places = uses.places_in(flow.calls, trees)
+    hardware = _hardware.Hardware(flow, needs)
     parameters_in = cache(lambda file: {node.arg for node in ast.walk(trees[file]) if type(node) is ast.arg})
     assignments_in = cache(lambda file: _urls.assignments_in(trees[file]))
     for name, call in flow.calls:
@@ -144,17 +133,10 @@ def needs_of(
                 _open(needs, call, main.parent, data_files)
             if name in _opens.FUNCTIONS and call.is_live:
                 needs.opens += _opens.opens_of(name, call)
-        if _reads_local_time(name, call):
-            needs.local_time = needs.local_time or call.place
         if _urls.is_request(name) and call.is_live:
             needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
-        has_thread = settings.has("thread") and "kube32.driver" not in needs.names
-        is_provided = {"machine.RTC": settings.has("rtc"), "_thread.start_new_thread": has_thread}.get(name)
-        if (
-            not is_provided
-            and (note := _failing.call_note(name, call))
-            and not call.file.is_relative_to(main.parent / "lib")
-        ):
+        note = _failing.call_note(name, call, is_driver="kube32.driver" in needs.names)
+        if note and not call.file.is_relative_to(main.parent / "lib"):
             needs.failing_calls[note] = None
     hardware.finish()
     if not all(request.url for request in needs.requests):
@@ -162,7 +144,7 @@ def needs_of(
     needs.sockets = _socket_calls.use_of(flow)
     if settings.has_own_broker:
         clients.add_brokers(needs.sockets, flow)
-    if settings.has("requests") and "kube32.driver" not in needs.names and clients.reads_responses(flow):
+    if "kube32.driver" not in needs.names and clients.reads_responses(flow):
         needs.reads_responses = True
         clients.add_servers(needs.sockets, needs.requests)
         needs.requests = []
@@ -177,12 +159,6 @@ def _count_places(flow: Flow, functions: Collection[str]) -> int:
     return len(
         {call.node for name, call in flow.calls if name in functions and call.is_live and call.is_possible}
     )
-
-
-def _reads_local_time(name: str, call: Call) -> bool:
-    function = name.removeprefix("u")
-    formats_now = function == "time.strftime" and not call.get(1, "fields")
-    return call.is_live and (function == "time.localtime" or formats_now)
 
 
 def _result_of(name: str, call: Call) -> Values:

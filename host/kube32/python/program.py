@@ -1,24 +1,21 @@
 """Reads a Python program: its main file and the project's modules that it imports, compiled."""
 
 import ast
+import os
 import re
 from collections.abc import Collection, Set
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.contract._release_defaults import RELEASES, remedy
 from kube32.formats import _findings
 from kube32.python import (
     _absent,
     _adapting,
-    _boot,
     _buffers,
-    _callbacks,
     _compaction,
     _declared,
     _description,
-    _esp_stub,
     _failing,
     _headers,
     _large,
@@ -31,15 +28,14 @@ from kube32.python import (
     _private_modules,
     _reading_heap,
     _socket_imports,
-    _substitutes,
     _undefined,
     _variables,
     archive,
     runtime,
 )
 from kube32.python._advice import advice_for
-from kube32.python._defaults import computed_imports, expressions, stored_modules, uses
-from kube32.python._defaults import library as defaults_library
+from kube32.python._features import computed_imports, expressions, stored_modules
+from kube32.python._features import library as features
 from kube32.python._references import References, references_of
 from kube32.python._settings import Settings
 from kube32.python._socket_use import SocketUse
@@ -58,7 +54,7 @@ _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"
 _RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
 _INTEGER_BITS = 1 << 18  # a larger literal takes minutes to compile
-_BASIC_GROWTH_BYTES = 450  # of a driver with a main output
+_CALLBACK_MODULES = ("machine/_timer.py", "machine/_edges.py")
 _COMPACTED_BYTES = 12 << 10  # a longer driver cannot fit in one page
 
 
@@ -81,18 +77,12 @@ class Program:
     """The sources of `modules`."""
     declared_outputs: tuple[str, ...] = ()
     """The entities that the library makes outputs."""
-    basic: "Program | None" = None
-    """The compact driver without that part of the library, for the heap that a node of 0.5.0 gives it."""
-    whole_temperatures: tuple[str, ...] = ()
-    """The members of `set` that the library rounds, except in its basic form."""
     variable_reads: tuple[_variables.Read, ...] = ()
     settings: Settings = field(default_factory=Settings)
     declarations: _description.Declarations | None = None
     """Those of a driver, if its source makes them certain."""
     reading_heap_bytes: int = 0
     """The free heap that a driver with many readings needs for them, or 0."""
-    sleeping_handler: str = ""
-    """The file and line of a handler that a callback can interrupt, or ""."""
     unused_heap_bytes: int = 0
     """The part of `other_heap_bytes` that it does not need. Only its default limit includes that."""
     words: frozenset[str] = frozenset()
@@ -105,12 +95,11 @@ class Program:
     @property
     def has_callbacks(self) -> bool:
         """Whether it can use `Timer` or `Pin.irq`."""
-        return _callbacks.are_in(self.library)
+        return any(path in self.library for path in _CALLBACK_MODULES)
 
-    def largest_call(self, *, on_old_node: bool = True) -> _buffers.Call:
+    def largest_call(self) -> _buffers.Call:
         """The library function that needs the most free heap, among those that it names."""
-        unused = () if on_old_node else (_buffers.OF_OLD_NODES,)
-        return _buffers.largest_call(self.words, frozenset(self.library).difference(unused))
+        return _buffers.largest_call(self.words, frozenset(self.library))
 
     @property
     def code_bytes(self) -> int:
@@ -119,7 +108,7 @@ class Program:
 
     @property
     def is_large(self) -> bool:
-        """Whether it exceeds the limits of release 0.7.0."""
+        """Whether its own code decides how much heap and flash it needs."""
         return _large.is_large(self.modules)
 
     def packed(self, flags: int = 0, devices: Collection[str] = ()) -> str:
@@ -159,40 +148,24 @@ def available() -> frozenset[str]:
     )
 
 
-def read(file: Path, *, is_of_0_4: bool = False, settings: Settings | None = None) -> Program:
-    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line.
-
-    With `is_of_0_4`, the program keeps that release's defaults: boot.py does not run, and I2C has 100 kHz.
-    """
-    settings = settings or Settings()
-    if is_of_0_4:
-        settings = replace(settings, defaults=RELEASES[0])
-    found, boot = _read(file, None, settings), file.with_name(_BOOT)
-    if file.name != MAIN or _BOOT in found.modules or not boot.is_file():
-        return found
-    cause = f"it does not run with the defaults of 0.4.0, unless {MAIN} imports it"
-    if settings.has("boot"):
-        cause = "" if settings.has("leftover-boot") else _boot.why_left_out(boot, file)
-    if not cause:
-        try:
-            with _findings.on_trial():
-                return _read(file, boot, settings)
-        except SdkError as error:  # a board's boot.py often only sets up what the node manages
-            cause = str(error)
-    return replace(found, warnings=(*found.warnings, f"{_BOOT} is left out: {cause}"))
+def read(file: Path, *, settings: Settings | None = None) -> Program:
+    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
+    settings, boot = settings or Settings(), file.with_name(_BOOT)
+    has_boot = file.name == MAIN and os.path.lexists(boot)
+    runs_boot = has_boot and _BOOT not in _loader.load(
+        file, reserved=_RESERVED
+    )  # an import runs it only once
+    return _read(file, boot if runs_boot else None, settings)
 
 
 def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
-    sources, warnings = _sources_of(file, boot, settings)
+    sources, warnings = _sources_of(file, boot)
     always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
     must_compile = always_run | _loader.always_run(sources, _imported_as_main(sources))
-    left_out: frozenset[str] = frozenset()
-    if not settings.has("guarded-imports"):
-        left_out = _substitutes.left_out(sources, (_loader.MAIN_PATH, _BOOT_PATH))
-    built_in = available() - left_out
+    built_in = available()
     importable = {*built_in, *(_library.module_name(path).partition(".")[0] for path in sources)}
     for path, source in sources.items():
         is_first = source.file in (file, boot)
@@ -222,20 +195,16 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     needs = needs_of(trees, file, data_files=data_files, settings=settings)
     if "socket" not in _socket_imports.built_in(sources):
         needs.sockets = SocketUse()
-    replaced = defaults_library.replacements(references, needs, settings)
+    replaced = features.replacements(references, needs, settings)
     references |= {path: _library.references(each) for path, each in replaced.items()}
     has_sockets = _has_sockets(sources, references, needs, settings)
     without = frozenset() if has_sockets else _socket_imports.PATHS
-    without |= {f"{name}.py" for name in left_out}
     library = _library.modules_for(references, without)
-    may_lack_esp = _esp_stub.PATH in library and not settings.has("guarded-imports")
-    if may_lack_esp and _esp_stub.is_unwanted(trees.values()):
-        del library[_esp_stub.PATH]
     notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
     heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
-    replacements = defaults_library.compiled(replaced)
+    replacements = features.compiled(replaced)
     heap_bytes += _memory.code_heap_bytes(replacements.values())
-    body_bytes = defaults_library.body_heap_bytes(replaced)
+    body_bytes = features.body_heap_bytes(replaced)
     heap_bytes += body_bytes
     heap_bytes += _large.further_heap_bytes(modules)
     warnings += [
@@ -245,8 +214,8 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     warnings += needs.failing_calls
     warnings += [note for each, tree in trees.items() for note in _mistakes.stars_after_keywords(each, tree)]
     warnings += _absent.notes(trees, file, set(map(_library.module_name, references)))
-    warnings += [*uses.notes(needs.default_places, settings), *stored_modules.notes(needs)]
-    if stored_modules.is_checked(references.values(), needs, settings):
+    warnings += stored_modules.notes(needs)
+    if stored_modules.is_checked(needs, settings):
         library |= stored_modules.module(
             [each.relative_to(file.parent).as_posix() for each in trees], settings
         )
@@ -265,8 +234,6 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         settings=settings,
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
-        whole_temperatures=_declared.whole_temperatures_in(trees.values()),
-        sleeping_handler=_callbacks.sleeping_handler(trees) if _callbacks.are_in(library) else "",
         has_sockets=has_sockets,
         header_reads=_headers.dropped_in(trees) if has_sockets else {},
     )
@@ -279,13 +246,10 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         added |= _optional.for_streamed_responses(library, trees.values())
     if _compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
         added |= _optional.for_fades(library, trees.values())
-    added |= defaults_library.variants(library | added, added, trees.values(), needs, settings) | replacements
+    added |= features.variants(library | added, added, trees.values(), needs, settings) | replacements
     if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
-    parsed, basic = list(trees.values()), None
-    if any(_declared.calls_of("entity", parsed)) and not any(_declared.calls_of("outputs", parsed)):
-        basic = _compacted(whole, references, _declared.without_types(parsed), is_basic=True)
-    return _extended(replace(whole, compact=_compacted(whole, references, parsed), basic=basic), added)
+    return _extended(replace(whole, compact=_compacted(whole, references, list(trees.values()))), added)
 
 
 def _words_in(references: dict[str, References]) -> frozenset[str]:
@@ -295,20 +259,14 @@ def _words_in(references: dict[str, References]) -> frozenset[str]:
     return frozenset(words)
 
 
-def _sources_of(
-    file: Path, boot: Path | None, settings: Settings
-) -> tuple[dict[str, _loader.Source], list[str]]:
+def _sources_of(file: Path, boot: Path | None) -> tuple[dict[str, _loader.Source], list[str]]:
     """The program's files as they are compiled, and warnings."""
     first = {_BOOT_PATH: boot} if boot else {}
     sources = _loader.load(file, first, reserved=_RESERVED)
-    computed, warnings = computed_imports.candidates(sources), list[str]()
-    if computed and settings.has("computed-imports"):
+    if computed := computed_imports.candidates(sources):
         sources = _loader.load(file, first | computed, reserved=_RESERVED)
-    else:
-        cause = f"only a computed import can reach it; {remedy('computed-imports')}"
-        warnings += [_findings.Note(f"{each} is left out: {cause}") for each in computed.values()]
-    warnings += _adapting.adapt(sources, runs_viper=settings.has("viper"), has_sha1=settings.has("sha1"))
-    expressions.rewrite(sources, settings)
+    warnings = _adapting.adapt(sources)
+    expressions.rewrite(sources)
     return sources, warnings
 
 
@@ -327,8 +285,7 @@ def _has_sockets(
 ) -> bool:
     """The settings are for the project's program, and not for its drivers."""
     is_app = "kube32.driver" not in needs.names
-    judged = references.keys() if settings.has("guarded-imports") else references.keys() - sources.keys()
-    imported = {name.partition(".")[0] for path in judged for name, _ in references[path].imports}
+    imported = {name.partition(".")[0] for file in references.values() for name, _ in file.imports}
     imports_them = not imported.isdisjoint(_socket_imports.built_in(sources))
     is_requested = is_app and (settings.wants_sockets or needs.sockets.has_streams or imports_them)
     return is_requested or _socket_imports.is_certain(sources, (_loader.MAIN_PATH, _BOOT_PATH))
@@ -358,7 +315,6 @@ def _extended(program: Program, added: dict[str, bytes]) -> Program:
         library=program.library | added,
         other_heap_bytes=program.other_heap_bytes + _optional.heap_bytes(added, program.library),
         compact=program.compact and _extended(program.compact, added),
-        basic=program.basic and _extended(program.basic, added),
     )
 
 
@@ -382,20 +338,12 @@ def _missing_modules(source: _loader.Source, built_in: frozenset[str]) -> list[s
     ]
 
 
-def _compacted(
-    whole: Program, references: dict[str, References], trees: list[ast.Module], *, is_basic: bool = False
-) -> Program:
-    library = _compaction.library_for(
-        whole.library, trees, whole.modules.values(), is_tight=False, is_basic=is_basic
-    )
-    without = (_socket_imports.PATHS | _substitutes.PATHS) - whole.library.keys()
+def _compacted(whole: Program, references: dict[str, References], trees: list[ast.Module]) -> Program:
+    library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=False)
+    without = _socket_imports.PATHS - whole.library.keys()
     heap_bytes = _memory.other_heap_bytes(references, trees, library, without)
-    if is_basic:  # it is slightly larger than in 0.5.0, and more frequent collections make up for that
-        heap_bytes -= _BASIC_GROWTH_BYTES * _memory.is_output(trees)
-    if is_basic or _memory.is_tight(whole.code_bytes, heap_bytes):
-        library = _compaction.library_for(
-            whole.library, trees, whole.modules.values(), is_tight=True, is_basic=is_basic
-        )
+    if _memory.is_tight(whole.code_bytes, heap_bytes):
+        library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=True)
     return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 
@@ -438,8 +386,6 @@ def _compiled(source: _loader.Source, name: str) -> bytes:
         code = runtime.compiler().compile(name, source.text, str(file))
     except SdkError as error:
         cause = next(_mistakes.colons_in_f_strings(file, source.tree), str(error))
-        if cause.endswith("complex values not supported"):
-            cause += f"; {remedy('complex')}"
         raise SdkError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error

@@ -14,13 +14,12 @@ from kube32.sdk.errors import SdkError
 OWN = paths.FIRMWARE / "modules" / "python"
 """The port and the library."""
 MODULE, NOTICES = "micropython.wasm", "LICENSES.txt"
-_FLAT_MODULE = "micropython-flat.wasm"
+_FLAT_MODULE = "micropython-flat.wasm"  # the compiler: the same code, with its constants in linear memory
 _CHECKSUMS = "SHA256SUMS"
 SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
 """Where kube32_build/bundling.py puts these files."""
-NAME_PREFIX = "python-"
 _DIGEST_CHARS = 12
 # What the port shares with the drivers in C, by its path in firmware/modules.
 _DRIVER_HEADERS = (
@@ -31,22 +30,16 @@ _DRIVER_HEADERS = (
 
 @dataclass(frozen=True, slots=True)
 class Runtime:
-    """`file` has the module, `data`. A flat one has its constants in each pod's memory, and runs on older nodes."""
+    """`file` has the module, `data`."""
 
     file: Path
     data: bytes
     digest: str
-    is_flat: bool = True
 
     @property
     def name(self) -> str:
         """Its Module in a cluster. Each version has its own, so that older pods keep theirs."""
-        return name_for(self.digest, is_flat=self.is_flat)
-
-
-def name_for(digest: str, *, is_flat: bool = True) -> str:
-    """The name of the Module for a runtime with this SHA-256."""
-    return (NAME_PREFIX if is_flat else NAMES.constants_runtime_prefix) + digest[:_DIGEST_CHARS]
+        return NAMES.constants_runtime_prefix + self.digest[:_DIGEST_CHARS]
 
 
 def cache_dir() -> Path:
@@ -60,25 +53,19 @@ def runtime() -> Runtime:
     return _read(MODULE)
 
 
-@cache
-def flat_runtime() -> Runtime:
-    """The same code for nodes of release 0.5.0 or earlier. Raises SdkError, as `runtime` does."""
-    return _read(_FLAT_MODULE)
-
-
 def _read(name: str) -> Runtime:
     try:
         file = PREBUILT / name if (PREBUILT / MODULE).is_file() else _built().with_name(name)
         data = file.read_bytes()
     except OSError as error:
         raise SdkError(f"cannot build the Python runtime: {error.filename}: {error.strerror}") from None
-    return Runtime(file, data, hashlib.sha256(data).hexdigest(), name == _FLAT_MODULE)
+    return Runtime(file, data, hashlib.sha256(data).hexdigest())
 
 
 @cache
 def compiler() -> Compiler:
     """Raises SdkError, as `runtime` does."""
-    return Compiler(flat_runtime().data, cache_dir() / "compiled")
+    return Compiler(_read(_FLAT_MODULE).data, cache_dir() / "compiled")
 
 
 def _built() -> Path:

@@ -1,9 +1,6 @@
 """Tells which of a project's files are not deployed, and why."""
 
-import ast
 import re
-import warnings
-from contextlib import suppress
 from pathlib import Path
 
 from kube32.formats._user_files import file_at
@@ -12,8 +9,6 @@ from kube32.sdk._project_files import (
     DEVICES,
     MANIFEST,
     MISNAMED,
-    PYTHON_BOOT,
-    PYTHON_MAIN,
     RULES,
     ProjectFiles,
 )
@@ -29,22 +24,9 @@ def foreign(files: ProjectFiles) -> list[Path]:
 
 
 def unreadable(files: ProjectFiles) -> list[Path]:
-    """Broken links and, if main.py does not seem to be the program, the code that could not be examined."""
-    named = [files.folder / name for name in (DEVICES, RULES, MANIFEST, PYTHON_MAIN)]
-    found = [file for file in named if file.is_symlink() and not file.exists()]
-    is_guessed = files.has_only_devices and not files.value("program")
-    if is_guessed and (files.folder / PYTHON_MAIN).exists():
-        found += [file for file in sorted(files.folder.glob("*.py")) if not _is_code(file)]
-    return found
-
-
-def _is_code(file: Path) -> bool:
-    with (
-        suppress(SyntaxError, ValueError, RecursionError, MemoryError),
-        warnings.catch_warnings(action="ignore"),
-    ):
-        return bool(ast.parse(file_at(file).text).body)
-    return False
+    """The project's YAML files that are broken links."""
+    named = [files.folder / name for name in (DEVICES, RULES, MANIFEST)]
+    return [file for file in named if file.is_symlink() and not file.exists()]
 
 
 def notes(files: ProjectFiles, used: set[Path]) -> list[str]:
@@ -72,13 +54,8 @@ def _cause(files: ProjectFiles, file: Path) -> str:
         return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
     if files.language:
         own = LANGUAGES[files.language]
-        others = {PYTHON_MAIN, *(mark for kind in LANGUAGES.values() if kind != own for mark in kind.marks)}
+        others = {mark for kind in LANGUAGES.values() if kind != own for mark in kind.marks}
         return f"the project's program is in {own.title}" if file.name in others else ""
     if file.suffix != ".py" or files.value("program") == "none":
         return ""
-    if file == files.folder / PYTHON_BOOT and files.program:
-        return ""  # the program has a warning with the cause
-    if file != files.folder / PYTHON_MAIN:
-        return "no program or driver imports this code"
-    line = f'"program: {PYTHON_MAIN}" to {DEVICES}' if files.settings else '"import kube32" to it'
-    return f"it imports neither kube32 nor machine; to deploy it, add the line {line}"
+    return "no program or driver imports this code"

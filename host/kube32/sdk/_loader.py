@@ -98,17 +98,16 @@ def load(
     others: Mapping[str, Path] | None = None,
     *,
     reserved: Collection[str] = (),
-    skipped: Collection[Path] = (),
 ) -> dict[str, Source]:
     """The file, the `others` and the project's modules that they import, by the path from which the runtime does.
 
-    A folder without __init__.py cannot replace the `reserved` modules. The `skipped` files are not read.
+    A folder without __init__.py cannot replace the `reserved` modules.
     """
     sources: dict[str, Source] = {}
     pending: dict[str, Path | None] = {MAIN_PATH: main, **(others or {})}
     while pending:
         path, file = pending.popitem()
-        if path in sources or file in skipped:
+        if path in sources:
             continue
         source = sources[path] = _read(file) if file else Source(None)
         for node in nodes_of(source.tree, file == main):
@@ -254,11 +253,3 @@ def _files_below(root: Path, name: list[str], reserved: Collection[str]) -> Iter
             yield f"{path}/__init__.py", None
         else:
             return
-
-
-def is_for_pods(name: str) -> bool:
-    """Whether a dotted name is of a pod's library, and not of the package kube32 on a computer."""
-    top, *rest = name.split(".")
-    host = {path.name for path in Path(__file__).parents[1].iterdir()} if top == "kube32" else set()
-    is_host = bool(rest) and rest[0] in host and (rest[0] != "mqtt" or len(rest) > 2)  # both have kube32.mqtt
-    return top in ("kube32", "machine", "umachine") and not is_host

@@ -3,6 +3,7 @@
 Nothing here fails on a faulty file. See docs/internals/data-flow.md.
 """
 
+import os
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -17,7 +18,6 @@ from kube32.formats import _user_files
 from kube32.formats._user_files import UserFile, members_of
 from kube32.formats.names import is_dns_label, is_dns_subdomain
 from kube32.formats.yaml_io import scalars
-from kube32.sdk import _loader
 from kube32.sdk._languages import LANGUAGES
 
 MANIFEST = "pod.yaml"
@@ -156,21 +156,14 @@ class ProjectFiles:
 
     @cached_property
     def program(self) -> Path | None:
-        """The first file of its Python program. Beside Devices, main.py could also be a driver or a tool."""
-        main, boot = self.folder / PYTHON_MAIN, self.folder / PYTHON_BOOT
-        has_manifest = (self.folder / MANIFEST).exists()
-        is_alone = not (self._has_rules or self.lists_devices or "devices" in self.settings)
+        """The first file of its Python program: main.py or, without one, boot.py. A Device's driver is no program."""
         choice = self.value("program")
-        if self.language or (choice == "none" and not has_manifest):
+        if self.language or (choice == "none" and not (self.folder / MANIFEST).exists()):
             return None
-        if not main.is_file():
-            return boot if is_alone and boot.is_file() and not (choice or main.is_symlink()) else None
-        if is_alone or has_manifest or choice:
-            return main
-        sources = _loader.load(main, skipped=[self.folder / name for name in self.python_drivers]).values()
-        return (
-            main if any(_loader.is_for_pods(name) for source in sources for name in source.imports) else None
-        )
+        names = [PYTHON_MAIN] if choice else [PYTHON_MAIN, PYTHON_BOOT]
+        first = next((self.folder / name for name in names if os.path.lexists(self.folder / name)), None)
+        is_driver = first in [self.folder / name for name in self.python_drivers]
+        return None if is_driver and not choice else first
 
     @property
     def has_only_devices(self) -> bool:

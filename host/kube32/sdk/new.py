@@ -4,12 +4,10 @@ import re
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES, paths
-from kube32.contract._release_defaults import NEWEST
 from kube32.sdk import _editors
 from kube32.sdk.errors import SdkError
 from kube32.sdk.projects import (
     DEVICE_TEMPLATES,
-    DEVICES,
     EMPTY_TEMPLATE,
     LANGUAGE_NAMES,
     LANGUAGES,
@@ -31,7 +29,6 @@ _DRIVER_HEADERS = (
     *("drivers/own_commands.h", "drivers/own_description.h", "drivers/output_command.h"),
     *("drivers/output_logic.h", "drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
-_DEFAULTS = f"defaults: {NEWEST}  # the release whose behavior Python code gets\n"
 _SECRETS = "/secrets.yaml\n"
 _NEAREST = {
     (
@@ -58,8 +55,7 @@ def new_project(folder: Path, language: str, template: str = "http") -> None:
     if template in (*DEVICE_TEMPLATES, EMPTY_TEMPLATE):
         if language:
             raise SdkError(f"the template {template} has no source code: omit --lang")
-        files = _example(template)
-        _write(folder, files | {DEVICES: _DEFAULTS + files[DEVICES]} | _editors.files(has_python=True))
+        _write(folder, _example(template) | _editors.files(has_python=True))
         return
     if not language:
         raise SdkError(
@@ -98,7 +94,6 @@ def _python_files(name: str, template: str) -> dict[str, str]:
         sources["thermometer.yaml"] = "thermometer.yaml"
     facts = {"name": name, "template": template, "description": TEMPLATES[template], "has_framework": True}
     files = {path: project_file(f"{source}.j2", **facts) for path, source in sources.items()}
-    files[DEVICES] = _DEFAULTS
     return files | _editors.files(has_python=True) | {".gitignore": f"/build/\n{_SECRETS}"}
 
 

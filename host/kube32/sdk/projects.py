@@ -49,7 +49,7 @@ class Project:
 
     @property
     def is_python(self) -> bool:
-        """Whether its program is in Python. Beside Devices, main.py could also be a driver or a tool for a computer."""
+        """Whether its program is in Python."""
         return files_of(self.folder).program is not None
 
     @property

@@ -6,7 +6,6 @@ import io
 import _k32
 from micropython import const
 
-_USES_STREAM_ERRORS = const(0)
 _EBADF = const(9)
 
 
@@ -18,15 +17,14 @@ class DataFile(io.IOBase):
         self._chunk = b""
         self._chunk_at = 0
 
-    if _USES_STREAM_ERRORS:
-        _is_closed = False
+    _is_closed = False
 
-        def _check(self) -> None:
-            if self._is_closed:
-                raise OSError(_EBADF)
-
-        def write(self, data: bytes | str) -> int:
+    def _check(self) -> None:
+        if self._is_closed:
             raise OSError(_EBADF)
+
+    def write(self, data: bytes | str) -> int:
+        raise OSError(_EBADF)
 
     def _fill(self) -> int:
         """Returns the index of the position in the chunk."""
@@ -41,8 +39,7 @@ class DataFile(io.IOBase):
         return self._at - self._chunk_at
 
     def readinto(self, buffer: bytearray, size: int = -1) -> int:
-        if _USES_STREAM_ERRORS:
-            self._check()
+        self._check()
         count = 0
         if not 0 <= size < len(buffer):
             size = len(buffer)
@@ -70,8 +67,7 @@ class DataFile(io.IOBase):
         return text + self.read(size - len(text)) if self._at < self._end and len(text) < size else text
 
     def readline(self, size: int = -1) -> str | bytes:
-        if _USES_STREAM_ERRORS:
-            self._check()
+        self._check()
         line = b""
         while self._at < self._end and len(line) != size and not line.endswith(b"\n"):
             index = self._fill()
@@ -91,8 +87,7 @@ class DataFile(io.IOBase):
         raise StopIteration
 
     def seek(self, offset: int, whence: int = 0) -> int:
-        if _USES_STREAM_ERRORS:
-            self._check()
+        self._check()
         self._at = max(self._start, (self._start, self._at, self._end)[whence] + offset)
         return self.tell()
 
@@ -101,8 +96,7 @@ class DataFile(io.IOBase):
 
     def close(self, *_: object) -> None:
         self._chunk = b""
-        if _USES_STREAM_ERRORS:
-            self._is_closed = True
+        self._is_closed = True
 
     def _store(self, *arguments: object) -> None:
         """Copies itself to the file that `open` gives for these arguments. A partial copy would hide it."""

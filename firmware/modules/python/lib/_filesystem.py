@@ -1,7 +1,4 @@
-"""`open` for a project with `storage` or `files`: its PVC is the root folder, and lies over its data files.
-
-A folder that a release up to 0.6.0 has made is flat: the PVC has logs/a.csv under the name logs-.-a.csv.
-"""
+"""`open` for a project with `storage` or `files`: its PVC is the root folder, and lies over its data files."""
 
 import _k32
 from micropython import const
@@ -38,41 +35,24 @@ def name_of(path: str) -> str:
     return name
 
 
-def is_flat(name: str, start: bytes = b"-.,\xff") -> bool:
-    """Whether the node has a name in the flat folder at this path. By default, the folder's marker counts."""
-    parent, _, last = name.rpartition("/")
-    first = bytearray(100)
-    try:
-        _k32.fs_list_after(parent, last.encode() + start, first)
-    except OSError as error:
-        if error.errno not in (2, 7, 22):  # ENOENT, E2BIG, EINVAL
-            raise
-    return first.startswith((last + "-.-").encode())
-
-
 def place_of(name: str, made: list[str] | None = None) -> str:
     """The node's path for a name. With `made`, it creates the missing folders, and adds them to that list."""
     if name.startswith("/"):
         return name
-    place, parts = ROOT, name.split("/")
-    while len(parts) > 1:
-        place += "/" + parts.pop(0)
+    place = ROOT
+    for part in () if made is None else name.split("/")[:-1]:
+        place += "/" + part
         try:
             kind = _k32.fs_stat(place, bytearray(4))
         except OSError as error:
             if error.errno not in (2, 22):  # ENOENT, EINVAL
                 raise
-            kind = 0
-        if kind == _FOLDER:
-            continue
-        if not _k32.has_directories() or is_flat(place):
-            return "-.-".join([place] + parts)  # noqa: RUF005 - MicroPython has no * in a list
-        if made is not None:
-            if kind:
-                raise OSError(20, name)  # ENOTDIR
             _k32.fs_mkdir(place)
             made.append(place)
-    return place + "/" + parts[0]
+        else:
+            if kind != _FOLDER:
+                raise OSError(20, name)  # ENOTDIR
+    return ROOT + "/" + name
 
 
 def open_stored(name: str, mode: str, function: object = None) -> object:

@@ -1,10 +1,8 @@
-"""The functions of `os` for a project with `storage` or `files`. An empty file logs-.- marks the flat folder logs."""
+"""The functions of `os` for a project with `storage` or `files`."""
 
 import _filesystem
 import _k32
 import _volume
-
-_SLASH = "-.-"
 
 
 def _has_data(name: str) -> bool:
@@ -30,33 +28,12 @@ def _find(name: str) -> tuple[str, int]:
     return place, _volume.kind_of(place)
 
 
-def _is_flat(name: str, place: str) -> bool:
-    return bool(place and name) and not name.startswith("/") and _filesystem.is_flat(place)
-
-
-def _stored_entries(folder: str, prefix: str, may_be_flat: bool) -> object:
-    flat_folder = None
-    for entry in _volume.names(folder, prefix):
-        if not entry.startswith(prefix):
-            return
-        child, slash, _ = entry[len(prefix) :].partition(_SLASH)
-        if not (slash and may_be_flat):
-            yield entry[len(prefix) :]
-        elif child != flat_folder:
-            flat_folder = child
-            if not _volume.kind_of(f"{folder}/{prefix}{child}"):
-                yield child + "/"
-
-
 def _entries(path: str) -> object:
     """Yields each name once. That of a folder ends with a slash."""
     name = _filesystem.name_of(path)
     place, kind = _find(name)
     if kind == _volume.FOLDER:
-        stored = _stored_entries(place, "", not name.startswith("/"))
-    elif _is_flat(name, place):
-        parent, _, last = place.rpartition("/")
-        stored = _stored_entries(parent, last + _SLASH, True)
+        stored = _volume.names(place)
     elif _is_given_folder(name):
         stored = ()
     else:
@@ -94,7 +71,7 @@ def stat(path: str) -> tuple[int, ...]:
         return _volume.stat(place)
     if name in _filesystem.DATA:
         return _volume.FILE, 0, 0, 0, 0, 0, _filesystem.DATA[name][1], 0, 0, 0
-    if _is_given_folder(name) or _is_flat(name, place):
+    if _is_given_folder(name):
         return _volume.FOLDER, 0, 0, 0, 0, 0, 0, 0, 0, 0
     raise OSError(2, path)
 
@@ -125,21 +102,8 @@ def mkdir(path: str) -> None:
     _volume.before_creating[0](path)
     if name.startswith("/"):
         _k32.fs_mkdir(name)
-    elif _find("")[1] and _k32.has_directories() and not _is_in_flat_folder(name):
+    else:
         _create(name, _k32.fs_mkdir)
-    else:  # it also names the cause if the pod has no storage
-        _filesystem.open_stored(name + "/", "w").close()
-
-
-def _is_in_flat_folder(name: str) -> bool:
-    return not _filesystem.place_of(name).endswith(name)
-
-
-def _has_stored(place: str, kind: int) -> bool:
-    """Whether a folder has any stored name. That of a flat one comes after its marker."""
-    if kind:
-        return bool(_k32.fs_list_after(place, "", bytearray(100)))
-    return bool(place) and _filesystem.is_flat(place, b"-.-")
 
 
 def remove(path: str) -> None:
@@ -147,12 +111,12 @@ def remove(path: str) -> None:
     name = _filesystem.name_of(path)
     is_folder = stat(path)[0] == _volume.FOLDER
     place, kind = _find(name)
-    if is_folder and (_has_data(name) or _has_stored(place, kind)):
+    if is_folder and (_has_data(name) or (kind and _k32.fs_list_after(place, "", bytearray(100)))):
         raise OSError(39, f"{path} is not empty")
     if kind:
         _k32.fs_unlink(place)
-    elif is_folder:
-        _k32.fs_unlink(place + _SLASH)
+    elif is_folder:  # the root folder, or a mount point
+        raise OSError(2, path)
 
 
 unlink = remove
@@ -174,7 +138,7 @@ def rename(old: str, new: str) -> None:
         raise OSError(1, f"can't rename {old}: the pod has no storage")
     place, is_stored = _find(source)
     if kind == _volume.FOLDER:
-        _check_movable(old, source, is_stored, new if replaced else None, target)
+        _check_movable(old, source, new if replaced else None)
     _volume.before_creating[0](new)
     if is_stored:
         _create(target, lambda to: _files._move(place, to))
@@ -183,14 +147,11 @@ def rename(old: str, new: str) -> None:
             _create(target, lambda to: _files._store(data, to))
 
 
-def _check_movable(old: str, source: str, is_stored: int, replaced: str | None, target: str) -> None:
+def _check_movable(old: str, source: str, replaced: str | None) -> None:
     if replaced and any(_entries(replaced)):
         raise OSError(39, f"{replaced} is not empty")
     if _is_given_folder(source):
         raise OSError(1, f"can't rename {old}: it is a folder of the project")
-    is_flat = not is_stored or _is_in_flat_folder(target) or _is_flat(target, _find(target)[0])
-    if is_flat or not _k32.has_directories():
-        raise OSError(95, f"can't rename {old}: a folder or the node is of 0.6.0 or earlier; move the files")
 
 
 def statvfs(path: str) -> tuple[int, ...]:

@@ -3,10 +3,10 @@
 import gc
 
 import _net
+import uctypes
 from _k32 import uptime_ms
 from micropython import const
 
-_USES_STREAM_ERRORS = const(0)
 _FIRST_COLLECTION_MS = const(200)
 _EADDRINUSE = const(98)
 _ENOTCONN = const(107)
@@ -14,33 +14,30 @@ _ENOTCONN = const(107)
 _NEXT = const(1)
 _ID = const(2)
 
-if _USES_STREAM_ERRORS:
-    import uctypes
+owners = {}
+"""For each port that has a listener, the id of that listener's guard."""
 
-    owners = {}
-    """For each port that has a listener, the id of that listener's guard."""
 
-    def _is_alive(owner: int) -> bool:
-        """Whether a guard survives a collection. The loop allocates nothing, so the list cannot change."""
-        words = uctypes.struct(0, (uctypes.ARRAY, uctypes.INT32 | 1 << 24))
-        first = _net.Link()
-        gc.collect()
-        at = id(first.guard) >> 2
-        while words[at + _ID] != owner:
-            if not words[at + _NEXT]:
-                return False
-            at = ~words[at + _NEXT] >> 2
-        return True
+def _is_alive(owner: int) -> bool:
+    """Whether a guard survives a collection. The loop allocates nothing, so the list cannot change."""
+    words = uctypes.struct(0, (uctypes.ARRAY, uctypes.INT32 | 1 << 24))
+    first = _net.Link()
+    gc.collect()
+    at = id(first.guard) >> 2
+    while words[at + _ID] != owner:
+        if not words[at + _NEXT]:
+            return False
+        at = ~words[at + _NEXT] >> 2
+    return True
 
 
 class Listener:
     def __init__(self, port: int) -> None:
         _net.check(_net.status(port))
-        if _USES_STREAM_ERRORS:
-            if port in owners and _is_alive(owners[port]):
-                raise OSError(_EADDRINUSE)
-            self.owner = _net.Link()
-            owners[port] = self.owner.id
+        if port in owners and _is_alive(owners[port]):
+            raise OSError(_EADDRINUSE)
+        self.owner = _net.Link()
+        owners[port] = self.owner.id
         self.port = port
         self.next = None  # a connection that `poll` had to accept
         self.start = self.step = 0
@@ -73,7 +70,6 @@ class Listener:
     send = recv
 
     def close(self) -> None:
-        if _USES_STREAM_ERRORS:
-            del owners[self.port]
+        del owners[self.port]
         if self.next:
             self.next.close()

@@ -5,7 +5,6 @@ import sys
 
 from micropython import const
 
-_USES_STREAM_ERRORS = const(0)
 _ENOENT = const(2)
 _IOCTL_POLL = const(3)
 _ONE_SHOT = const(1)
@@ -13,17 +12,15 @@ _MASKS = (1, 4, 8 | 16)  # of the three lists
 
 
 class poll(_basic.poll):
-    if _USES_STREAM_ERRORS:
+    def __init__(self) -> None:
+        from collections import OrderedDict
 
-        def __init__(self) -> None:
-            from collections import OrderedDict
+        self._masks = OrderedDict()
 
-            self._masks = OrderedDict()
-
-        def modify(self, stream: object, mask: int) -> None:
-            if stream not in self._masks:
-                raise OSError(_ENOENT)
-            self._masks[stream] = mask
+    def modify(self, stream: object, mask: int) -> None:
+        if stream not in self._masks:
+            raise OSError(_ENOENT)
+        self._masks[stream] = mask
 
     def _wait_once(self, ms: int) -> list:
         """The node wakes the pod for a socket, whereas other streams are polled."""

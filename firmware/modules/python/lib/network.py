@@ -1,11 +1,8 @@
 """The node manages the network, so a program's station is connected from the start."""
 
 import _k32
-from micropython import const
 
-_USES_STATE = const(0)
-if _USES_STATE:
-    _state = {"active": True, "connected": True}  # only as the program sees it
+_state = {"active": True, "connected": True}  # only as the program sees it
 
 STA_IF, AP_IF = 0, 1
 STAT_IDLE, STAT_CONNECTING, STAT_GOT_IP, STAT_NO_AP_FOUND, STAT_WRONG_PASSWORD = 1000, 1001, 1010, 201, 202
@@ -28,29 +25,22 @@ class WLAN:
         """True for the station, unless the program has turned it off."""
         if is_active and not self._is_station:
             raise NotImplementedError("a pod has no access point: serve pages with kube32.route")
-        if _USES_STATE:
-            if self._is_station and is_active is not None:
-                _state.update(active=bool(is_active), connected=bool(is_active) and _state["connected"])
-            return self._is_station and _state["active"]
-        return self._is_station
-
-    isconnected = active
+        if self._is_station and is_active is not None:
+            _state.update(active=bool(is_active), connected=bool(is_active) and _state["connected"])
+        return self._is_station and _state["active"]
 
     def connect(self, *arguments: object, **keywords: object) -> None:
         """The node's connection stays as it is."""
-        if _USES_STATE:
-            _state.update(active=True, connected=True)
+        _state.update(active=True, connected=True)
 
-    disconnect = connect
+    def disconnect(self) -> None:
+        """Changes only what the station reports."""
+        if self._is_station:
+            _state["connected"] = False
 
-    if _USES_STATE:
-
-        def disconnect(self) -> None:
-            if self._is_station:
-                _state["connected"] = False
-
-        def isconnected(self) -> bool:
-            return self._is_station and _state["connected"]
+    def isconnected(self) -> bool:
+        """True for the station, unless the program has disconnected it."""
+        return self._is_station and _state["connected"]
 
     def config(self, param: str = "", **settings: object) -> bytes | str | None:
         """The "mac" is a locally administered address from machine.unique_id. Most other queries raise ValueError."""
@@ -69,9 +59,7 @@ class WLAN:
         if param == "rssi":
             return 0
         self.config(param)
-        if _USES_STATE:
-            return STAT_GOT_IP if self.isconnected() else STAT_IDLE
-        return STAT_GOT_IP if self._is_station else STAT_IDLE
+        return STAT_GOT_IP if self.isconnected() else STAT_IDLE
 
     def ifconfig(self, addresses: tuple = ()) -> tuple[str, str, str, str]:
         """The node's address if the pod has a host port. Otherwise loopback: requests come through its Service."""

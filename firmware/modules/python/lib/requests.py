@@ -5,7 +5,6 @@ import json as _json
 import _k32
 from micropython import const
 
-_USES_REDIRECT_ERROR = const(0)
 _BODY_BYTES = const(2048)
 _CAUSES = {
     2: "unknown host or Service, or no Ready pod",
@@ -80,7 +79,7 @@ def request(
         if error.errno == 7 and size < max_bytes:
             raise MemoryError("the response does not fit")
         raise OSError(error.errno, _CAUSES[error.errno]) if error.errno in _CAUSES else error
-    if _USES_REDIRECT_ERROR and status in (301, 302, 303, 307, 308):
+    if status in (301, 302, 303, 307, 308):
         raise OSError(95, f"the response is a redirect ({status}): pass allow_redirects")
     return Response(status, bytes(memoryview(body)[: int.from_bytes(length, "little")]))
 

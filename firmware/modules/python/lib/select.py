@@ -6,7 +6,6 @@ import _k32
 from micropython import const
 
 _USES_HELD_WRITES = const(0)
-_USES_STREAM_ERRORS = const(0)
 POLLIN = 1
 POLLOUT = 4
 POLLERR = 8
@@ -50,7 +49,7 @@ class poll:
         ready = []
         for stream, mask in self._masks.items():
             if events := stream.ioctl(_POLL_REQUEST, mask):
-                if _USES_STREAM_ERRORS and events < 0:
+                if events < 0:
                     raise OSError(-events)
                 ready.append((stream, events))
         if self._masks and not 0 <= ms < _POLL_MS:

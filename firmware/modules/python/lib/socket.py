@@ -21,7 +21,6 @@ SO_BINDTODEVICE = 0x100B
 TCP_NODELAY = 1
 IP_ADD_MEMBERSHIP = 3
 
-_USES_STREAM_ERRORS = const(0)
 _USES_SECURE_LINK = const(0)
 _SO_CALLBACK = const(20)
 _READABLE = const(1)
@@ -59,8 +58,7 @@ class socket(io.IOBase):
         self._wait_ms = -1
         self._ahead = b""
         self._bound = 0
-        if _USES_STREAM_ERRORS:
-            self._tls = None  # the context and the server's name, if it was wrapped before `connect`
+        self._tls = None  # the context and the server's name, if it was wrapped before `connect`
         self._is_udp = type == SOCK_DGRAM
         if af != AF_INET or type not in (SOCK_STREAM, SOCK_DGRAM):
             raise OSError(_EOPNOTSUPP, "a pod has only TCP and UDP over IPv4")
@@ -101,7 +99,7 @@ class socket(io.IOBase):
         """The port must be that of the pod's Service, or one in `listen` of devices.yaml."""
         from _listener import Listener
 
-        if _USES_STREAM_ERRORS and self._tls:
+        if self._tls:
             raise OSError(_EOPNOTSUPP, "a pod's TLS is for TCP clients")
         if self._link is None:
             self._link = Listener(self._bound)
@@ -132,7 +130,7 @@ class socket(io.IOBase):
         link = _net.Link()
         link.connect(address, 0)
         self._link = link
-        if _USES_STREAM_ERRORS and self._tls:
+        if self._tls:
             context, name = self._tls
             try:
                 context.wrap_socket(self, False, False, name)
@@ -153,7 +151,7 @@ class socket(io.IOBase):
         if self._ahead or not size:
             data, self._ahead = self._ahead[:size], self._ahead[size:]
             return data
-        if _USES_STREAM_ERRORS and hasattr(self._link, "owner"):  # a Listener
+        if hasattr(self._link, "owner"):  # a Listener
             raise OSError(_ENOTCONN)
         result = _net.wait(self._ready, _READABLE, self._wait_ms)
         if not result:

@@ -47,24 +47,6 @@ void raise_host_error(int32_t result, qstr grant, size_t count, const mp_obj_t *
     mp_raise_OSError(-result);
 }
 
-// A node of 0.6.0 traps on k32_fs_stat and the functions after it. A migration can change the answer.
-static mp_obj_t has_directories(void) {
-    return mp_obj_new_bool(k32_need(NEED_DIRECTORIES, sizeof NEED_DIRECTORIES - 1) == 0);
-}
-static MP_DEFINE_CONST_FUN_OBJ_0(has_directories_obj, has_directories);
-
-extern const mp_obj_module_t host_module;
-
-// The function of the same name in lib/_old_node.py.
-static mp_obj_t imitation_of(mp_obj_t function) {
-    const mp_map_elem_t *member = host_module.globals->map.table;
-    while (member->value != function) {
-        member++;
-    }
-    const mp_obj_t module = mp_import_name(MP_QSTR__at_sign_old_node, mp_const_none, MP_OBJ_NEW_SMALL_INT(0));
-    return mp_load_attr(module, MP_OBJ_QSTR_VALUE(member->key));
-}
-
 static NORETURN void raise_long_transfer(void) {
     const mp_obj_t text =
         mp_obj_exception_get_value(mp_obj_new_exception_msg_varg(&mp_type_OSError, I2C_TOO_LONG));
@@ -77,10 +59,6 @@ static mp_obj_t call_host(mp_obj_t self, size_t count, size_t keywords, const mp
     const HostFunction *function = MP_OBJ_TO_PTR(self);
     const size_t wanted = strlen(function->signature);
     mp_arg_check_num(count, keywords, wanted, wanted, false);
-    const bool needs_directories = function->number >= NUMBER_fs_stat && function->number <= NUMBER_fs_space;
-    if (needs_directories && has_directories() == mp_const_false) {
-        return mp_call_function_n_kw(imitation_of(self), count, 0, arguments);
-    }
     uintptr_t words[12], *word = words;
     for (size_t i = 0; i < count; i++) {
         const char kind = function->signature[i];
@@ -309,7 +287,6 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_spawn), MP_ROM_PTR(&job_spawn_obj)},
     {MP_ROM_QSTR(MP_QSTR_join), MP_ROM_PTR(&job_join_obj)},
     {MP_ROM_QSTR(MP_QSTR_cancel), MP_ROM_PTR(&job_cancel_obj)},
-    {MP_ROM_QSTR(MP_QSTR_has_directories), MP_ROM_PTR(&has_directories_obj)},
     {MP_ROM_QSTR(MP_QSTR_net), MP_ROM_PTR(&net_obj)},
     {MP_ROM_QSTR(MP_QSTR_wait_ms), MP_ROM_PTR(&wait_for_device_obj)},
     {MP_ROM_QSTR(MP_QSTR_error), MP_ROM_PTR(&device_error_obj)},

@@ -23,8 +23,9 @@ enum {
     REPL_ID_CHARS = 8,
 };
 
-#define BOOT_PATH "__boot__.mpy"
-#define MAIN_PATH "main.mpy"
+// A program's files run in this order, with the same variables. Only the last one must exist.
+enum { STAGE_MIGRATION, STAGE_BOOT, STAGE_MAIN };
+static const char *const stage_paths[] = {"__migration__.mpy", "__boot__.mpy", "main.mpy"};
 
 MP_REGISTER_ROOT_POINTER(char *inbox);
 
@@ -32,7 +33,7 @@ uint8_t running_flags;
 static uint32_t memory_end;
 static char program_id[PROGRAM_ID_CHARS], repl_id[REPL_ID_CHARS];
 static uint16_t files_checked_ms = -TICK_MS; // the clock's low bits
-static bool is_booting;
+static uint8_t stage;
 
 // What an uncaught exception does, unless it is SystemExit.
 typedef enum { IS_LOGGED, IS_COUNTED, IS_FATAL } Severity;
@@ -163,11 +164,15 @@ static bool guarded(void (*work)(const void *), const void *argument, Severity s
 }
 
 // Makes the top level of a file the main thread.
-static void load_main(const void *path) {
+static void load_stage(uint8_t first) {
+    stage = first;
+    while (stage != STAGE_MAIN && mp_import_stat(stage_paths[stage]) != MP_IMPORT_STAT_FILE) {
+        stage++;
+    }
     mp_compiled_module_t module;
     module.context = m_new_obj(mp_module_context_t);
     module.context->module.globals = &MP_STATE_VM(dict_main);
-    mp_raw_code_load_file(qstr_from_str(path), &module);
+    mp_raw_code_load_file(qstr_from_str(stage_paths[stage]), &module);
     start_thread(THREAD_MAIN, mp_make_function_from_proto_fun(module.rc, module.context, NULL));
 }
 
@@ -175,13 +180,15 @@ static void load_main(const void *path) {
 static void resume_main(const void *unused) {
     (void)unused;
     mp_obj_t exception = run_thread(THREAD_MAIN, MP_OBJ_NULL);
-    const bool is_exit = exception && mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_SystemExit));
-    if (is_booting && !is_exit && !is_alive(THREAD_MAIN)) {
-        is_booting = false;
+    while (stage != STAGE_MAIN && !is_alive(THREAD_MAIN)) {
         if (exception) {
+            if (stage != STAGE_BOOT ||
+                mp_obj_exception_match(exception, MP_OBJ_FROM_PTR(&mp_type_SystemExit))) {
+                break;
+            }
             log_exception(exception);
         }
-        load_main(MAIN_PATH);
+        load_stage(stage + 1);
         exception = run_thread(THREAD_MAIN, MP_OBJ_NULL);
     }
     if (exception) {
@@ -216,8 +223,7 @@ static void start_main(const void *unused) {
     begin_start(header);
     erase_crash();
     repl_archive_at = 0;
-    is_booting = mp_import_stat(BOOT_PATH) == MP_IMPORT_STAT_FILE;
-    load_main(is_booting ? BOOT_PATH : MAIN_PATH);
+    load_stage(STAGE_MIGRATION);
     resume_main(unused);
 }
 

@@ -102,8 +102,7 @@ def judge(plan: Plan, wanted: Wanted, sites: list[Site]) -> Verdict:
     if wanted.python_programs:
         from kube32.cli.python import _sizing  # slow to import
 
-        on_old_nodes = {start.title for site in sites if site.is_old for start in site.pods}
-        problems += _sizing.problems(_sizing.pods_of(wanted), on_old_nodes)
+        problems += _sizing.problems(_sizing.pods_of(wanted))
     return Verdict(list(dict.fromkeys(filter(None, problems))), table, frozenset(refused))
 
 

@@ -6,7 +6,6 @@ They are requested as GPIOs, so that nothing drives them unless the code names t
 from typing import TYPE_CHECKING
 
 from kube32.cli import manifests
-from kube32.cli._release_defaults import EARLIER
 from kube32.cli.projects import capacity
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Plan, Step
@@ -24,16 +23,16 @@ def grant(plan: Plan, wanted: Wanted) -> list[Obj]:
     """Returns the manifests that got pins. Call it when the plan has its steps and changes."""
     granted = []
     for manifest, program in wanted.python_programs:
-        if program.needs.unresolved_roles and _grant(plan, manifest, program.needs, wanted.defaults):
+        if program.needs.unresolved_roles and _grant(plan, manifest, program.needs):
             granted.append(manifest)
     return granted
 
 
-def _grant(plan: Plan, manifest: Obj, needs: "Needs", defaults: str) -> bool:
+def _grant(plan: Plan, manifest: Obj, needs: "Needs") -> bool:
     from kube32.cli.python import _wiring  # slow to import
 
     has_own_choice = not _wiring._ungranted(manifest, needs)
-    if has_own_choice and defaults != EARLIER:
+    if has_own_choice:
         return False
     step = next((step for step in plan.steps if step.manifest is manifest), None)
     pod = capacity._driver_pod(step, plan.inventory.namespace) if step else manifests.pod_of(manifest)

@@ -43,8 +43,8 @@ def add(plan: Plan, rules: str, *, prune: bool, unreadable: Sequence[Path] = ())
         is_unused_number = is_of_rules and rules_of(obj) == rules
         if title(obj) in listed or not (is_unused_number or plan.project in owners_of(obj)):
             continue
-        if not is_of_rules and (file := _source_among(unreadable, obj)):
-            plan.warnings.append(f"{title(obj)} is kept, because {file} is empty or cannot be read")
+        if not is_of_rules and unreadable:
+            plan.warnings.append(f"{title(obj)} is kept, because {unreadable[0]} cannot be read")
         elif not (prune or is_of_rules):
             plan.unlisted.append(title(obj))
         elif other_owners(obj, plan.project) and not is_unused_number:
@@ -53,12 +53,6 @@ def add(plan: Plan, rules: str, *, prune: bool, unreadable: Sequence[Path] = ())
             plan.deleted_rules.append(rules_of(obj))
         else:
             (plan.deleted if obj["kind"] == "Device" else plan.deleted_others).append(obj)
-
-
-def _source_among(files: Sequence[Path], obj: Obj) -> Path | None:
-    """A file that may define the object."""
-    may_be_of_program = obj["kind"] != "Device" and not rules_of(obj)
-    return next((file for file in files if may_be_of_program or file.suffix != ".py"), None)
 
 
 def warn(plan: Plan) -> None:

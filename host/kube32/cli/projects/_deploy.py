@@ -66,7 +66,7 @@ def reporter(*, quiet: bool) -> deploying.Report:
 
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
-    wanted = await _adoption.resolved(home(cluster, wanted), wanted)
+    await _adoption.check_foreign_files(home(cluster, wanted), wanted)
     # The planner may refuse a faulty secrets.yaml instead of leaving it out, and finds out which Notes are new.
     deferred = [note for note in wanted.notes if wanted.secrets_error and note.endswith(wanted.secrets_error)]
     deferred += [note for note in wanted.notes if isinstance(note, Note)]

@@ -2,13 +2,11 @@
 
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from pathlib import Path
 
 from kube32.cli import (
     _delivery,
     _destinations,
-    _release_defaults,
     _socket_settings,
     _unused_settings,
     device_file,
@@ -35,7 +33,6 @@ from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats import _findings
 from kube32.formats._user_files import read_once
-from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of, namespace_of, node_of
 from kube32.sdk import _left_out, manifests
 from kube32.sdk._project_files import DEVICES, MANIFEST, RULES, ProjectFiles, files_of
@@ -47,12 +44,11 @@ def read(
     source: Path,
     name: str,
     flags: PodFlags,
-    defaults: str = "",
     *,
     is_dry_run: bool = False,
     secrets: dict[str, str] | None = None,
 ) -> Wanted:
-    """`name` is "" or the user's name for the program. `defaults` overrides the files' choice. Raises CliError.
+    """`name` is "" or the user's name for the program. Raises CliError.
 
     With `secrets`, secrets.yaml is not opened.
     """
@@ -62,14 +58,12 @@ def read(
         return alone
     files = files_of(source)
     used = {MANIFEST, _secrets.FILE}
-    defaults = defaults or _release_defaults.chosen_in(source)
     devices = device_project.DeviceProject([], None)
     if files.has_devices and not _is_for_kubectl(files):
-        devices = device_project.read(source, flags.node, defaults)
+        devices = device_project.read(source, flags.node)
         used.update(filter(files.uses, (DEVICES, RULES)))
     own_name = device_file.project_name(source) if files.has_devices else ""
-    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node, defaults=defaults)
-    wanted.reread = partial(read, source, name, flags, secrets=secrets)
+    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
     wanted.foreign_files, wanted.unreadable = _left_out.foreign(files), _left_out.unreadable(files)
     wanted.home = "" if files.lists_devices else files.value("node")
     if not files.has_only_devices:
@@ -108,7 +102,7 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
         from kube32.cli.python import pods  # slow to import
 
         devices = tuple(entry.device["metadata"]["name"] for entry in wanted.entries)
-        program = pods._read(files.folder, name, flags, defaults=wanted.defaults, device_names=devices)
+        program = pods._read(files.folder, name, flags, device_names=devices)
     else:
         program = _program.read_compiled(files.folder, name, flags)
     wanted.program = program
@@ -117,9 +111,6 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
     elif program.main["kind"] == "Device":
         wanted.notes += _unused_settings.in_module(program.main, program.data)
     wanted.project = wanted.project or _placement.project_for(program.main)
-    # A Device has a Service of its own name.
-    if is_dns_label(program.folder_name) and program.name in map(name_of, wanted.devices):
-        _program.use_default_objects(program, program.folder_name)
     in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
         wanted.notes.append(f"{entry.place}: {name_of(entry.device)} is left out: {MANIFEST} also lists it")

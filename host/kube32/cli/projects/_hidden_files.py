@@ -12,8 +12,6 @@ from kube32.controllers.claims.facts import holder_of
 from kube32.formats.objects import spec_of
 from kube32.system import shell
 
-_FLAT_SEPARATOR = "-.-"  # of the folders that 0.6.0 stored
-
 
 async def warnings(cluster: Cluster, plan: Plan) -> list[str]:
     """There are none if the user may not read the node's storage."""
@@ -33,10 +31,10 @@ async def warnings(cluster: Cluster, plan: Plan) -> list[str]:
         stored = NodeFolder(cluster, holder_of(claim), f"volumes/{volume}")
         used = NodeFolder(cluster, main.node or stored.node, stored.path)  # a move copies the files
         for name in _changed(files, archive._data_in(deployed or "")):
-            if path := await _copy_of(stored, name, files[name]):
+            if await _has_other_copy(stored, name, files[name]):
                 found.append(
                     f"the program will not read the deployed {name}, because it has stored its own copy; "
-                    f"to delete that copy: kubectl delete --raw {shell.quote(used.url(path))}"
+                    f"to delete that copy: kubectl delete --raw {shell.quote(used.url(name))}"
                 )
     except (ApiError, OSError):
         return found
@@ -56,12 +54,10 @@ def _changed(files: Mapping[str, bytes], deployed: bytes) -> Iterator[str]:
             yield name
 
 
-async def _copy_of(folder: NodeFolder, name: str, content: bytes) -> str:
-    """The path of the stored file, if its content differs; or ""."""
-    for path in dict.fromkeys([name, name.replace("/", _FLAT_SEPARATOR)]):
-        try:
-            return path if await folder.request("GET", path) != content else ""
-        except ApiError as error:
-            if not error.is_not_found:
-                raise
-    return ""
+async def _has_other_copy(folder: NodeFolder, name: str, content: bytes) -> bool:
+    try:
+        return await folder.request("GET", name) != content
+    except ApiError as error:
+        if not error.is_not_found:
+            raise
+    return False

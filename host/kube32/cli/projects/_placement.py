@@ -5,9 +5,9 @@ import os
 from collections import Counter
 
 from kube32.cli import device_file, manifests
-from kube32.cli._release_defaults import EARLIER
 from kube32.cli.cluster import Cluster
-from kube32.cli.projects import _alias, _objects, _program
+from kube32.cli.errors import CliError
+from kube32.cli.projects import _objects, _program
 from kube32.cli.projects._change import destination_of
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, rules_of
@@ -58,7 +58,7 @@ def record_folder(program: _program.Program, before: Obj) -> None:
 
 
 def _is_from_same_folder(program: _program.Program, deployment: Obj) -> bool:
-    """Folders of one name can hold different programs. 0.5.0 recorded no folder, so there the code must match."""
+    """Folders of one name can hold different programs. Without a recorded folder, the code must match."""
     recorded = annotation(deployment, _program.DEFAULT_NAME)
     if recorded == _program.ANY_FOLDER:
         return _code(deployment) == _code(program.main)
@@ -87,19 +87,33 @@ async def _name(
     own += [obj for obj in namesakes if force or _is_from_same_folder(program, obj)]
     if own:
         return name_of(own[0])
-    if program.folder_name == project or not is_dns_label(program.folder_name):
-        return project
-    if wanted.defaults == EARLIER and program.folder_name not in map(name_of, wanted.devices):
+    if await _is_unlabeled_predecessor(cluster, wanted, program.folder_name, found):
         return program.folder_name
-    earlier = await cluster.found("Deployment", program.folder_name) or {}
-    # 0.4.0 labeled only the Devices and rules.
-    if _code(earlier) and not owners_of(earlier) and (copies or found.objects_of(project)):
-        return program.folder_name
-    rivals = [await cluster.found(kind, project) for kind in ("Deployment", "Service")]
-    is_taken = any(
-        project not in owners_of(rival) for rival in rivals if rival and not _alias.is_alias(rival)
-    )
-    return program.folder_name if is_taken or project in map(name_of, wanted.devices) else project
+    if not force:
+        await _check_name_is_free(cluster, project)
+    return project
+
+
+async def _is_unlabeled_predecessor(cluster: Cluster, wanted: Wanted, name: str, found: Inventory) -> bool:
+    """A migration: 0.4.0 named the Deployment after the folder, and labeled only the Devices and rules.
+
+    The plan then gives it the project's label.
+    """
+    if not (is_dns_label(name) and (twins(wanted, found) or found.objects_of(wanted.project))):
+        return False
+    stored = await cluster.found("Deployment", name) or {}
+    return bool(_code(stored)) and not owners_of(stored)
+
+
+async def _check_name_is_free(cluster: Cluster, name: str) -> None:
+    """The planner would adopt a Deployment without an owner, also one that runs something else."""
+    stored = await cluster.found("Deployment", name)
+    if stored and not (_code(stored) or owners_of(stored)):
+        raise CliError(
+            f"deployment/{name} exists, and is no Python program; give the project another name with "
+            '"name: NAME" in devices.yaml, or add --force to replace it',
+            1,
+        )
 
 
 def pin(main: Obj, homes: list[str], before: Obj, running_on: list[str]) -> str:

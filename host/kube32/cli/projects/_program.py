@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 DEFAULT_NAME = NAMES.ann_default_name
 """The annotation of a Deployment whose name the user has not chosen. It has a digest of the folder's path."""
 ANY_FOLDER = "true"
-"""Its value in printed manifests, and as 0.5.0 stored it."""
+"""Its value in printed manifests, which belong to no folder."""
 
 
 class Script(Protocol):
@@ -65,7 +65,9 @@ class Program:
     script: Script | None = None
     """If the module is the Python runtime, the program that it is to run."""
     folder_name: str = ""
-    """If the user has not named a Python program, the name that 0.4.0 gave it."""
+    """If the user has not named a Python program, the name of its folder."""
+    has_default_objects: bool = False
+    """Whether no manifest has named its objects."""
     sockets: _sockets.Grant | None = None
     """None if it needs no socket, or is a Device's driver."""
 
@@ -104,7 +106,17 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
     from_file = not objects
     if from_file:
         objects = [_bare_pod(name, info)]
-    program = Program(name, file, data, info, flags, objects, main_of(objects, shown), from_file)
+    program = Program(
+        name,
+        file,
+        data,
+        info,
+        flags,
+        objects,
+        main_of(objects, shown),
+        from_file,
+        has_default_objects=from_file,
+    )
     settings = _socket_settings.read(source) if source.is_dir() else SocketSettings()
     if manifests.pod_of(program.main):
         program.sockets = _sockets.for_module(socket_settings(program, settings), info)
@@ -156,7 +168,7 @@ def use_default_objects(program: Program, name: str) -> None:
     program.name = check_name(name)
     zone = annotation(program.main, NAMES.ann_timezone)
     program.main = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
-    program.objects = [program.main]
+    program.objects, program.has_default_objects = [program.main], True
     if program.folder_name:
         program.main["metadata"]["annotations"] = {DEFAULT_NAME: ANY_FOLDER}
     if zone:

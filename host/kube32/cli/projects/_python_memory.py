@@ -14,49 +14,20 @@ from kube32.cli.python import _sizing, installing
 from kube32.cli.python._sizing import PythonPod
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import reasons_against
-from kube32.formats.objects import Obj, name_of
+from kube32.formats.objects import Obj
 from kube32.python import _limits
 
 
-async def choose_runtime(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    """Returns the project to the flat runtime if the cluster cannot run the other. It precedes the previews."""
-    pods = _sizing.pods_of(wanted)
-    chosen, remedy = await installing._runtime_for(cluster, list((plan.inventory.nodes or {}).values()))
-    if remedy:  # it also explains a refusal, which prints none of the plan's warnings
-        _objects.warn(f"each Python pod needs 27 KiB more memory until you {remedy}")
-    if chosen.is_flat:
-        for pod in pods:
-            _sizing.use_flat_runtime(pod)
-        if wanted.program and (script := wanted.program.script):
-            script.minimum = installing._minimum_for(
-                script.program, is_device=pods[-1].is_device, is_flat=True
-            )
-    for pod in pods:
+def warnings(wanted: Wanted) -> Iterator[str]:
+    """About the outputs that drivers declare, and the limits that a node rounds down."""
+    for pod in _sizing.pods_of(wanted):
         if pod.is_device:
-            plan.warnings += output_warnings(pod)
+            yield from _output_settings.start_notes(pod.obj, pod.program.declared_outputs)
         if (usable := _limits.usable_bytes(pod.limit)) < pod.limit:
-            plan.warnings.append(
+            yield (
                 f"{_objects.short_title(pod.obj)} can use only {quantity(usable)} of its {quantity(pod.limit)} "
                 "of memory, because a limit above 64Ki is rounded down to a multiple of 64Ki"
             )
-
-
-def output_warnings(pod: PythonPod) -> Iterator[str]:
-    """What a driver's runtime means for its declared outputs."""
-    title = f"device/{name_of(pod.obj)}"
-    if _sizing.has_basic_library(pod):
-        enough = quantity(_limits.flat_default(pod.program, is_device=True))
-        remedy = f"until you update the nodes, or give it memory: {enough}"
-        if unprotected := pod.program.declared_outputs:
-            names = ["the speed or color of on" if name == "on" else name for name in unprotected]
-            yield f"{title}: time limits, blocks and restore leave out {', '.join(names)} {remedy}"
-        for name in pod.program.whole_temperatures:
-            yield (
-                f"{title}: {name} refuses fractions {remedy}; "
-                "Home Assistant sends them after converting a unit, unless the entity has a step"
-            )
-    else:
-        yield from _output_settings.start_notes(pod.obj, pod.program.declared_outputs)
 
 
 async def fit(cluster: Cluster, plan: Plan, wanted: Wanted) -> AsyncIterator[list[Obj]]:

@@ -1,11 +1,8 @@
-"""Decides whether a program or a Device of the same name gets the Service of that name, and reports the conflict.
+"""Gives a program's Service the name NAME-program if a Device has the name NAME.
 
-Whichever has the Service keeps it. Within one project, a Device that anything calls gets it in any case, because
-nodes up to 0.6.0 reach a Device only through its Service.
+A Service in pod.yaml keeps its name, unless a stored Device already has a Service of that name.
 """
 
-import json
-import re
 from contextlib import suppress
 
 from kube32.cli.cluster import Cluster
@@ -22,16 +19,14 @@ from kube32.formats.objects import Obj, controller_of, name_of, spec_of
 from kube32.formats.text_files import TextError
 from kube32.rules import reader
 
-_COMMENT_OR_NAME = re.compile(r"(?<!\S)#.*|\bname:[^,\n]*")
 
-
-def choose(wanted: Wanted, *, must_rename: bool = False) -> list[str]:
+def choose(wanted: Wanted) -> list[str]:
     """Renames a Service that the user has not named. Returns a warning if it still hides a Device."""
     service = _hiding_service(wanted)
     if not (service and wanted.program):
         return []
     name = name_of(service)
-    if wanted.program.folder_name and (must_rename or _is_called(wanted, name)):
+    if wanted.program.has_default_objects:
         service["metadata"]["name"] = _other_name(name)
         return []
     return [_conflict(name, "the program")]
@@ -39,8 +34,8 @@ def choose(wanted: Wanted, *, must_rename: bool = False) -> list[str]:
 
 def _conflict(name: str, owner: str) -> str:
     return (
-        f"device/{name}: the Service {name} belongs to {owner}. Rules, pages and Device() do not need it, but they "
-        f"cannot reach {name} if their node or the control plane runs 0.6.0 or earlier"
+        f"device/{name}: the Service {name} belongs to {owner}, so a request to that Service does not reach the "
+        "Device. Rules, pages and Device() do not need it"
     )
 
 
@@ -111,7 +106,7 @@ async def _yield_to_stored_device(cluster: Cluster, plan: Plan, program: Program
         if await _serves_device(cluster, plan, other):
             raise CliError(f"the Services {name} and {other} belong to Devices; rename the program", 1)
         plan.warnings.append(f"the program's Service is {other}, because device/{name} has the name {name}")
-    elif not (program.folder_name and _was_renamed(plan, name)):
+    elif not (program.has_default_objects and _was_renamed(plan, name)):
         return
     service["metadata"]["name"] = other
     for ingress in program.objects:
@@ -131,7 +126,7 @@ def _backends(ingress_spec: Obj) -> list[Obj]:
 async def _yield_to_own_device(cluster: Cluster, plan: Plan, wanted: Wanted, service: Obj) -> None:
     """As `choose`. A renamed Service keeps its NodePort, and never returns to the Device's name."""
     found, name = plan.inventory, name_of(service)
-    choose(wanted, must_rename=_was_renamed(plan, name) or bool(found.rules_using(name)))
+    choose(wanted)
     if name_of(service) == name:
         return
     earlier = await cluster.found("Service", name) or {}
@@ -168,12 +163,3 @@ def _device_names(wanted: Wanted) -> set[str]:
         if wanted.rules:
             names.update(reader._own_devices(file_at(wanted.rules).fields))
     return names
-
-
-def _is_called(wanted: Wanted, name: str) -> bool:
-    """Whether the page, the rules, Python code or another Device names a Device."""
-    texts = [_COMMENT_OR_NAME.sub("", wanted.rules_text)]
-    texts += [used for _, program in wanted.python_programs for used in program.needs.devices]
-    others = [spec_of(device) for device in wanted.devices if name_of(device) != name]
-    texts += [json.dumps([spec.get("config"), spec.get("inputs")]) for spec in others]
-    return wanted.page is not None or name in re.findall(r"[\w-]+", " ".join(texts))

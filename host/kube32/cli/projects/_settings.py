@@ -6,20 +6,20 @@ from pathlib import Path
 
 import orjson
 
-from kube32.cli import _project_settings
+from kube32.cli import _project_settings, device_settings
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _callbacks
 from kube32.cli.projects._wanted import Wanted
+from kube32.cli.projects.inventory import Inventory
 from kube32.contract import NAMES
 from kube32.contract.devices import DESCRIPTIONS
 from kube32.formats import _findings
 from kube32.formats._user_files import file_at
-from kube32.formats.objects import name_of, spec_of
+from kube32.formats.objects import labels_of, name_of, spec_of
 from kube32.rules import zones
 from kube32.rules._project_zone import StandIn, zone_beside, zone_in
-from kube32.sdk._project_files import DEVICES, RULES, files_of
+from kube32.sdk._project_files import DEVICES, MANIFEST, RULES, files_of
 
-_OFFSETS = "utc-offsets"
+_OFFSETS, _MAX_AGE = "utc-offsets", "max-age-s"
 _TIME_FIELD = re.compile(r"(?<!\{)(?:\{\{)*\{time[:}]")
 
 
@@ -36,17 +36,13 @@ def apply(wanted: Wanted, folder: Path) -> None:
         problem = f"the time zone is {own}, but {RULES} has {of_rules}; remove one"
         _findings.report(CliError(f"{places['timezone']}: {problem}"))
     wanted.zone = own or of_rules
-    if own:
+    if wanted.zone:
         for obj in [*wanted.devices, *([wanted.program.main] if wanted.program else [])]:
             metadata = obj["metadata"]
-            metadata["annotations"] = {**(metadata.get("annotations") or {}), NAMES.ann_timezone: own.key}
-    elif of_rules and are_valid:
-        wanted.notes += [
-            f"{program.needs.local_time}: local time is UTC here, but {of_rules} in the rules; "
-            f'move the line "timezone: {of_rules}" to {DEVICES}, or use time.gmtime'
-            for _, program in wanted.python_programs
-            if program.needs.local_time
-        ]
+            metadata["annotations"] = {
+                **(metadata.get("annotations") or {}),
+                NAMES.ann_timezone: wanted.zone.key,
+            }
     if programs := wanted.python_programs:
         from kube32.cli.python import _volumes  # slow to import
 
@@ -57,8 +53,33 @@ def apply(wanted: Wanted, folder: Path) -> None:
             wanted.notes += _volumes.left_out(folder, [code for _, code in programs])
     if not _findings.error_count():
         wanted.notes += _without_effect(wanted, places)
-    wanted.notes += _callbacks.notes(wanted)
+    wanted.notes += _about_defaults(wanted, folder, places)
     _set_displays(wanted, folder)
+
+
+def _about_defaults(wanted: Wanted, folder: Path, places: dict[str, str]) -> list[str]:
+    """Refuses the labels that ask for another behavior. Only `check` mentions the others, and the line."""
+    subjects = [f"{places['defaults']}: defaults"] if "defaults" in places else []
+    files = {name_of(entry.device): entry.place for entry in wanted.entries}
+    for obj in wanted.objects:
+        if value := labels_of(obj).get(NAMES.label_defaults):
+            place = files.get(name_of(obj), folder / MANIFEST)
+            subjects.append(f"{place}: the label {NAMES.label_defaults} of {name_of(obj)}")
+            _project_settings.check_defaults(subjects[-1], str(value))
+    if not _findings.is_collecting() or _findings.error_count():
+        return []
+    return [_findings.Note(f"{subject} has no effect, so you can remove it") for subject in subjects]
+
+
+def expiry_warnings(wanted: Wanted, found: Inventory) -> list[str]:
+    """For each new Device whose driver may stay silent for longer than its readings last."""
+    return [
+        f"device/{name_of(device)}: {program.needs.silence} reports nothing new, and a Device without new readings "
+        f"becomes Unhealthy; set {_MAX_AGE} in its config to the longest silence, or to 0 for no limit"
+        for device, program in wanted.python_programs
+        if device["kind"] == "Device" and name_of(device) not in found.devices
+        if program.needs.silence and not device_settings.has_setting(device, _MAX_AGE)
+    ]
 
 
 def _set_displays(wanted: Wanted, folder: Path) -> None:

@@ -60,8 +60,6 @@ class Site:
     board: _board_limits.BoardLimits | None = None
     largest_budget: int = 0
     """The most memory that a setting can give its pods, or 0."""
-    is_old: bool = False
-    """Whether it is a board with the firmware of 0.6.0 or earlier."""
     others: list[tuple[str, list[Need]]] = field(default_factory=list)
     """The needs that the pods' manifests do not tell: those of their code, and of other objects."""
     unit_bytes: Offers = field(default_factory=dict)
@@ -120,8 +118,8 @@ def of_node(plan: Plan, name: str, budget: Obj, arriving: list[Start], gone: set
     largest = offers.largest_budget(node) if resources.NODE_PORTS in found else 0
     pods += arriving
     found |= offers.of_host_ports(start.pod for start in pods)
-    is_old, unit_bytes = offers.is_old(node, budget), offers.reported_unit_bytes(budget)
-    return Site(name, f"node {name}", found, overhead, pods, None, largest, is_old, unit_bytes=unit_bytes)
+    unit_bytes = offers.reported_unit_bytes(budget)
+    return Site(name, f"node {name}", found, overhead, pods, None, largest, unit_bytes=unit_bytes)
 
 
 def of_board(name: str, board: _board_limits.BoardLimits, pods: list[Start]) -> Site:

@@ -44,7 +44,7 @@ def _without_effect(settings: SocketSettings, cause: str) -> Iterator[str]:
 
 
 def _of_driver(obj: Obj, code: "python.Program") -> Iterator[str]:
-    """A driver without the library worked in 0.6.0, so it may never reach the call."""
+    """A driver that does not always import the library may never reach the call."""
     place = code.needs.sockets.first_place
     if obj["kind"] != "Device" or not place:
         return
@@ -76,8 +76,6 @@ def _port_remedy(port: str) -> str:
 def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSettings) -> Iterator[str]:
     use = code.needs.sockets
     if grant is None:
-        if use.first_place and not code.has_sockets and settings.count is None:
-            yield Note(_about_guarded_import(use))
         return
     has_routes = "kube32.route" in code.needs.names
     if has_routes and grant.http_port:
@@ -118,19 +116,6 @@ def _wrong_http_port(use: SocketUse, closed: list[Address], grant: Grant) -> str
     ports = ", ".join(map(str, sorted(bound)))
     return (
         f"httpPort is {grant.http_port}, but the program binds only port {ports}; set it to {unreachable[0]}"
-    )
-
-
-def _about_guarded_import(use: SocketUse) -> str:
-    line = "connect: []"
-    if use.bound:
-        port = _port_text(use.bound[0])
-        line = f"httpPort: {port}" if use.bound[0].port in _sockets.WEB_PORTS else f"listen: [{port}]"
-    elif use.reached:
-        line = f"connect: [{', '.join(dict.fromkeys(map(_destination_text, use.reached)))}]"
-    return (
-        f"{use.first_place}: the program gets no sockets, because it imports socket only conditionally or in "
-        f'a function, where that raises ImportError; {_add_line(line)}, or "sockets: 0" if it needs none'
     )
 
 

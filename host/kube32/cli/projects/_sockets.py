@@ -66,10 +66,8 @@ def is_listed(address: Address, listen: tuple[HostPort, ...]) -> bool:
     return any((port.container_port, port.is_udp) == (address.port, address.is_udp) for port in listen)
 
 
-def for_python(
-    settings: SocketSettings, use: SocketUse, *, has_routes: bool, keeps_clients: bool = False
-) -> Grant | None:
-    """None if the program needs no socket. With `keeps_clients`, a server may hold one while it accepts the next."""
+def for_python(settings: SocketSettings, use: SocketUse, *, has_routes: bool) -> Grant | None:
+    """None if the program needs no socket. A server may hold one client while it accepts the next."""
     if not (use.first_place or settings.wants_sockets):
         return None
     port = settings.http_port
@@ -78,10 +76,8 @@ def for_python(
     known = tuple(filter(None, map(target_of, use.reached)))
     calls = len({address.place for address in use.reached})
     grant = _grant(settings, port, known, calls, has_tls=bool(use.tls))
-    has_concurrent_clients = (use.has_streams or keeps_clients) and any(
-        not each.is_udp for each in grant.listen
-    )
-    if has_concurrent_clients and settings.count is None:
+    has_tcp_port = any(not each.is_udp for each in grant.listen)
+    if has_tcp_port and settings.count is None:
         return replace(grant, count=max(grant.count, _SMALL_BOARD_SOCKETS))
     return grant
 

@@ -1,6 +1,5 @@
 """Everything that a project's files ask for."""
 
-from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -43,10 +42,6 @@ class Wanted:
     """Files that seem absent or unrelated only because they cannot be read."""
     foreign_files: list[Path] = field(default_factory=list)
     """Those that have the name of a project's file, but seem to be another tool's."""
-    defaults: str = ""
-    """The release whose defaults it has, or "" if the files do not choose."""
-    reread: "Callable[[str], Wanted] | None" = field(default=None, repr=False, compare=False)
-    """Gives the same project with the defaults of a release."""
     zone: ZoneInfo | None = None
     """That of devices.yaml, or else that of the rules."""
     page: PageSettings | None = None

@@ -8,7 +8,7 @@ from http import HTTPStatus
 from kube32.cli import _delivery, earlier, manifests, memory
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _alias, _deletions, _objects, _placement, _program, _service_name, _sockets
+from kube32.cli.projects import _deletions, _objects, _placement, _program, _service_name, _sockets
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._ownership import claim, other_owners
 from kube32.cli.projects._program import Program
@@ -140,10 +140,7 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
 
 async def change_for(cluster: Cluster, plan: Plan, manifest: Obj, before: Obj) -> Change:
     """Has the API server validate an object."""
-    replaces_alias = _alias.is_alias(before) and not _alias.is_alias(manifest)
-    claim(
-        manifest, before, plan.project, force=plan.force or replaces_alias or has_earlier_name(plan, before)
-    )
+    claim(manifest, before, plan.project, force=plan.force or has_earlier_name(plan, before))
     _delivery.wrap(manifest, (plan.inventory.nodes or {}).values())
     is_main = plan.program is not None and manifest is plan.program.main
     change = Change(manifest, before, manifest, plan.inventory.pods_of(before), is_main)

@@ -13,8 +13,6 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.device_file import Entry
 from kube32.cli.errors import CliError
 from kube32.cli.projects import (
-    _adoption,
-    _alias,
     _board_fit,
     _default_pins,
     _deletions,
@@ -23,6 +21,7 @@ from kube32.cli.projects import (
     _page_plan,
     _secret_plan,
     _service_name,
+    _settings,
     _workloads,
     capacity,
     inventory,
@@ -69,9 +68,9 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     )
     await _workloads.complete(cluster, plan, wanted)
     if wanted.python_programs:
-        from kube32.cli.projects import _python_memory  # slow to import
+        from kube32.cli.projects import _python_memory, stored_choices  # slow to import
 
-        await _python_memory.choose_runtime(cluster, plan, wanted)
+        plan.warnings += _python_memory.warnings(wanted)
     await _secret_plan.add(cluster, plan, wanted, options)
     await _add_devices(cluster, plan, wanted)
     owners.check_devices(plan, rules, options)
@@ -86,13 +85,13 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         owners.check_rules(plan, rules, wanted.rules, options)
     await _layout_plan.add(cluster, plan, wanted)
     await _page_plan.add(cluster, plan, wanted)
-    await _alias.add(cluster, plan)
     await _service_name.warn_of_conflicts(cluster, plan)
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
     await _preview_again(cluster, plan, _default_pins.grant(plan, wanted))
     if wanted.python_programs:
+        await stored_choices.check(cluster, plan, wanted)
         async for resized in _python_memory.fit(cluster, plan, wanted):
             await _preview_again(cluster, plan, resized)
         for site in await _board_fit.sites_of(cluster, plan, wanted):
@@ -110,7 +109,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
     plan.warnings += _environment.warnings(wanted, stored)
-    plan.warnings += _adoption.expiry_warnings(wanted, found)
+    plan.warnings += _settings.expiry_warnings(wanted, found)
     return plan
 
 

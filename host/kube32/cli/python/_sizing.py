@@ -1,13 +1,12 @@
-"""Adapts a project's Python pods to its cluster: the runtime that the nodes can run, and the memory that they have."""
+"""Adapts a project's Python pods to the memory that its nodes have."""
 
-from collections.abc import Collection, Iterator
-from dataclasses import dataclass, replace
+from collections.abc import Iterator
+from dataclasses import dataclass
 
 from kube32.cli import memory
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.python import devices, installing
-from kube32.contract import NAMES
 from kube32.formats._capacity.needs import of_python
 from kube32.formats._capacity.resources import (
     FLASH,
@@ -19,7 +18,7 @@ from kube32.formats._capacity.resources import (
     Need,
     Offers,
 )
-from kube32.formats._programs import is_constants_runtime, stored_bytes
+from kube32.formats._programs import stored_bytes
 from kube32.formats.footprint import memory_limit
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python import _limits, runtime
@@ -64,20 +63,15 @@ class PythonPod:
         return found
 
     @property
-    def can_be_lowered(self) -> bool:
-        """Whether the planner may choose a lower limit."""
-        return self.is_default and is_constants_runtime(installing._image_holder(self.obj)["image"])
-
-    @property
     def lowest(self) -> int:
         """The lowest limit that the planner may choose. It may not hold the buffers of the library."""
-        if not self.can_be_lowered:
+        if not self.is_default:
             return self.limit
         return min(self.limit, _limits.for_code(self.program, is_device=self.is_device))
 
     def within(self, ceiling: int) -> int:
         """Its limit if defaults are lowered to `ceiling`, but not below what the program needs."""
-        if not self.can_be_lowered:
+        if not self.is_default:
             return self.limit
         return min(self.limit, max(_limits.least(self.program, is_device=self.is_device), ceiling))
 
@@ -123,55 +117,24 @@ def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:
     return [(pod, size) for pod, size in zip(pods, sizes, strict=True) if size < pod.limit]
 
 
-def problems(pods: list[PythonPod], on_old_nodes: Collection[str] = ()) -> Iterator[str]:
-    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings.
-
-    `on_old_nodes` are the titles of those that run on a node of 0.6.0.
-    """
+def problems(pods: list[PythonPod]) -> Iterator[str]:
+    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings."""
     for pod in pods:
-        is_old = pod.title in on_old_nodes
-        least = _limits.least(pod.program, is_device=pod.is_device, on_old_node=is_old)
-        if pod.can_be_lowered and pod.limit < least:
+        least = _limits.least(pod.program, is_device=pod.is_device)
+        if pod.is_default and pod.limit < least:
             yield (
                 f"{pod.title} gets {memory.quantity(pod.limit)} of memory, but needs about {memory.quantity(least)} "
-                f"for {pod.program.largest_call(on_old_node=is_old).name}, which may raise MemoryError; "
-                f"{'update the node, ' * is_old}remove a Device, or set a lower memory for one"
+                f"for {pod.program.largest_call().name}, which may raise MemoryError; "
+                "remove a Device, or set a lower memory for one"
             )
         if not (pod.is_device and pod.is_default):
             continue
-        is_flat = not is_constants_runtime(spec_of(pod.obj)["image"])
-        needed = _limits.for_readings(pod.program, is_flat=is_flat)
+        needed = _limits.for_readings(pod.program)
         if pod.limit < needed:
             yield (
                 f"device/{name_of(pod.obj)} gets {memory.quantity(pod.limit)} of memory, but its readings need "
                 f"about {memory.quantity(needed)}; set the Device's memory, or declare fewer readings"
             )
-
-
-def _for_flat_runtime(program: Program, limit: int) -> Program:
-    """The basic form of a driver if the others exceed the limit. 0 stands for the least default."""
-    if not program.basic:
-        return program
-    limit = max(_limits.usable_bytes(limit), _limits.flat_default(program.basic, is_device=True))
-    return program.basic if limit < _limits.flat_default(program, is_device=True) else program
-
-
-def has_basic_library(pod: PythonPod) -> bool:
-    """Whether the pod's runtime and limit allow only the basic form of its driver."""
-    is_flat = not is_constants_runtime(installing._image_holder(pod.obj)["image"])
-    return is_flat and _for_flat_runtime(pod.program, pod.limit) is not pod.program
-
-
-def use_flat_runtime(pod: PythonPod) -> None:
-    """The pod also gets that runtime's default memory. Raises CliError if its own limit is too small for it."""
-    pod = replace(pod, program=_for_flat_runtime(pod.program, 0 if pod.is_default else pod.limit))
-    minimum = installing._minimum_for(pod.program, is_device=pod.is_device, is_flat=True)
-    installing._image_holder(pod.obj)["image"] = NAMES.image_prefix + runtime.flat_runtime().name
-    memory.check_limit(name_of(pod.obj), None if pod.is_default else pod.limit or None, minimum)
-    if pod.is_device:
-        if not pod.is_default:
-            devices._fit_released_limit(pod.obj, pod.program.compact or pod.program)
-        pod.resize(minimum.recommended if pod.is_default else pod.limit)
 
 
 def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str | None:
@@ -181,11 +144,8 @@ def code_for_reload(wanted: Wanted, name: str, code: str, running: Obj) -> str |
     pod = by_name.get(name)
     if pod is None or not pod.is_device:
         return code
-    container = spec_of(running)["containers"][0]
-    limit, is_flat = memory_limit(container) or 0, not is_constants_runtime(container["image"])
-    if is_flat:
-        pod = replace(pod, program=_for_flat_runtime(pod.program, limit))
-    minimum = installing._minimum_for(pod.program, is_device=True, is_flat=is_flat)
+    limit = memory_limit(spec_of(running)["containers"][0]) or 0
+    minimum = installing._minimum_for(pod.program, is_device=True)
     if pod.is_default and limit < minimum.recommended:
         return None
-    return devices._form_for({"spec": {"image": container["image"], "memory": limit}}, pod.program).packed()
+    return devices._form_for({"spec": {"memory": limit}}, pod.program).packed()

@@ -32,10 +32,13 @@ def attach(pod: Obj, name: str, program: Program) -> Program:
         volume = "python-tmp" if "tmp" in taken else "tmp"
         pod["spec"]["volumes"].append({"name": volume, "emptyDir": {}})
         container["volumeMounts"].append({"name": volume, "mountPath": _TEMPORARY})
-    if _optional.FILESYSTEM not in program.library:
-        return program
-    module = _optional.filesystem(program.settings.files, *_paths_of(pod, name))
-    return replace(program, library=program.library | module)
+    mounts, root = _paths_of(pod, name)
+    maps_files, library = _optional.FILESYSTEM in program.library, dict(program.library)
+    if maps_files:
+        library |= _optional.filesystem(program.settings.files, mounts, root)
+    if root and (maps_files or "os/__init__.py" in library):
+        library |= _optional.migration(root, is_root_folder=maps_files)
+    return replace(program, library=library)
 
 
 def _paths_of(pod: Obj, name: str) -> tuple[list[str], str]:

@@ -13,7 +13,7 @@ from kube32.cli import manifests
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.pod_logs import PodLogs
-from kube32.cli.projects import _adoption, _deploy, _folder, _placement, _program, inventory
+from kube32.cli.projects import _deploy, _folder, _placement, _program, inventory
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.plan import Options
@@ -133,7 +133,6 @@ class Loop:
     async def _read(self) -> _Version:
         wanted = await asyncio.to_thread(_folder.read, self._folder, self._name, self._flags)
         self._cluster = _deploy.home(self._cluster, wanted)
-        wanted = await _adoption.resolved(self._cluster, wanted)
         if (program := wanted.program) and program.folder_name:
             if wanted.project not in self._names:
                 found = await inventory.read(self._cluster, needs_devices=False)

@@ -1,24 +1,20 @@
 """Turns a Device whose driver is a Python file into one that runs the Python runtime."""
 
 import re
-import sys
 from pathlib import Path
 
-from kube32.cli import _release_defaults, drivers
+from kube32.cli import drivers
 from kube32.cli.errors import CliError
 from kube32.cli.projects._objects import warn
-from kube32.cli.python import _topics, _wiring, installing
+from kube32.cli.python import _topics, _wiring, callbacks, installing
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
-from kube32.formats._programs import is_constants_runtime
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.quantity import parse as parse_quantity
-from kube32.python import _limits, _memory
+from kube32.python import _limits
 from kube32.python.program import Program
 
 _LABEL_CHARS = 56
-_LIBRARY_GROWTH_BYTES = 14 << 10  # for an output with a pin and a UART
-_LEAST_RELEASED_BYTES = 52 << 10
 _ONLY_PODS = (
     "kube32.mqtt",
     "kube32.screen",
@@ -30,7 +26,7 @@ _ONLY_PODS = (
 )
 
 
-def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
+def resolve(device: Obj, folder: Path) -> Program:
     """Completes the spec in place, and returns its driver, which is a file of the project. Raises CliError."""
     driver = device["spec"]["driver"]
     for field in ("image", "python"):
@@ -42,10 +38,8 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
     own_lists = _topics.lists_in(device)
-    run_program(device, program := installing.read(folder / driver, defaults, folder))
-    _release_defaults.keep_earlier(device, program.library, defaults)
-    if program.has_callbacks and program.settings.callbacks == "wait":
-        _release_defaults.let_callbacks_wait(device)
+    run_program(device, program := installing.read(folder / driver, folder))
+    callbacks.add_setting(device, program)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
     for warning in _wiring.warnings(device, program.needs) + _topics.warnings(
         device, program.needs, own_lists
@@ -55,27 +49,6 @@ def resolve(device: Obj, folder: Path, defaults: str = "") -> Program:
     return program
 
 
-def _fit_released_limit(device: Obj, program: Program) -> None:
-    """For the flat runtime: raises a limit that was enough with the smaller library of 0.4.0, and no longer is."""
-    spec = device["spec"]
-    try:
-        limit = int(parse_quantity(str(spec.get("memory"))))
-    except ValueError:  # there is none, or settle_memory refuses it
-        return
-    usable = _limits.usable_bytes(limit)
-    missing = (
-        _memory.loaded_bytes(program.code_bytes, program.other_heap_bytes) + _memory.REQUEST_BYTES - usable
-    )
-    if 0 < missing <= _LIBRARY_GROWTH_BYTES and limit >= _LEAST_RELEASED_BYTES:
-        default = f"{_limits.flat_default(program, is_device=True) >> 10}Ki"
-        print(
-            f"kube32-cli: warning: device/{name_of(device)} gets {default}, because its driver and the library "
-            f"need more than {spec['memory']}; change or remove its memory limit",
-            file=sys.stderr,
-        )
-        spec["memory"] = default
-
-
 def _form_for(device: Obj, program: Program) -> Program:
     """The whole library is preferred, because the REPL may call any of it."""
     memory = device["spec"].get("memory") or installing.default_memory(program, is_device=True)
@@ -83,8 +56,7 @@ def _form_for(device: Obj, program: Program) -> Program:
         limit = int(parse_quantity(str(memory)))
     except ValueError:  # settle_memory refuses it
         return program
-    is_flat = not is_constants_runtime(device["spec"].get("image") or installing.image())
-    is_short = not _limits.holds_whole_library(program, limit, is_flat=is_flat)
+    is_short = not _limits.holds_whole_library(program, limit)
     return program.compact if is_short and program.compact else program
 
 

@@ -9,14 +9,14 @@ from pathlib import Path
 
 import orjson
 
-from kube32.cli import _delivery, _project_settings, manifests, memory
+from kube32.cli import _delivery, _project_settings, manifests
 from kube32.cli._programs import plain_program
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.modules import push
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, limits_for
-from kube32.formats._programs import as_reference, has_constant_segments
+from kube32.formats._programs import as_reference
 from kube32.formats.objects import (
     Obj,
     annotation,
@@ -34,12 +34,10 @@ from kube32.wasm.minimum import MinimumMemory
 
 PROGRAM_CHARS = 512 << 10
 """For the project's own modules. A board's control plane stores two such versions, and a snapshot file holds one."""
-SMALL_BOARD_PROGRAM_CHARS = _delivery.SMALL_BOARD_PLAIN_CHARS
-"""For a whole program on a board without PSRAM that still runs release 0.4.0."""
 MINIMUM = MinimumMemory(21 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
-_FLAT_MINIMUM = replace(MINIMUM, required=48 << 10)
+_RUNTIME_PREFIXES = (NAMES.constants_runtime_prefix, "python-")  # stored workloads may have the second
 _RUNTIME_IMAGE = re.compile(
-    f"{NAMES.image_prefix}({runtime.NAME_PREFIX}|{NAMES.constants_runtime_prefix})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
+    f"{NAMES.image_prefix}({'|'.join(_RUNTIME_PREFIXES)})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
 )
 _USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
 # With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
@@ -48,9 +46,9 @@ _BOARD_RUNTIMES = 2
 _BOARD_MODULE_BYTES = 768 << 10
 
 
-def read(file: Path, defaults: str = "", folder: Path | None = None) -> Program:
+def read(file: Path, folder: Path | None = None) -> Program:
     """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises CliError."""
-    settings = _project_settings.read(folder or file.parent, defaults)
+    settings = _project_settings.read(folder or file.parent)
     try:
         found = program.read(file, settings=settings)
     except SdkError as error:
@@ -70,10 +68,8 @@ def default_memory(found: Program, *, is_device: bool) -> str:
     return f"{_limits.default(found, is_device=is_device) >> 10}Ki"
 
 
-def _minimum_for(found: Program, *, is_device: bool, is_flat: bool = False) -> MinimumMemory:
+def _minimum_for(found: Program, *, is_device: bool) -> MinimumMemory:
     """As MINIMUM, and recommends the smallest limit that holds this program."""
-    if is_flat:
-        return replace(_FLAT_MINIMUM, recommended=_limits.flat_default(found, is_device=is_device))
     return replace(MINIMUM, recommended=_limits.least(found, is_device=is_device))
 
 
@@ -109,7 +105,7 @@ def program_of(obj: Obj) -> str:
 
 
 async def reload(cluster: Cluster, pod: Obj, code: str) -> None:
-    """Gives a running pod another program. Raises CliError if its node needs an update."""
+    """Gives a running pod another program. Raises CliError if its node cannot store it."""
     nodes = await _listed(cluster, "Node") or []
     await annotate(
         cluster, pod, NAMES.ann_python_code, _delivery.form_for(code, pod | {"kind": "Pod"}, nodes)
@@ -141,14 +137,9 @@ async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
     if not (scripted := [obj for obj in objects if program_of(obj)]):
         return
     nodes = await _listed(cluster, "Node") or []
-    wanted, _ = await _runtime_for(cluster, nodes)
     for obj in scripted:
         _delivery.wrap(obj, nodes)
-        if wanted.is_flat and _image_holder(obj).get("image") == image():  # it does not come from a plan
-            _image_holder(obj)["image"] = NAMES.image_prefix + wanted.name
-            if 0 < _limit_of(obj) < _FLAT_MINIMUM.required:
-                _memory_holder(obj)["memory"] = memory.quantity(_FLAT_MINIMUM.recommended)
-    await _install(cluster, nodes, wanted)
+    await _install(cluster, nodes, runtime.runtime())
     for obj in scripted:
         await _undo_reload(cluster, obj)
 
@@ -161,23 +152,6 @@ async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
         if error.code != HTTPStatus.FORBIDDEN:
             raise
         return None
-
-
-async def _runtime_for(cluster: Cluster, nodes: list[Obj]) -> tuple[runtime.Runtime, str]:
-    """The runtime that all nodes can run. With the flat one, also what the user can do to get the other, if known."""
-    usual, flat = runtime.runtime(), runtime.flat_runtime()
-    if outdated := sorted(name_of(node) for node in nodes if not has_constant_segments(node)):
-        return flat, f"update Kube32 on {', '.join(outdated)}"
-    modules = await _listed(cluster, "Module")
-    if await _is_installed(cluster, modules, usual):
-        return usual, ""
-    if not nodes:  # this user may not list them
-        return flat, ""
-    if _boards(nodes) and await _is_installed(cluster, modules, flat):
-        others = [name_of(module) for module in modules or () if _is_runtime(module, usual.name)]
-        if len(used := await _in_use(cluster, others)) >= _BOARD_RUNTIMES:
-            return flat, f"delete the workloads that use {' or '.join(used)}, and deploy them again"
-    return usual, ""
 
 
 async def _is_installed(cluster: Cluster, modules: list[Obj] | None, wanted: runtime.Runtime) -> bool:
@@ -255,7 +229,7 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
 
 def _is_runtime(module: Obj, other_than: str) -> bool:
     digest = status_of(module).get("sha256")
-    names = {runtime.name_for(str(digest), is_flat=is_flat) for is_flat in (True, False)}
+    names = {prefix + str(digest)[: runtime._DIGEST_CHARS] for prefix in _RUNTIME_PREFIXES}
     return bool(digest) and name_of(module) in names - {other_than}
 
 

@@ -5,14 +5,13 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.cli import _release_defaults, _socket_settings, device_file, device_project, drivers, manifests
+from kube32.cli import _socket_settings, device_file, device_project, drivers, manifests
 from kube32.cli.errors import CliError
 from kube32.cli.modules import Needs, check_name, read_module
 from kube32.cli.projects import _program, _sockets
-from kube32.cli.python import _topics, _volumes, _wiring, devices, installing
+from kube32.cli.python import _topics, _volumes, _wiring, callbacks, devices, installing
 from kube32.contract import ABI, CONSTANTS, NAMES
 from kube32.formats._user_files import read_once
-from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, name_of
 from kube32.formats.python_pods import TICK, mount_program
 from kube32.python import _limits, archive, runtime
@@ -32,7 +31,6 @@ class Script:
 
     program: Program
     minimum: MinimumMemory = installing.MINIMUM
-    defaults: str = ""
     own_lists: frozenset[str] = frozenset()
     """As _topics.lists_in, for the manifest as it is written."""
     device_names: tuple[str, ...] = ()
@@ -43,17 +41,13 @@ class Script:
     @property
     def lowest_limit(self) -> int:
         """The lowest limit that the planner may give a workload."""
-        if self.minimum.required > installing.MINIMUM.required:  # it has the flat runtime
-            return self.minimum.recommended
         return _limits.for_code(self.program, is_device=False)
 
     def fill(self, plan: _program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
         if plan.flags.embed:
             raise CliError("--embed does not apply to Python: all programs share one runtime")
-        _release_defaults.keep_earlier(plan.main, self.program.library, self.defaults)
-        if self.program.has_callbacks and self.program.settings.callbacks == "wait":
-            _release_defaults.let_callbacks_wait(plan.main)
+        callbacks.add_setting(plan.main, self.program)
         if (pod := manifests.pod_of(plan.main)) is None:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
             devices.run_program(plan.main, self.program)
@@ -92,18 +86,17 @@ def planned(folder: Path, name: str, flags: manifests.PodFlags) -> _program.Prog
     """Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests. Raises CliError."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
     device_names = tuple(map(name_of, devices.devices)) if devices else ()
-    return _read(folder, name, flags, _release_defaults.chosen_in(folder), device_names)
+    return _read(folder, name, flags, device_names)
 
 
 def _read(
     folder: Path,
     name: str,
     flags: manifests.PodFlags,
-    defaults: str = "",
     device_names: tuple[str, ...] = (),
 ) -> _program.Program:
     project = Project(folder)
-    program = installing.read(files_of(folder).program or folder / MAIN, defaults)
+    program = installing.read(files_of(folder).program or folder / MAIN)
     try:
         objects = project.manifests
     except SdkError as error:
@@ -118,31 +111,20 @@ def _read(
     file = runtime.runtime().file
     minimum = installing._minimum_for(program, is_device=main.get("kind") == "Device")
     own_lists = _topics.lists_in(main) if main else frozenset()
-    script = Script(
-        program, minimum=minimum, defaults=defaults, own_lists=own_lists, device_names=device_names
-    )
+    script = Script(program, minimum=minimum, own_lists=own_lists, device_names=device_names)
     plan = _program.Program("", file, *read_module(file), flags, objects, main, False, script)
     plan.name = check_name(name_of(main)) if objects else ""
     if program.has_sockets and main.get("kind") != "Device":
         settings = _program.socket_settings(plan, _socket_settings.read(folder))
         has_routes = "kube32.route" in program.needs.names
-        plan.sockets = _sockets.for_python(
-            settings,
-            program.needs.sockets,
-            has_routes=has_routes,
-            keeps_clients=program.settings.has("listener"),
-        )
+        plan.sockets = _sockets.for_python(settings, program.needs.sockets, has_routes=has_routes)
     if objects:
         _program.fill(plan)
     elif name:
         _program.use_default_objects(plan, name)
     else:
         plan.folder_name = re.sub(r"[\s_.]+", "-", folder.resolve().name.lower())
-        prefers_folder = not program.settings.has("program-name") or not project.has_devices
-        keeps_name = is_dns_label(plan.folder_name) and prefers_folder
-        _program.use_default_objects(
-            plan, plan.folder_name if keeps_name else device_file.project_name(folder)
-        )
+        _program.use_default_objects(plan, device_file.project_name(folder))
     return plan
 
 

@@ -22,7 +22,7 @@ from kube32.formats.objects import Obj, is_deleting, labels_of, name_of, spec_of
 from kube32.sdk.errors import SdkError
 from kube32.system.shell import END_OF_INPUT
 
-_OWN_FRAMES = ('  File "_repl"', '  File "_repl.py"')  # the second is of programs up to 0.7.0
+_OWN_FRAMES = ('  File "_repl"', '  File "_repl.py"')  # stored programs may have the second
 _INPUT_BYTES = 2048
 _POLL_S = 0.05
 _TIMEOUT_S = 30
@@ -119,8 +119,8 @@ async def _evaluate_last(cluster: Cluster, pod: Obj, statements: list[str]) -> l
     source, evaluate = statements[-1], partial(_evaluate, cluster, pod)
     if _library_paths(statements) or NAMES.label_device in labels_of(pod):
         with suppress(SdkError):  # this installation has no runtime, but the program's own modules still work
-            images = [NAMES.image_prefix + each.name for each in (runtime.runtime(), runtime.flat_runtime())]
-            if any(container["image"] in images for container in spec_of(pod)["containers"]):
+            image = NAMES.image_prefix + runtime.runtime().name
+            if any(container["image"] == image for container in spec_of(pod)["containers"]):
                 source = await _with_library(evaluate, statements)
     return await evaluate(source)
 

@@ -12,7 +12,7 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.helpers import request
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats._programs import as_upload, has_constant_segments
+from kube32.formats._programs import as_upload
 from kube32.python import program, runtime
 from kube32.sdk.errors import SdkError
 
@@ -47,10 +47,8 @@ def _packed(source: str) -> str:
 
 
 async def _runtime_image(s: Session) -> str:
-    is_current = all(has_constant_segments(node.obj) for node in s.side.nodes)
-    read_runtime = runtime.runtime if is_current else runtime.flat_runtime
     try:
-        module = (await asyncio.to_thread(read_runtime)).data  # the first call may build it
+        module = (await asyncio.to_thread(runtime.runtime)).data  # the first call may build it
     except SdkError as error:
         raise Skipped(str(error)) from None
     image = await pods.uploaded(s, "python", module)

@@ -72,8 +72,6 @@ class Flow(Calls):
         main: Path,
         result_of: Callable[[str, Call], Values],
         star_names: Mapping[str, Collection[str]] | None = None,
-        *,
-        skips_placeholders: bool = False,
     ) -> None:
         """`star_names` are those that `import *` gets from modules outside the program."""
         super().__init__(trees, main, result_of)
@@ -81,7 +79,6 @@ class Flow(Calls):
         self._loose_attributes: set[str] = set()  # those of unknown objects
         self._skipped_nodes: set[ast.AST] = set()  # those in the branches for other platforms
         self._star_names = star_names or {}
-        self._skips_placeholders = skips_placeholders
 
     def run(self) -> None:
         """Evaluates the program."""
@@ -310,7 +307,7 @@ class Flow(Calls):
                 return self._call(node, scope)
             case ast.Subscript(base, index):
                 return self._subscript(self._evaluate(base, scope), self._evaluate(index, scope))
-            case ast.List() | ast.BinOp() if self._skips_placeholders and (numbers := _placeholders_in(node)):
+            case ast.List() | ast.BinOp() if numbers := _placeholders_in(node):
                 self._placeholders[Container(node)] = one(numbers[0])
                 return self._container(node, dict(enumerate(map(one, numbers))))
             case ast.Tuple(items) | ast.List(items) | ast.Set(items):

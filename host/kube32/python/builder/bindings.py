@@ -15,20 +15,16 @@ _FUNCTIONS = (
     "k32_i2c_setup", "k32_uart_setup", "k32_uart_receive", "k32_bus_release", "k32_onewire_transfer",
     "k32_pulse_capture", "esp32_rmt_send", "k32_spi_open", "k32_spi_transfer", "k32_strip_write",
     "k32_edges_watch", "k32_edges_read", "k32_fs_write",
-    # host.c imitates these on a node of 0.6.0, and takes them as a range.
     "k32_fs_stat", "k32_fs_rename", "k32_fs_mkdir", "k32_fs_unlink", "k32_fs_list_after", "k32_fs_space",
 )  # fmt: skip
-_I2C_TOO_LONG = (
-    f"I2C transfer exceeds {HARDWARE_LIMITS.i2c_bytes} bytes or {HARDWARE_LIMITS.i2c_transfer_ms / 1000:g} s "
-    "(2048 bytes on older nodes)"
-)
+_I2C_SECONDS = HARDWARE_LIMITS.i2c_transfer_ms / 1000
+_I2C_TOO_LONG = f"I2C transfer exceeds {HARDWARE_LIMITS.i2c_bytes} bytes or {_I2C_SECONDS:g} s"
 
 
 def header() -> str:
     """The text of the file."""
     return (
         f'#define HANDLER_FAILED_PREFIX "{NAMES.handler_failed_prefix}"\n'
-        f'#define NEED_DIRECTORIES "{NAMES.need_directories}"\n'
         f'#define I2C_TOO_LONG MP_ERROR_TEXT("{_I2C_TOO_LONG}")\n'
         "#define HOST_FUNCTIONS(X) \\\n"
         + " \\\n".join(_row(ABI.functions[name]) for name in _FUNCTIONS)

@@ -34,7 +34,7 @@ def find_switch(driver: ModuleType) -> None:
         from kube32._driver_switch import Output
 
         Output.get(driver, "on")
-    if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):  # not in a basic library
+    if _USES_ENTITY and (entities := sys.modules.get("kube32._driver_entities")):
         entities.find_outputs(driver, members_of(driver, "set"))
 
 

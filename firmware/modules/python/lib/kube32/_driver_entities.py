@@ -11,7 +11,7 @@ def declare(driver: ModuleType, name: str, type: str, device_class: str | None, 
     if device_class:
         members["class"] = device_class
     driver.entities[name] = members
-    if driver.actions:  # not in a basic library
+    if driver.actions:
         sys.modules["kube32._driver_actions"].find_switch(driver)
 
 
@@ -40,7 +40,7 @@ def check(driver: ModuleType, members: dict, kinds: dict) -> None:
     """For `set`. Raises ValueError."""
     for key, value in members.items():
         kind, limits = kinds.get(key), driver.entities.get(key, {})
-        if kind is int and type(value) is float:  # not in a basic library
+        if kind is int and type(value) is float:
             members[key] = _rounded(driver, key, value, limits)
         if type(value) is kind or {type(value), kind} == {int, float}:  # the caller refuses any other
             _check_limits(key, members[key], limits)

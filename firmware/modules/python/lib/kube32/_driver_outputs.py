@@ -52,7 +52,7 @@ class Named(Output):
     def find_features(self) -> None:
         """Call it when the driver has declared everything."""
         settable = members_of(self.driver, "set")
-        if any(f"{self.name}_{key}" in settable for key in FEATURES):  # not in a basic library
+        if any(f"{self.name}_{key}" in settable for key in FEATURES):
             from kube32._driver_features import enable
 
             enable(self.driver)

@@ -3,12 +3,10 @@
 import _k32
 from micropython import const
 
-from machine._wiring import IS_FIXED, number_of
+from machine._wiring import number_of
 
 _USES_HELD_WRITES = const(0)
 _USES_SOFT_BUS = const(0)
-
-_set_up = max if IS_FIXED else _k32.i2c_setup  # `max` stands for a call without effect
 
 
 def _bytes_of(buf: bytes) -> bytes:
@@ -42,18 +40,13 @@ class I2C:
         sda = self._wiring[1] if sda is None else number_of(sda)
         scl = self._wiring[2] if scl is None else number_of(scl)
         wiring = self._bus, sda, scl, min(freq, 1000000) or self._wiring[3]
-        if IS_FIXED:
-            from machine._deployed import require_deployed
-
-            require_deployed(f"I2C_BUS_{self._bus}", sda=sda, scl=scl, hz=freq or -1)
-        else:
-            try:
-                if not _set_up(*wiring):
-                    raise ValueError("I2C needs scl and sda")
-            except OSError as error:
-                if error.errno == 16:  # EBUSY
-                    error = OSError(16, "a shared bus has fixed pins and 100 kHz")
-                raise error
+        try:
+            if not _k32.i2c_setup(*wiring):
+                raise ValueError("I2C needs scl and sda")
+        except OSError as error:
+            if error.errno == 16:  # EBUSY
+                error = OSError(16, "a shared bus has fixed pins and 100 kHz")
+            raise error
         self._wiring = wiring
 
     def _call(self, function: object, *arguments: object) -> None:
@@ -61,7 +54,7 @@ class I2C:
         if unsent := self._unsent:
             self._unsent = None
             self._call(_k32.i2c_write, *unsent)
-        _set_up(*self._wiring)
+        _k32.i2c_setup(*self._wiring)
         function(self._bus, *arguments)
 
     def scan(self) -> list[int]:
@@ -81,10 +74,7 @@ class I2C:
         return found
 
     def writeto(self, addr: int, buf: bytes, stop: bool = True) -> int:
-        """Without `stop`, the bytes are sent with the next transfer; a read of the same part has a repeated start.
-
-        With the defaults of 0.8.0, a sleep also sends them.
-        """
+        """Without `stop`, the next transfer or sleep sends the bytes. A read of that part has a repeated start."""
         if stop:
             self._call(_k32.i2c_write, addr, buf)
         else:

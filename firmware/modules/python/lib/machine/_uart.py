@@ -2,11 +2,9 @@
 
 import _k32
 
-from machine._wiring import IS_FIXED, number_of
+from machine._wiring import number_of
 
 _settings = {}  # by port: tx, rx, baudrate, bits, parity, stop, invert, de and rxbuf
-# With the defaults of 0.4.0, each call waits this long for further bytes.
-_WAIT_MS = 50 if _k32.getenv("CONFIG_UART_WAITS") == "true" else 0
 
 
 class UART:
@@ -15,7 +13,7 @@ class UART:
     INV_RX, INV_TX = 4, 32
 
     def __init__(self, id: int, *arguments: object, **keywords: object) -> None:
-        self._port, self._received, self._timeout, self._gap = id, b"", _WAIT_MS, 0
+        self._port, self._received, self._timeout, self._gap = id, b"", 0, 0
         _settings[id] = _settings.get(id, [None, None])[:2] + [0, 8, None, 1, 0, None, 0]  # noqa: RUF005
         self.init(*arguments, **keywords)
 
@@ -48,7 +46,7 @@ class UART:
         self._connect(settings)
         _settings[self._port] = settings
         if timeout not in (-1, None):
-            self._timeout = max(timeout, _WAIT_MS)
+            self._timeout = max(timeout, 0)
         if timeout_char != -1:
             self._gap = timeout_char
 
@@ -60,12 +58,7 @@ class UART:
         flags = 8 - bits | (stop - 1) << 4 | (invert & 4) << 3 | (invert & 32) << 1
         flags |= 0 if parity is None else 4 << (parity & 1)
         tx, rx, de = number_of(tx), number_of(rx), number_of(de)
-        if IS_FIXED:
-            from machine._deployed import require_deployed
-
-            require_deployed(f"UART_{self._port}", tx=tx, rx=rx, baud=baud or -1, format=flags, de=de)
-        else:
-            baud = _k32.uart_setup(self._port, tx, rx, baud, flags, de, rxbuf)
+        baud = _k32.uart_setup(self._port, tx, rx, baud, flags, de, rxbuf)
         self._batch_ms = 6 + 130000 // (baud or 9600)  # the chip passes bytes on after a pause of ten
 
     def _call(self, function: object, *arguments: object) -> int:
@@ -78,9 +71,7 @@ class UART:
         return function(self._port, *arguments)
 
     def _receive(self, wait_ms: int) -> int:
-        if IS_FIXED or wait_ms < 0:  # waits 50 ms unless the buffer fills
-            count = _k32.uart_read(self._port, chunk := bytearray(256))
-        elif count := self._call(_k32.uart_receive, bytearray(), wait_ms):
+        if count := self._call(_k32.uart_receive, bytearray(), wait_ms):
             count = _k32.uart_receive(self._port, chunk := bytearray(min(count, 512)), 0)
         if count:
             self._received += memoryview(chunk)[:count]
@@ -89,7 +80,7 @@ class UART:
     def _take(self, nbytes: int, is_line: bool) -> bytes | None:
         count = nbytes if nbytes >= 0 else max(1024, _settings[self._port][8])
         gap = self._timeout if is_line or nbytes >= 0 else min(self._timeout, 50)
-        gap = max(self._gap, _WAIT_MS or gap)
+        gap = max(self._gap, gap)
         gap, since = gap and max(gap, self._batch_ms), _k32.ticks_ms()
         while len(self._received) < count and not (is_line and b"\n" in self._received):
             left = (gap if self._received else self._timeout) - _k32.ticks_diff(_k32.ticks_ms(), since)
@@ -104,11 +95,7 @@ class UART:
 
     def any(self) -> int:
         """The number of bytes that can be read at once."""
-        if not (IS_FIXED or _WAIT_MS):
-            return len(self._received) + self._call(_k32.uart_receive, bytearray(), 0)
-        if len(self._received) < 256:
-            self._receive(-1)
-        return len(self._received)
+        return len(self._received) + self._call(_k32.uart_receive, bytearray(), 0)
 
     def read(self, nbytes: int = -1) -> bytes | None:
         """Up to this many bytes; without a number, up to 1,024 or `rxbuf`. None if there are none."""
@@ -135,8 +122,7 @@ class UART:
     def deinit(self) -> None:
         """Releases the pins until the next call."""
         self._received = b""
-        if not IS_FIXED:
-            _k32.uart_setup(self._port, -1, -1, 0, 0, -1, 0)
+        _k32.uart_setup(self._port, -1, -1, 0, 0, -1, 0)
 
     def txdone(self) -> bool:
         """Always true, because `write` waits."""

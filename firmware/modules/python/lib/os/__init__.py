@@ -47,10 +47,3 @@ def __getattr__(name: str) -> object:
     import _files
 
     return getattr(_files, name)
-
-
-try:  # on an older node, a power cut may have interrupted rename()
-    open(".renaming").close()
-    __import__("_old_node").finish_renaming()
-except OSError:
-    pass

@@ -5,7 +5,7 @@ from contextlib import suppress
 from urllib.parse import urlsplit
 
 from kube32.python import _socket_calls, _urls
-from kube32.python._defaults.uses import CLIENTS
+from kube32.python._features.uses import CLIENTS
 from kube32.python._flow import RESPONSE, Flow
 from kube32.python._socket_use import Address, SocketUse
 from kube32.python._values import one

@@ -1,10 +1,9 @@
 """`import` never runs a file of a volume. This lets the pod's log, and `deploy`, name the files that it ignores."""
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 
 from kube32.formats._findings import Note
 from kube32.python import _optional, _private_modules
-from kube32.python._references import References
 from kube32.python._settings import Settings
 from kube32.python.needs import Needs
 
@@ -12,12 +11,10 @@ CHECK = f"\n__import__({_private_modules.packed_name('_stored_modules')!r})\n"
 """The last statement of the boot file."""
 
 
-def is_checked(files: Iterable[References], needs: Needs, settings: Settings) -> bool:
-    """With earlier defaults, only a program that names a Python file pays for the check."""
+def is_checked(needs: Needs, settings: Settings) -> bool:
+    """Only a program with a PVC can have stored files."""
     has_claim = settings.storage or any(not path.startswith("/") for path in needs.paths)
-    names_code = any(text.endswith((".py", ".mpy")) for file in files for text in file.strings)
-    is_app = "kube32.driver" not in needs.names
-    return bool(has_claim) and is_app and (names_code or settings.has("stored-modules"))
+    return bool(has_claim) and "kube32.driver" not in needs.names
 
 
 def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:

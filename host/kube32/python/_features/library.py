@@ -1,10 +1,10 @@
-"""The library modules that a project's defaults replace or add. A program gets only those that its code needs."""
+"""Replaces or adds library modules. A program gets only those that its code needs."""
 
 import ast
 from collections.abc import Collection, Mapping
 
 from kube32.python import _library, _optional
-from kube32.python._defaults import uses
+from kube32.python._features import uses
 from kube32.python._references import References
 from kube32.python._settings import Settings
 from kube32.python.needs import Needs
@@ -23,15 +23,6 @@ _TLS_OPTIONS = {
     "CALLBACK": {"verify_callback"},
     "SUITES": {"get_ciphers", "set_ciphers"},
 }
-_STREAMS = (
-    "socket.py",
-    "_listener.py",
-    _TLS,
-    "ssl.py",
-    _SELECT,
-    "_select.py",
-    "_data_file.py",
-)
 _LARGE_BODY_BYTES = 16 << 10
 
 
@@ -47,9 +38,9 @@ def replacements(program: Mapping[str, References], needs: Needs, settings: Sett
     own = set(map(_library.module_name, program))
     imported = {name.partition(".")[0] for file in program.values() for name, _ in file.imports}
     names_sha1 = any("sha1" in file.words for file in program.values())
-    if settings.has("sha1") and names_sha1 and "hashlib" in imported - own:
+    if names_sha1 and "hashlib" in imported - own:
         found |= _HASHLIB
-    if settings.has("thread") and uses.starts_thread(program):
+    if uses.starts_thread(program):
         found |= _THREAD
     return found
 
@@ -80,11 +71,11 @@ def variants(
             options[path][f"_USES_{name}"] = 1
 
     omits_stop = any(uses.may_omit_stop(node) for tree in trees for node in ast.walk(tree))
-    if settings.has("i2c-writes") and _I2C in library and omits_stop:
+    if _I2C in library and omits_stop:
         use("HELD_WRITES", _I2C, _TIME, _SELECT)
         added.append("_held_writes.py")
-    if settings.has("stream-errors") and "kube32.driver" not in needs.names:
-        use("STREAM_ERRORS", *_STREAMS)
+    if "kube32.driver" not in needs.names:
+        use("STREAM_ERRORS", _TLS, "ssl.py")
         if _TLS in library:
             use("SECURE_LINK", "socket.py")
             options[_TLS_LINK] = {}
@@ -94,23 +85,20 @@ def variants(
                 use(option, _TLS, _TLS_LINK)
             if names & _TLS_OPTIONS["SUITES"]:
                 added.append("_tls_suites.py")
-    if settings.has("wlan"):
-        use("STATE", "network.py")
-    if settings.has("spi-pins") and "spi-pins" in needs.default_places:
+    if needs.has_default_spi_pins:
         use("DEFAULT_PINS", "machine/_spi.py")
-    if settings.has("soft-i2c") and _I2C in library and uses.needs_soft_bus(trees):
+    if _I2C in library and uses.needs_soft_bus(trees):
         use("SOFT_BUS", _I2C)
         added.append("machine/_soft_i2c.py")
-    if settings.has("analog-pins") and needs.analog_with_mode and _PIN in library:
+    if needs.analog_with_mode and _PIN in library:
         options[_PIN]["_USES_ANALOG_PINS"] = sum(1 << pin for pin in needs.analog_with_mode)
-    if settings.has("rtc") and "machine.RTC" in needs.names:
+    if "machine.RTC" in needs.names:
         options.setdefault(_TIME, {})
         use("RTC", "machine/_system.py", _TIME, _optional.LOCAL_TIME)
         if _optional.LOCAL_TIME in library:
             options[_optional.LOCAL_TIME]["_TABLE"] = settings.zone_table
         added += ["machine/_rtc.py", "_calendar.py"]
-    if settings.has("requests") and "requests.py" in library:
-        use("REDIRECT_ERROR", "requests.py")
+    if "requests.py" in library:
         options["requests.py"]["_BODY_BYTES"] = _LARGE_BODY_BYTES
     found = {path: _library.compiled(path) for path in added}
     for path, values in options.items():

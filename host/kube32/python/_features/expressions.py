@@ -4,9 +4,8 @@ import ast
 import re
 from collections.abc import Iterator, Mapping
 
-from kube32.python._defaults import uses
+from kube32.python._features import uses
 from kube32.python._references import references_of
-from kube32.python._settings import Settings
 from kube32.sdk import _loader
 
 _COMPLEX = '__import__("_k32complex").complex'
@@ -16,14 +15,12 @@ _F_STRING_QUOTE = re.compile(rb"""(?i)(?<![\w"'])r?fr?(["'])""")
 _Edit = tuple[ast.expr, str]
 
 
-def rewrite(sources: Mapping[str, _loader.Source], settings: Settings) -> None:
+def rewrite(sources: Mapping[str, _loader.Source]) -> None:
     """Changes the text and the tree of a program's files."""
     parsed = [each for each in sources.values() if not (each.read_error or each.parse_error)]
-    shares_locks = settings.has("thread") and _shares_locks(sources)
+    shares_locks = _shares_locks(sources)
     for source in parsed:
-        edits: list[_Edit] = []
-        if settings.has("complex"):
-            edits += _complex_numbers(source.tree)
+        edits = list(_complex_numbers(source.tree))
         if shares_locks:
             edits += _possible_locks(source.tree)
         if edits:

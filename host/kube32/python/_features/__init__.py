@@ -1,0 +1,1 @@
+"""The parts of MicroPython that a program gets only if its code uses them."""
