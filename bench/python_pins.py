@@ -100,7 +100,7 @@ def measure(report: Report) -> None:
     config.consume_fuel = True
     config.cranelift_opt_level = "none"
     engine = wasmtime.Engine(config)
-    loaded = engine, wasmtime.Module(engine, runtime.flat_runtime().data)
+    loaded = engine, wasmtime.Module(engine, runtime._read(runtime._FLAT_MODULE).data)
 
     def add(name: str, instructions: float, aim_us: int) -> None:
         note = f"on a devkit, estimated from {instructions:.0f} WebAssembly instructions"

@@ -9,7 +9,6 @@ from kube32.cli import _unused_settings
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
-from kube32.cli.python import _sizing
 from kube32.cli.testing import plan
 from tests.conftest import BIN
 from tests.devices import drivers
@@ -60,20 +59,6 @@ def test_the_settings_that_c_does_not_use_are_named():
     device = {"metadata": {"name": "a"}, "spec": {"config": CONFIG}}
     assert named(_unused_settings.in_module(device, drivers.c_module("c-pin"))) == ["GAIN_1"]
     assert named(_unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
-
-
-@pytest.mark.parametrize(("memory", "buffer", "raised"), [("60Ki", 0, "64Ki"), ("96Ki", 4000, "128Ki")])
-def test_a_memory_limit_that_was_enough_in_0_4_0_is_raised_for_older_nodes(
-    memory, buffer, raised, tmp_path, capsys
-):
-    device = {"driver": "own.py", "i2c": {"address": 72}, "memory": memory}
-    source = drivers.PYTHON["python-0.4.0-bus"] + f"buffer = bytearray({buffer})"
-    write(tmp_path / "project", {"devices.yaml": json.dumps({"devices": {"a": device}}), "own.py": source})
-    (pod,) = _sizing.pods_of(_folder.read(tmp_path / "project", "", PodFlags()))
-    assert pod.obj["spec"]["memory"] == memory
-    _sizing.use_flat_runtime(pod)
-    assert pod.obj["spec"]["memory"] == raised
-    assert f"need more than {memory}" in capsys.readouterr().err
 
 
 def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):

@@ -1,4 +1,4 @@
-"""Drivers that ran in one page of memory with 0.4.0 still do."""
+"""Drivers with an output on a bus run in the smallest default limit."""
 
 import json
 import struct
@@ -12,7 +12,6 @@ from kube32.cli.python import _sizing
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
 from tests.devices.rig import Driver
-from tests.python.rig import use_flat_runtime
 
 RELAY = """
     from kube32 import driver
@@ -125,22 +124,13 @@ def dehumidifier():
     return Peer("", f"{frame(0)}:{status}".encode())
 
 
-@pytest.fixture(params=["constant segment", "flat"])
-def is_flat(request, monkeypatch):
-    if request.param == "flat":
-        use_flat_runtime(monkeypatch)
-    return request.param == "flat"
-
-
 @pytest.fixture
-def deploy(tmp_path, is_flat):
+def deploy(tmp_path):
     def planned(source, **fields):
         device = {"driver": "own.py", "i2c": {"address": 72}, "uart": {}, "pins": {"pin": 1}, **fields}
         (tmp_path / "devices.yaml").write_text(json.dumps({"name": "a", "devices": {"a": device}}))
         (tmp_path / "own.py").write_text(textwrap.dedent(source))
         (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
-        if is_flat:
-            _sizing.use_flat_runtime(pod)
         spec = pod.obj["spec"]
         return spec["python"].encode(), int(spec["memory"].removesuffix("Ki"))
 
@@ -169,46 +159,35 @@ def exercise(device, rounds=3):
 
 
 @pytest.mark.parametrize(
-    ("name", "most_kib", "spare_bytes"),
+    ("name", "spare_bytes"),
     [
-        ("serial", 62, 2048),
-        ("pin-and-state", 62, 2048),
-        ("i2c", 60, 1024),
-        ("pin-and-uart", 64, 2048),
-        ("two-buses", 64, 1024),
-        ("dehumidifier", 64, 512),
+        ("serial", 2048),
+        ("pin-and-state", 2048),
+        ("i2c", 1024),
+        ("pin-and-uart", 2048),
+        ("two-buses", 1024),
+        ("dehumidifier", 512),
     ],
 )
-def test_an_output_on_a_bus_runs_in_one_page(deploy, is_flat, name, most_kib, spare_bytes):
+def test_an_output_on_a_bus_runs_in_one_page(deploy, name, spare_bytes):
     code, kib = deploy(SOURCES[name])
-    assert kib <= (most_kib if is_flat else 38)
+    assert kib <= 38
     exercise(Driver(SOURCES[name], code=code, memory=(kib << 10) - spare_bytes))
 
 
-def test_declared_outputs_keep_the_limit_of_0_5_0_and_are_named(deploy, is_flat, tmp_path):
+def test_declared_outputs_run_in_the_default_limit_and_are_named(deploy, tmp_path):
     code, kib = deploy(source := drivers.PYTHON["python-valve-declared-bus"])
     device = Driver(source, code=code, memory=kib << 10)
     assert device.send({"action": "set", "zone": True})["ok"] and device.is_on
-    assert ("outputs" not in device.request("GET /describe")) == is_flat
-    (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
-    if is_flat:
-        assert kib <= 64
-        _sizing.use_flat_runtime(pod)
-    (warning,) = _python_memory.output_warnings(pod)
-    assert ("leave out zone until" if is_flat else "driver turns off zone") in warning
-    code, kib = deploy(source, memory="128Ki")
-    assert Driver(source, code=code, memory=kib << 10).request("GET /describe")["outputs"] == ["zone"]
+    assert device.request("GET /describe")["outputs"] == ["zone"]
+    (warning,) = _python_memory.warnings(_folder.read(tmp_path, "", PodFlags()))
+    assert "driver turns off zone" in warning
 
 
-def test_a_temperature_from_fahrenheit_is_rounded_or_deploy_says_so(deploy, is_flat, tmp_path):
+def test_a_temperature_from_fahrenheit_is_rounded(deploy):
     code, kib = deploy(source := drivers.PYTHON["python-climate-declared-bus"])
     device = Driver(source, code=code, memory=kib << 10)
-    is_rounded = device.send({"action": "set", "target_c": 23.888889})["ok"]
-    (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
-    if is_flat:
-        _sizing.use_flat_runtime(pod)
-    is_named = any("target_c refuses" in each for each in _python_memory.output_warnings(pod))
-    assert (is_rounded, is_named) == (not is_flat, is_flat)
+    assert device.send({"action": "set", "target_c": 23.888889})["ok"]
 
 
 def test_a_limit_of_one_page_is_kept_and_the_part_can_be_simulated(deploy):

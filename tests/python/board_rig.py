@@ -22,7 +22,6 @@ from kube32.hardware.state import describe
 from kube32.python.needs import needs_of
 from tests.python.rig import Pod
 
-_ADDED_AFTER_0_4 = ("k32_i2c_setup", "k32_uart_setup", "k32_uart_receive", "k32_bus_release")
 _board = cache(boards.board)
 
 
@@ -52,7 +51,6 @@ class BoardPod(Pod):
         parts="",
         inputs=(),
         env=(),
-        is_0_4=False,
         before_call=None,
         manifest=None,
         board="devkit",
@@ -77,9 +75,9 @@ class BoardPod(Pod):
             each["name"]: each.get("value", "")
             for each in self.manifest["spec"]["containers"][0].get("env", ())
         }
-        variables |= ({} if is_0_4 else {"DEVICE_ABI": "5"}) | dict(env)
+        variables |= {"DEVICE_ABI": "5"} | dict(env)
         for name, function in ABI.functions.items():
-            if function.group == "device" and not (is_0_4 and name in _ADDED_AFTER_0_4):
+            if function.group == "device":
                 setattr(self, name, partial(self._call_board, function))
         super().__init__(sources, env=variables, **options)
 

@@ -12,8 +12,6 @@ from kube32.wasm.files import FileTable, Mount
 from tests.python.cluster import write
 from tests.python.rig import AGAIN, Pod
 
-SINCE_0_7 = {f"k32_fs_{name}" for name in ("stat", "rename", "mkdir", "unlink", "list_after", "space")}
-
 
 def project(folder, main, settings="", files=None):
     files = {"main.py": main} | ({"devices.yaml": settings} if settings else {}) | (files or {})
@@ -28,9 +26,9 @@ def has_claim(wanted):
 
 
 class App(Pod):
-    """`node` is the folder of its volumes. `quota` is the size of its PVC. An old node is one of 0.6.0."""
+    """`node` is the folder of its volumes. `quota` is the size of its PVC."""
 
-    def __init__(self, wanted, node, *, screen=None, code=None, quota=None, is_old=False, **options):
+    def __init__(self, wanted, node, *, screen=None, code=None, quota=None, **options):
         for name in ("python", "files", "tmp"):
             (node / name).mkdir(parents=True, exist_ok=True)
         (node / "python/code").write_text(code or installing.program_of(wanted.program.main))
@@ -39,7 +37,7 @@ class App(Pod):
         self.table = FileTable(LIMITS, [Mount("/python", node / "python", True), temporary, *claim])
         self.screen, self.keys = screen or Screen(240, 135), []
         for name, function in FileFunctions(self.table, self).functions().items():
-            if name != "k32_fs_read" and not (is_old and name in SINCE_0_7):
+            if name != "k32_fs_read":
                 setattr(self, name, function)
         super().__init__("", **options)
 

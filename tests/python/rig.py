@@ -22,15 +22,6 @@ def _loaded():
     return compiling.load(runtime.runtime().data, runtime.cache_dir() / "compiled")
 
 
-@cache
-def _loaded_flat():
-    return compiling.load(runtime.flat_runtime().data, runtime.cache_dir() / "compiled")
-
-
-def use_flat_runtime(monkeypatch):
-    monkeypatch.setattr(f"{__name__}._loaded", _loaded_flat)
-
-
 def packed(sources, flags=0, is_indented=True):
     sources = {"main.py": sources} if isinstance(sources, str) else sources
     sources = {name: textwrap.dedent(text) if is_indented else text for name, text in sources.items()}

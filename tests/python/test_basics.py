@@ -27,8 +27,7 @@ def test_micropythons_basic_tests(collects_always):
 def test_a_board_without_psram_accepts_the_module():
     info = parse_module(runtime.runtime().data, limits_for("board"))
     assert (info.kind, info.memory_minimum) == ("request", 1)
-    for each in (runtime.runtime(), runtime.flat_runtime()):
-        assert limits_for("board").module_bytes - len(each.data) >= 4 << 10
+    assert limits_for("board").module_bytes - len(runtime.runtime().data) >= 4 << 10
 
 
 def test_the_licences_are_beside_the_module():

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from kube32.python import archive, program, runtime
-from kube32.python._large import RELEASED_CHARS
+from kube32.python._large import _SMALL_CHARS
 from tests.conftest import SimCluster
 from tests.devices.drivers import SAVING_RELAY
 from tests.e2e.support import cardputer, tiny
@@ -62,11 +62,11 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
     folder = tmp_path / "panel"
     source = Path(__file__).with_name("panel_app.py").read_text()
     assert len(source.splitlines()) >= 100
-    # A module that is never loaded makes the program as large as release 0.7.0 allowed.
-    padding = random.Random(1).randbytes(RELEASED_CHARS * 3 // 4 - 2000)
+    # A module that is never loaded makes the program almost a large one.
+    padding = random.Random(1).randbytes(_SMALL_CHARS * 3 // 4 - 2000)
     main = f"def unused():\n    import padding\n{source}"
     write(folder, {"main.py": main, "padding.py": f"DATA = {padding!r}", "devices.yaml": DEVICES})
-    assert 0.95 < len(archive.program(program.read(folder / "main.py").modules)) / RELEASED_CHARS < 1
+    assert 0.95 < len(archive.program(program.read(folder / "main.py").modules)) / _SMALL_CHARS < 1
 
     def works(version):
         for text in (f"Panel {version}.", "air: 40.0 C", "lamp: off", "door: open"):
@@ -96,7 +96,7 @@ def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, c
 
 
 @pytest.mark.parametrize("limit", ["", "memory: 60Ki"])
-def test_a_relay_and_a_program_share_a_cardputer_as_in_0_4_0(own_cluster, tmp_path, limit):
+def test_a_relay_and_a_program_share_a_cardputer(own_cluster, tmp_path, limit):
     files = {
         "main.py": "from kube32 import route, state\nroute('/')(lambda request: {'saved': state.load(7)})",
         "relay.py": SAVING_RELAY,

@@ -150,7 +150,7 @@ def test_an_older_runtime_stays_while_it_is_used(own_cluster, tmp_path):
     folder, names = write(tmp_path / "old", {"main.py": COUNTER}), []
     for name in ("one", "two"):
         (tmp_path / "old.wasm").write_bytes(data := older_runtime(name.encode()))
-        names.append(runtime.name_for(hashlib.sha256(data).hexdigest()))
+        names.append("python-" + hashlib.sha256(data).hexdigest()[:12])
         own_cluster.cli("push", str(tmp_path / "old.wasm"), "--name", names[-1])
         manifests = own_cluster.cli("deploy", folder, "--name", name, "--dry-run")
         own_cluster.kubectl("apply", "-f", "-", stdin=manifests.replace(runtime.runtime().name, names[-1]))

@@ -9,62 +9,18 @@ from pathlib import Path
 import pytest
 
 from kube32.cli import _delivery
-from kube32.cli.errors import CliError
 from kube32.cli.python import installing
-from kube32.contract import NAMES
-from kube32.formats._programs import as_reference, as_upload, is_plain, needs_update_for, reference_of
+from kube32.formats._programs import as_reference, as_upload, is_plain, reference_of
 from tests.e2e.support.offline_site import Site
 from tests.python.cluster import ask, pod_of, write
 
 
-def node(name, is_current):
-    """One that is not current has been downgraded, and still has its annotation."""
-    labels = {NAMES.label_control_plane: ""} if name == "control" else {}
-    return {
-        "metadata": {"name": name, "labels": labels, "annotations": {NAMES.ann_stored_programs: "v9"}},
-        "status": {
-            "nodeInfo": {"kubeletVersion": "v9" if is_current else "v0.4.0"},
-            "allocatable": {"memory": "128Ki" if name == "card" else "1Mi"},
-        },
-    }
-
-
-@pytest.mark.parametrize(
-    ("outdated", "bound", "size", "expected"),
-    [
-        ("", "card", 100, "stored"),
-        ("card", "card", 4096, "plain"),
-        ("card", "card", 4100, "update Kube32 on card;"),
-        ("card", "", 4100, "stored"),
-        ("card", "control", 24576, "plain"),
-        ("card", "control", 30000, "stored"),
-        ("control", "card", 4100, "update Kube32 on control;"),
-        ("card control", "card", 4100, "update Kube32 on card, control;"),
-    ],
-)
-def test_the_form_suits_the_nodes_or_the_update_is_named(outdated, bound, size, expected):
-    nodes = [node(name, name not in outdated) for name in ("control", "card")]
-    spec = {"nodeName": bound, "memory": "64Ki", "python": "A" * size}
-    device = {"kind": "Device", "metadata": {"name": "a"}, "spec": spec}
-    if expected.startswith("update"):
-        with pytest.raises(CliError, match=expected):
-            _delivery.wrap(device, nodes)
-    else:
-        _delivery.wrap(device, nodes)
-        assert is_plain(spec["python"]) == (expected == "plain")
-    assert as_reference(spec["python"]) == as_reference("A" * size)
-
-
-@pytest.mark.parametrize(("declared", "is_refused"), [(None, True), ("v8", True), ("v9", False)])
-def test_a_runtime_with_a_constant_segment_avoids_older_nodes(declared, is_refused):
-    target = node("card", is_current=True)
-    target["metadata"]["annotations"][NAMES.ann_constant_segments] = declared
-    for image, expected in ((installing.image(), is_refused), ("wasm://python-5306925bd7d6", False)):
-        pod = {
-            "metadata": {"annotations": {NAMES.ann_python_code: "A"}},
-            "spec": {"containers": [{"image": image}]},
-        }
-        assert needs_update_for(target, pod) == expected
+@pytest.mark.parametrize("nodes", [[], [{"metadata": {"name": "card"}}]])
+def test_even_a_short_program_is_stored_apart(nodes):
+    spec = {"memory": "64Ki", "python": "AAAA"}
+    _delivery.wrap({"kind": "Device", "metadata": {"name": "a"}, "spec": spec}, nodes)
+    assert not is_plain(spec["python"])
+    assert as_reference(spec["python"]) == as_reference("AAAA")
 
 
 def version(folder, number):

@@ -1,10 +1,12 @@
-"""A program's file operations lose no data, on a node of this release and on one of 0.6.0."""
+"""A program's file operations lose no data."""
 
+import sys
 import textwrap
 
 import pytest
 
 from kube32.python import _private_modules
+from kube32.wasm.files import FileTable
 from tests.python import file_operations
 from tests.python.project_rig import App, project
 
@@ -26,7 +28,6 @@ def error_of(function, *arguments):
     except OSError as error:
         return error.errno
 """
-both_nodes = pytest.mark.parametrize("is_old", [False, True], ids=["node", "old node"])
 
 
 @pytest.fixture
@@ -128,8 +129,7 @@ def test_a_file_that_was_read_and_never_closed_blocks_nothing(start):
     assert (app.log, app.table.blockers()) == (["['1', '2'] 1", "2", "2 4 2 2"], [])
 
 
-@both_nodes
-def test_a_data_file_is_replaced_and_never_hidden(start, tmp_path, is_old):
+def test_a_data_file_is_replaced_and_never_hidden(start, tmp_path):
     main = """
         save("new", "second")
         os.rename("settings", "backup/settings")
@@ -138,19 +138,18 @@ def test_a_data_file_is_replaced_and_never_hidden(start, tmp_path, is_old):
         os.remove("settings"), os.remove("settings")
         print(load("settings"), error_of(save, "settings", "n" * 900), load("settings"))
     """
-    app = start(main, STORAGE + "files: [settings]", {"settings": "first"}, quota=500, is_old=is_old)
+    app = start(main, STORAGE + "files: [settings]", {"settings": "first"}, quota=500)
     assert app.log == ["first second", "first 28 first"]
 
 
-@both_nodes
-def test_a_rename_into_a_full_volume_changes_nothing(start, tmp_path, is_old):
+def test_a_rename_into_a_full_volume_changes_nothing(start, tmp_path):
     main = """
         save("kept", "old"), save("/tmp/large", "x" * 900), save("/tmp/small", "new")
         print(error_of(os.rename, "/tmp/large", "kept"), error_of(os.rename, "/tmp/large", "a/b/new"))
         print(load("kept"), os.listdir(), os.listdir("/tmp"))
         os.rename("/tmp/small", "kept")
     """
-    assert start(main, quota=500, is_old=is_old).log == ["28 28", "old ['kept'] ['large', 'small']"]
+    assert start(main, quota=500).log == ["28 28", "old ['kept'] ['large', 'small']"]
     assert stored(tmp_path) == {"kept": "new"}
 
 
@@ -168,50 +167,61 @@ def test_the_working_folder_applies_to_every_function(start):
         ]
 
 
-@both_nodes
-def test_the_flat_names_of_0_6_0_stay_readable_and_are_not_converted(start, tmp_path, is_old):
-    flat = {
-        "logs-.-a.csv": "a",
-        "logs-.-old-.-b.csv": "b",
-        "logs-.-old-.-c.csv": "c",
-        "empty-.-": "",
-        "logs.txt": "d",
-    }
-    store(tmp_path, flat)
+FLAT = {"logs-.-a.csv": "a", "logs-.-old-.-b.csv": "b", "logs-.-": "", "empty-.-": "", "logs.txt": "d"}
+CONVERTED = {"logs/a.csv": "a", "logs/old/b.csv": "b", "logs.txt": "d"}
+
+
+def test_the_flat_names_of_0_6_0_become_folders_before_boot_py_runs(start, tmp_path):
+    store(tmp_path, FLAT)
     main = """
-        print(os.listdir(), os.listdir("logs"), os.listdir("empty"), load("logs/old/b.csv"))
-        print(os.stat("logs/old")[0], error_of(os.mkdir, "logs"), error_of(os.rmdir, "logs"))
-        save("logs/new.csv", "n"), os.rename("logs/a.csv", "logs/old/b.csv"), os.mkdir("logs/next")
-        os.rmdir("empty")
-        print(error_of(os.rename, "logs", "other"), sorted(os.ilistdir("logs")))
+        print(os.listdir(), os.listdir("logs"), os.listdir("empty"), "_migrate" in globals())
+        os.rename("logs", "other"), os.rename("other", "logs")
     """
-    assert start(main, is_old=is_old).log == [
-        "['empty', 'logs', 'logs.txt'] ['a.csv', 'old'] [] b",
-        "16384 17 39",
-        "95 [('new.csv', 32768, 0, 1), ('next', 16384, 0, 0), ('old', 16384, 0, 0)]",
+    for _ in range(2):
+        app = start(main, data={"boot.py": "print(open('logs/old/b.csv').read())"})
+        assert app.log == ["b", "['empty', 'logs', 'logs.txt'] ['a.csv', 'old'] [] False"]
+        assert stored(tmp_path) == CONVERTED
+
+
+@pytest.mark.parametrize("steps", range(1, 5))
+def test_the_next_start_completes_an_interrupted_conversion(start, tmp_path, monkeypatch, steps):
+    store(tmp_path, FLAT)
+    calls = iter(range(steps, -1, -1))
+
+    def cut(function):
+        return lambda *arguments: function(*arguments) if next(calls) > 1 else sys.exit()
+
+    with monkeypatch.context() as patch, pytest.raises(SystemExit):
+        for name in ("rename", "unlink"):
+            patch.setattr(FileTable, name, cut(getattr(FileTable, name)))
+        start("")
+    assert stored(tmp_path) != CONVERTED
+    assert (start("").log, stored(tmp_path)) == ([], CONVERTED)
+
+
+def test_many_flat_names_are_converted_in_the_default_memory(start, tmp_path):
+    names = [f"2027-{day:03}.csv" for day in range(250)]
+    store(tmp_path, {f"logs-.-{name}": "" for name in names})
+    assert start("print(sum(1 for _ in os.ilistdir('logs')))").run(5000).log == ["250"]
+    assert sorted(stored(tmp_path)) == [f"logs/{name}" for name in names]
+
+
+def test_a_conversion_overwrites_nothing(start, tmp_path):
+    files = {"a": "file", "a-.-b": "flat", "c-.-d": "flat", "-.-": "morse", "..-.-e": "dots"}
+    store(tmp_path, files)
+    (tmp_path / "files/c").mkdir()
+    (tmp_path / "files/c/d").write_text("real")
+    assert [line.split()[3] for line in start("").log] == ["a-.-b", "c-.-d"]
+    assert stored(tmp_path) == files | {"c/d": "real"}
+
+
+@pytest.mark.parametrize("settings", [STORAGE, ""])
+@pytest.mark.parametrize(("intent", "content"), [("new\nkept\n", "whole"), ("new kept ", "who")])
+def test_a_rename_that_a_power_cut_interrupted_is_finished(start, tmp_path, settings, intent, content):
+    store(tmp_path, {".renaming": intent, "new": "whole", "kept": "who"})
+    assert start("print(open('kept').read(), '.renaming' in os.listdir())", settings).log == [
+        f"{content} False"
     ]
-    changed = {"logs-.-new.csv": "n", "logs-.-next-.-": "", "logs-.-old-.-b.csv": "a"}
-    assert stored(tmp_path) == {"logs-.-old-.-c.csv": "c", "logs.txt": "d"} | changed
-
-
-def test_an_old_node_keeps_the_target_and_reports_a_cut_listing(start, tmp_path):
-    store(
-        tmp_path, {f"logs-.-2027-01-{day:03}.csv": "" for day in range(250)} | {"log": "x" * 600, "old": "y"}
-    )
-    main = """
-        print(error_of(os.rename, "log", "old"), load("old"), len(load("log")))
-        print(error_of(os.listdir), error_of(os.listdir, "logs"), error_of(os.listdir, "settings"))
-    """
-    assert start(main, quota=1000, is_old=True).log == ["28 y 600", "75 75 75"]
-    assert len(stored(tmp_path)) == 252
-
-
-@both_nodes
-def test_only_an_old_node_loads_the_imitation(start, is_old):
-    main = (
-        "import sys\nsave('a/b', ''), os.rename('a/b', 'c'), os.listdir()\nprint('@old_node' in sys.modules)"
-    )
-    assert start(main, is_old=is_old).log == [str(is_old)]
 
 
 @pytest.mark.parametrize("settings", [STORAGE, ""])
@@ -270,13 +280,12 @@ def test_named_functions_work_with_four_files_open_and_the_others_on_demand(star
     assert start(main, settings).log == ["['b', 'c', 'd', 'e', 'f'] 16384 None 4 None", "True / False"]
 
 
-@both_nodes
-def test_a_project_can_have_modules_with_the_names_of_the_librarys_private_ones(start, is_old):
+def test_a_project_can_have_modules_with_the_names_of_the_librarys_private_ones(start):
     names = sorted(_private_modules.names())
     main = f"""
         import micropython, time, {", ".join(names)}
         save("a/b", ""), os.rename("a/b", "c"), micropython.schedule(print, {" + ".join(f"{n}.OWN" for n in names)})
         print(os.stat("c")[6], "c" in os.listdir(), os.getcwd(), time.strftime("%Y", time.gmtime(0)))
     """
-    app = start(main, data={f"{name}.py": "OWN = 1" for name in names}, is_old=is_old)
+    app = start(main, data={f"{name}.py": "OWN = 1" for name in names})
     assert app.log == [str(len(names)), "0 True / 1970"]

@@ -19,7 +19,6 @@ def read(folder, files):
     ("files", "left_out"),
     [
         ({"boot.py": "import a", "a.py": ""}, []),
-        ({"boot.py": "import webrepl, a", "a.py": ""}, ["a.py", "boot.py"]),
         ({"main.py": "__import__('a')", "a.py": ""}, []),
         ({"main.py": "__import__(str('a'))", "lib/a.py": ""}, ["a.py"]),
         ({"main.py": "import a", "a.py": "if __name__ == '__main__': import b", "b.py": ""}, ["b.py"]),

@@ -1,14 +1,12 @@
-"""Idioms of libraries for boards, which run with `defaults: 0.8.0` and keep their earlier behavior without it."""
+"""Idioms of libraries for boards."""
 
 import textwrap
 
 import pytest
 
-from kube32.cli.errors import CliError
 from kube32.contract import ABI
 from kube32.python import program
-from kube32.python._settings import Settings
-from tests.python.defaults_rig import NEW, notes, pod_text, start
+from tests.python.packed_rig import pod_text, start
 from tests.python.project_rig import project
 
 DENIED = ABI.errors["K32_ERR_PERM"]
@@ -16,15 +14,15 @@ DENIED = ABI.errors["K32_ERR_PERM"]
 
 @pytest.fixture
 def read(tmp_path_factory):
-    def read(main, settings=NEW):
+    def read(main, settings=""):
         return project(tmp_path_factory.mktemp("app"), textwrap.dedent(main), settings)
 
     return read
 
 
-def built(folder, main, defaults="0.8.0"):
+def built(folder, main):
     (folder / "main.py").write_text(textwrap.dedent(main))
-    return program.read(folder / "main.py", settings=Settings(defaults=defaults))
+    return program.read(folder / "main.py")
 
 
 @pytest.mark.parametrize("order", [1, -1])
@@ -74,7 +72,6 @@ def test_an_i2c_bus_without_an_id_has_the_primitives_of_soft_i2c(read, arguments
         "esp32_i2c_write": lambda pod, bus, address, *data: pod.log.append((address, pod.read(*data))) or 3,
     }
     assert start(read(main), **functions).log == ["False", (0x3C, b"abc")]
-    assert "no attribute 'start'" in start(read(main, ""), **functions).log[-1]
 
 
 @pytest.mark.parametrize("placeholders", ["[0, 0, 0]", "[-1] * 3", "[255, 255, 255]"])
@@ -93,7 +90,6 @@ def test_pins_replace_the_placeholders_of_a_list(tmp_path, placeholders):
     """
     needs = built(tmp_path, main).needs
     assert (needs.outputs, needs.inputs, needs.unresolved) == ({4, 5}, set(), {})
-    assert built(tmp_path, main, "").needs.outputs == set()
 
 
 def test_a_list_of_different_pins_is_not_guessed(tmp_path):
@@ -140,9 +136,6 @@ def test_only_a_program_that_uses_complex_numbers_gets_them(read, tmp_path):
     own = "def f(complex: complex):\n    return complex\nprint(f(1))"
     assert start(read(own)).log == ["1"]
     assert "_k32complex.py" in built(tmp_path, "1j").library.keys() - built(tmp_path, own).library.keys()
-    assert start(read("complex", "")).log[-1].startswith("NameError")
-    with pytest.raises(CliError, match=r'complex values not supported; with "defaults: 0\.8\.0"'):
-        read("1j", "")
 
 
 THREADS = """
@@ -164,9 +157,6 @@ def test_a_thread_runs_beside_the_main_program_and_outlives_it(read):
     wanted = read(THREADS)
     turns = [f"{name} {step}" for name in ("main", "thread") for step in ("takes", "releases")]
     assert (start(wanted).log, wanted.notes) == (turns * 2, [])
-    old = read(THREADS, "")
-    assert start(old).log[-1] == "NotImplementedError: a pod has no threads: use asyncio"
-    assert "can start one thread" in notes(old)
 
 
 def test_a_thread_serves_a_socket_while_the_main_program_computes(read):
@@ -254,7 +244,6 @@ def test_the_pin_of_an_adc_can_be_made_an_input(read):
     functions["k32_bus_release"] = lambda *_: DENIED
     reading, *traceback = start(read(main), **functions).log
     assert (reading, "no permission for gpio-4" in traceback[-1]) == ("103", True)
-    assert "103" not in start(read(main, ""), **functions).log
 
 
 def test_a_call_that_micropython_compiles_wrongly_gets_a_note(read, tmp_path):

@@ -20,17 +20,10 @@ SETTINGS = {
 }
 
 
-@pytest.mark.parametrize("is_0_4", [False, True])
-def test_wiring_from_another_module_reaches_the_pins(is_0_4):
-    pod = BoardPod(SETTINGS, parts="sht4x", is_0_4=is_0_4).run(100)
+def test_wiring_from_another_module_reaches_the_pins():
+    pod = BoardPod(SETTINGS, parts="sht4x").run(100)
     assert (pod.log, pod.modes) == (["2 [68]"], {4: "uart", 5: "uart", 6: "i2c", 7: "i2c"})
     assert pod.hardware["uartSettings"]["1"]["baud"] == 9600
-
-
-@pytest.mark.parametrize("change", ["4800", "parity=0", "de=6"])
-def test_a_node_of_0_4_names_its_update(change):
-    pod = BoardPod(f"from machine import UART\nUART(1, 9600).init({change})", is_0_4=True).run(0)
-    assert pod.log[-1].endswith("is not the deployed wiring: update the node's firmware")
 
 
 def test_a_pin_that_is_known_only_at_run_time_needs_its_grant():
@@ -79,18 +72,6 @@ def test_polling_a_uart_takes_no_time():
         print(len(data), uart.read(), uart.readline(), time.ticks_ms())
     """
     assert BoardPod(source, inputs={"uart/1": "a" * 100}).run(0).log == ["100 None None 0"]
-
-
-@pytest.mark.parametrize("call", ["read(4)", "readline()", "read(uart.any())"])
-def test_with_the_defaults_of_0_4_a_uart_waits_for_a_reply(call):
-    def sleep(pod, seconds):
-        pod.now_ms += max(1, round(1000 * seconds))
-        if pod.now_ms >= 30 and replies:
-            pod.put("uart/1", replies.pop())
-
-    replies, source = ["pong"], f"from machine import UART\nuart = UART(1)\nprint(uart.{call})"
-    pod = type("Replying", (BoardPod,), {"_sleep": sleep})(source, env={"CONFIG_UART_WAITS": "true"})
-    assert pod.run(200).log == ["b'pong'"]
 
 
 def test_a_line_may_pause_for_the_character_timeout():

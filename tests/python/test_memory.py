@@ -8,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from kube32.contract import NAMES
-from kube32.python import _limits, runtime
+from kube32.python import _limits
 from tests.devices.drivers import SAVING_RELAY
 from tests.e2e.support import cardputer
 from tests.e2e.support.devkit import Devkit, devkit_program
@@ -56,7 +56,7 @@ def test_an_empty_app_has_48_000_bytes_of_heap():
     assert int(Pod(FREE, memory=60 << 10).log[0]) >= 48_000
 
 
-def test_a_small_driver_has_the_heap_of_one_page_in_0_5_0():
+def test_a_small_driver_has_26_kb_of_heap():
     assert int(Pod(FREE, memory=_limits.SMALL_BYTES).log[0]) >= 26_304
 
 
@@ -130,26 +130,6 @@ def test_no_limit_is_advised_if_none_would_fit(own_cluster, tmp_path):
     folder = write(tmp_path / "app", relays([1, 2]) | {"main.py": LARGE})
     refusal = own_cluster.cli("deploy", folder, "--node", "small", code=1)
     assert "bytes of memory" in refusal and "--memory" not in refusal
-
-
-def test_a_cluster_with_an_older_node_gets_the_flat_runtime(own_cluster, tmp_path):
-    own_cluster.control_plane("control", "--hardware", "devkit")
-    old = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "old"}}
-    own_cluster.kubectl("create", "-f", "-", stdin=json.dumps(old))
-    status = json.dumps({"status": {"nodeInfo": {"kubeletVersion": "v0.5.0"}}})
-    own_cluster.kubectl("patch", "node", "old", "--subresource=status", "--type=merge", "-p", status)
-    own_cluster.kubectl("annotate", "node", "old", f"{NAMES.ann_stored_programs}=v0.5.0")
-    folder = write(tmp_path / "app", relays([4]))
-    assert "until you update Kube32 on old" in own_cluster.cli("deploy", folder, code=None)
-    image, memory = container_of(own_cluster.get("pod", "relay4-driver"))
-    assert image.startswith(runtime.flat_runtime().name) and memory in ("62Ki", "64Ki")
-    switch_all(own_cluster, "control", [4])
-
-    own_cluster.kubectl("delete", "node", "old")
-    own_cluster.cli("deploy", write(tmp_path / "app", {"main.py": HISTORY}))
-    image, memory = container_of(own_cluster.get("pod", "relay4-driver"))
-    assert image.startswith(runtime.runtime().name) and memory == "38Ki"
-    assert ask(own_cluster, "app") == {"kept": 500}
 
 
 def test_a_cardputer_holds_three_python_devices(own_cluster, tmp_path):

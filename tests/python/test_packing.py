@@ -11,7 +11,7 @@ from kube32.cli.testing.run import _check_python_memory
 from kube32.cli.testing.subject import subject_of
 from kube32.python import _library, _limits, _memory, _private_modules, archive
 from tests.python.cluster import write
-from tests.python.rig import Pod, use_flat_runtime
+from tests.python.rig import Pod
 
 DEVICE = {"DEVICE_NAME": "a", "DEVICE_INTERVAL_MS": "1000", "DEVICE_TOPIC": "a", "DEVICE_DRIVER": "a"}
 SENSOR = "from kube32 import driver\ndriver.readings(level='m')(lambda: {'level': 1.5})\n"
@@ -103,11 +103,8 @@ def test_a_huge_number_is_refused(read, prefix):
         read(f"x = {prefix}{'1' * 100_000}")
 
 
-@pytest.mark.parametrize("is_flat", [True, False])
-def test_the_runtime_takes_the_memory_that_the_defaults_assume(is_flat, monkeypatch):
-    if is_flat:
-        use_flat_runtime(monkeypatch)
-    assumed = 65536 - _memory.RUNTIME_BYTES + (-_memory.GROWTH_BYTES if is_flat else _limits.SAVED_BYTES)
+def test_the_runtime_takes_the_memory_that_the_defaults_assume():
+    assumed = 65536 - _memory.RUNTIME_BYTES + _limits.SAVED_BYTES
     assert 0 <= int(Pod("import gc\nprint(gc.mem_free())").log[0]) - assumed < 1024
 
 

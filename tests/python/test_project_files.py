@@ -52,7 +52,7 @@ FIELDS = {
     "layout": ("{}", "Deployment"),
     "callbacks": ("wait", "CALLBACKS"),
     "broker": ("cluster", "Deployment"),
-    "defaults": ("0.4.0", '"kube32.io/defaults": "0.4.0"'),
+    "defaults": ("0.8.0", "Deployment"),
     "connect": ("[db.example:5432]", '"kube32.io/connect": "db.example:5432"'),
     "listen": ("[2121]", '"hostPort": 2121'),
     "httpPort": ("81", '"kube32.io/http-socket": "81"'),

@@ -1,4 +1,4 @@
-"""Programs with `defaults: 0.8.0` and no other limits, against mosquitto and aiohttp on loopback."""
+"""Programs with the default limits, against mosquitto and aiohttp on loopback."""
 
 import asyncio
 import hashlib
@@ -45,7 +45,7 @@ def deployed(request, desk, tmp_path):
 
     @asynccontextmanager
     async def deployed(main, settings=""):
-        folder = write(tmp_path / "app", {"main.py": main, "devices.yaml": f"defaults: 0.8.0\n{settings}"})
+        folder = write(tmp_path / "app", {"main.py": main, "devices.yaml": f"name: app\n{settings}"})
         await asyncio.to_thread(desk.cli, "deploy", folder, "--node", request.param)
         pod = await asyncio.to_thread(pod_of, desk, "app")
         path = f"/api/v1/namespaces/default/pods/{pod['metadata']['name']}"

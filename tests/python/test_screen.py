@@ -2,8 +2,6 @@
 
 import pytest
 
-from kube32.cli import _delivery
-from kube32.cli.python import installing
 from kube32.contract.hardware import LATIN1_FONT
 from kube32.formats.hardware.screen import Screen
 from tests.python.project_rig import App, project
@@ -35,17 +33,6 @@ def test_every_pixel_of_text(run, size):
 def test_small_ascii_does_not_load_the_font(run):
     app = run(f"{IMPORTS}import sys\nscreen.text(0, 0, 21.5)\nprint('kube32._glyphs' in sys.modules)")
     assert app.screen.shows("21.5") and app.log == ["False"]
-
-
-def test_a_small_board_of_0_4_0_gets_the_program_without_the_font(tmp_path, capsys):
-    wanted = project(tmp_path / "app", "from kube32 import screen\nscreen.text(0, 0, '21 °C')")
-    status = {"allocatable": {"memory": "64Ki"}, "nodeInfo": {"kubeletVersion": "old"}}
-    main = wanted.program.main
-    code = _delivery.form_for(
-        installing.program_of(main), main, [{"metadata": {"name": "a"}, "status": status}]
-    )
-    assert App(wanted, tmp_path, code=code).screen.shows("21   C")
-    assert "only ASCII" in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ from tests.python.cluster import write
 from tests.python.project_rig import App, project
 from tests.python.socket_programs import SERVERS
 from tests.python.socket_rig import SocketPod
-from tests.support.checking import assert_marked, findings, run
+from tests.support.checking import assert_marked, run
 
 CLIENT = "import socket\ns = socket.socket()\ns.connect(('db.example', 5432))\n"
 TLS = CLIENT + "import ssl\nssl.wrap_socket(s, cert_reqs=ssl.CERT_REQUIRED, server_hostname='db.example')\n"
@@ -111,11 +111,6 @@ def test_a_web_server_gets_a_service_and_no_network_socket(tmp_path, form):
 def test_a_boot_file_may_import_socket_for_the_main_file(tmp_path):
     boot = "import esp\ntry:\n import usocket as socket\nexcept:\n import socket"
     assert deployed(tmp_path, "socket.socket().bind(('', 80))", boot=boot)["http"] == 80
-
-
-def test_a_boot_file_that_0_6_0_left_out_stays_out(tmp_path):
-    assert deployed(tmp_path, "print(1)", boot=SERVERS["socket"]) is None
-    assert 'it has "import socket"' in findings(tmp_path / "app")[0]["message"]
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""With `defaults: 0.8.0`, sockets, TLS, `select` and data files raise the errors of a board."""
+"""Sockets, TLS, `select` and data files raise the errors of a board."""
 
 import textwrap
 
@@ -7,8 +7,6 @@ import pytest
 from tests.python.project_rig import App, project
 from tests.python.socket_programs import PRELUDE
 from tests.python.socket_rig import SocketPod
-
-NEW = "defaults: 0.8.0\n"
 
 
 class Node(App, SocketPod):
@@ -19,7 +17,7 @@ class Node(App, SocketPod):
 def start(tmp_path):
     count = iter(range(100))
 
-    def start(main, settings=NEW, **options):
+    def start(main, settings="", **options):
         folder = tmp_path / f"app-{next(count)}"
         files = {"a.txt": "first\nsecond\n"}
         wanted = project(folder, PRELUDE + textwrap.dedent(main), settings, files)
@@ -77,10 +75,8 @@ def test_poll_raises_the_error_of_a_stream(tmp_path, imports):
         print(poller.poll(0)[0][1])
     """)
 
-    def outcome(name, settings):
-        return Node(project(tmp_path / name, main, settings), tmp_path / name / "node").run(100).log[-1]
-
-    assert (outcome("new", NEW), outcome("old", "")) == ("OSError: [Errno 5] EIO", "-5")
+    pod = Node(project(tmp_path / "app", main), tmp_path / "node").run(100)
+    assert pod.log[-1] == "OSError: [Errno 5] EIO"
 
 
 def test_only_a_registered_stream_can_be_modified(start):
@@ -98,7 +94,7 @@ def test_a_data_file_is_read_only_and_can_be_closed(start):
         attempt(file.seek, 0)
         attempt(open("a.txt").write, "x")
     """
-    assert start(main, NEW + "files: [a.txt]").log == ["2", "EBADF", "EBADF", "EBADF", "EBADF"]
+    assert start(main, "files: [a.txt]").log == ["2", "EBADF", "EBADF", "EBADF", "EBADF"]
     assert start(main, "files: [a.txt]").log[:4] == ["2", r"b'rst\n'", r"b'second\n'", "0"]
 
 
@@ -115,9 +111,8 @@ def test_tls_on_an_unconnected_socket_starts_with_the_connection(start):
     assert start(DEFERRED + "    link.bind(('', 80))\n    attempt(secure.listen)").log == ["EOPNOTSUPP"]
 
 
-@pytest.mark.parametrize("settings", [NEW, ""])
-def test_tls_on_another_stream_is_refused_by_name(start, settings):
-    pod = start("import io, ssl\nssl.wrap_socket(io.BytesIO())", settings)
+def test_tls_on_another_stream_is_refused_by_name(start):
+    pod = start("import io, ssl\nssl.wrap_socket(io.BytesIO())")
     assert pod.log[-1].endswith("a pod's TLS is for TCP clients")
 
 

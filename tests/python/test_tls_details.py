@@ -1,4 +1,4 @@
-"""With `defaults: 0.8.0`, a program reads about its TLS session, and can refuse the server."""
+"""A program reads about its TLS session, and can refuse the server."""
 
 import struct
 import textwrap
@@ -61,7 +61,7 @@ class Node(App, SocketPod):
 def start(tmp_path):
     count = iter(range(100))
 
-    def start(*parts, settings="defaults: 0.8.0\n", reports=REPORTS, **options):
+    def start(*parts, settings="", reports=REPORTS, **options):
         folder = tmp_path / f"app-{next(count)}"
         wanted = project(folder, PRELUDE + CONTEXT + "\n".join(map(textwrap.dedent, parts)), settings, {})
         return Node(wanted, folder / "node", memory=128 << 10, reports=reports, **options).run(500)
@@ -138,8 +138,6 @@ def test_a_failed_handshake_has_its_cause(start, roots, error, cause, text):
     main += "context.wrap_socket(connected(), server_hostname='db')"
     options = {"error": error, "reports": {FAILURE: [struct.pack("<iI", *cause)]}}
     assert text in "".join(start(main, **options).log)
-    earlier = "ValueError: the server's certificate is not trusted" if error == -129 else "OSError: 71"
-    assert start(main, settings="", **options).log[-1] == earlier
 
 
 @pytest.mark.parametrize(

@@ -1,4 +1,4 @@
-"""MicroPython's own tests of viper, with `defaults: 0.8.0`. What is not translated must fail, and not differ."""
+"""MicroPython's own tests of viper. What is not translated must fail, and not differ."""
 
 from kube32.cli.errors import CliError
 from tests.python import upstream
@@ -14,7 +14,7 @@ REFUSED = {
 
 def log_of(source, folder):
     try:
-        wanted = project(folder / "app", source, "defaults: 0.8.0")
+        wanted = project(folder / "app", source)
     except CliError as error:
         return [str(error)]
     return App(wanted, folder / "node", memory=128 << 10).run(100).log

@@ -7,9 +7,7 @@ from kube32.python import _library
 from kube32.python._references import References
 
 RUNTIME_BYTES = 39_400
-"""What a pod with one page of the flat runtime uses before it loads any code, without GROWTH_BYTES."""
-GROWTH_BYTES = 1200
-"""What that runtime uses beyond RUNTIME_BYTES. The margins cover it."""
+"""What a pod with one page of the flat runtime uses before it loads any code."""
 _PAGE_BYTES = 64 << 10
 _SMALL_BYTES = 60 << 10  # two such pods fit a Cardputer
 _MEDIUM_BYTES = 62 << 10  # fits a Cardputer beside a small pod

@@ -1,10 +1,12 @@
-"""Projects that worked with 0.4.0 behave the same when they are deployed today.
+"""Projects that 0.4.0 deployed are adopted, and get today's behavior.
 
 The folders in releases/a4a57663-projects must not be edited. The cluster gets the objects that 0.4.0 stored for them,
 but not that release's runtime, which test_python_upgrade.py builds.
 """
 
+import copy
 import json
+import re
 import shutil
 from contextlib import closing
 from pathlib import Path
@@ -23,7 +25,6 @@ from tests.python.cluster import ask, pod_of, write
 
 pytestmark = pytest.mark.both_control_planes
 PROJECTS = Path(__file__).with_name("releases") / "a4a57663-projects"
-ADOPTION = "keeps the defaults of 0.4.0"
 
 
 @pytest.fixture(scope="module")
@@ -50,7 +51,11 @@ def project(tmp_path):
 
 
 def store_as_0_4(house, name):
-    for obj in yaml.safe_load((PROJECTS / "stored.yaml").read_text())[name]:
+    store(house, yaml.safe_load((PROJECTS / "stored.yaml").read_text())[name])
+
+
+def store(house, objects):
+    for obj in objects:
         path = resource_of(obj["kind"]).object_path("default", obj["metadata"]["name"])
         status, _, body = house.cluster.http(
             "PATCH",
@@ -72,49 +77,53 @@ def max_age(house, device):
     return {each["name"]: each.get("value") for each in container["env"]}.get("CONFIG_MAX_AGE_S")
 
 
-def test_an_adopted_rain_gauge_may_stay_silent_until_the_files_choose_other_defaults(house, project):
+def test_an_unlabeled_deployment_is_adopted_and_keeps_its_name(house, project):
     store_as_0_4(house, "app")
-    folder = project("app")
-    assert ADOPTION in deploy(house, folder)
-    assert max_age(house, "rain") == "0" and list(house.items(DEPLOYMENTS)) == ["app"]
+    uid = house.items(DEPLOYMENTS)["app"]["metadata"]["uid"]
+    deploy(house, folder := project("app"))
+    [metadata] = [each["metadata"] for each in house.items(DEPLOYMENTS).values()]
+    assert (metadata["uid"], metadata["labels"]["kube32.io/project"]) == (uid, "garden")
+    assert max_age(house, "rain") is None
     assert ask(house.cluster, "app") == {"n": 0, "heap": 0}
     house.turns("card", 15, True)
 
     before = house.snapshot()
     assert "warning" not in deploy(house, folder) and house.snapshot() == before
 
-    devices = (folder / "devices.yaml").read_text()
-    for line in ("defaults: 0.5.0\n", ""):
-        deploy(house, write(folder, {"devices.yaml": line + devices}))
-        assert max_age(house, "rain") is None and list(house.items(DEPLOYMENTS)) == ["app"]
+
+def test_the_next_deploy_drops_the_old_labels_and_settings_and_prunes_the_second_service(house, project):
+    (folder := project("app")).joinpath("rules.yaml").unlink()
+    objects = json.loads(
+        house.cluster.cli("deploy", str(folder), "--node", "card", "--dry-run", "-o", "json")
+    )
+    by_name = {(obj["kind"], obj["metadata"]["name"]): obj for obj in objects["items"]}
+    rain, program = by_name["Device", "rain"], by_name["Deployment", "garden"]
+    for obj in (rain, program):
+        obj["metadata"]["labels"]["kube32.io/defaults"] = "0.4.0"
+    rain["spec"]["config"] = rain["spec"].get("config", {}) | {"max-age-s": 0, "uart-waits": "true"}
+    program["spec"]["template"]["spec"]["containers"][0]["env"] = [
+        {"name": "CONFIG_UART_WAITS", "value": "true"}
+    ]
+    alias = copy.deepcopy(by_name["Service", "garden"])
+    alias["metadata"]["name"] = "app"
+    alias["metadata"]["labels"]["app.kubernetes.io/component"] = "folder-alias"
+    store(house, [*objects["items"], alias])
+
+    assert "no longer lists service/app" in deploy(house, folder)
+    stored = json.dumps([house.items(DEVICES)["rain"], house.items(DEPLOYMENTS)["garden"]])
+    assert not re.search("kube32.io/defaults|uart.waits|max-age-s", stored, re.IGNORECASE)
+    assert house.items(DEPLOYMENTS)["garden"]["metadata"]["annotations"]["kube32.io/default-name"] != "true"
+    assert ask(house.cluster, "app") == ask(house.cluster, "garden")
+    deploy(house, folder, "--prune")
+    assert "app" not in house.items(f"{CORE}/services")
 
 
-@pytest.mark.parametrize("rival", ["device", "program"])
-def test_a_new_cluster_warns_of_expiry_and_serves_the_old_url_while_it_is_free(
-    house, project, tmp_path, rival
-):
+def test_a_new_cluster_warns_of_expiry_and_gets_only_the_projects_name(house, project):
     (folder := project("app")).joinpath("rules.yaml").unlink()
     assert "rain.py:7 reports nothing new" in deploy(house, folder)
-    assert ask(house.cluster, "app") == ask(house.cluster, "garden")
-    if rival == "device":
-        deploy(house, house.write("other", {"app": switch(4)}))
-        assert ask(house.cluster, "app")["readings"] == {"on": False}
-    else:
-        deploy(
-            house,
-            write(tmp_path / "other", {"main.py": "import kube32\nkube32.route('/')(lambda r: [1])"}),
-            "--name",
-            "app",
-        )
-        assert ask(house.cluster, "app") == [1]
+    assert list(house.items(DEPLOYMENTS)) == ["garden"] and "app" not in house.items(f"{CORE}/services")
+    assert ask(house.cluster, "garden") == {"n": 0, "heap": 0}
     assert "warning" not in deploy(house, folder)
-
-
-def test_one_line_gives_a_new_cluster_the_same_defaults(house, project):
-    devices = (folder := project("app")) / "devices.yaml"
-    devices.write_text(f"defaults: 0.4.0\n{devices.read_text()}")
-    assert "warning" not in deploy(house, folder)
-    assert max_age(house, "rain") == "0" and list(house.items(DEPLOYMENTS)) == ["app"]
 
 
 def test_a_freezer_that_restores_itself_stays_on(house, project):
@@ -150,27 +159,24 @@ def test_two_short_outputs_share_a_cardputer(own_cluster, project):
         assert house.readings(name) == {"on": True}
 
 
-def test_a_leftover_boot_file_does_not_run(house, project):
+def test_a_leftover_boot_file_that_claims_a_devices_pin_is_refused_until_it_is_deleted(house, project):
     store_as_0_4(house, "booted")
-    assert "boot.py is left out" in deploy(house, project("booted"))
+    folder = project("booted")
+    assert "15" in house.refusal("deploy", str(folder))
+    (folder / "boot.py").unlink()
+    deploy(house, folder)
     assert house.cluster.http("GET", f"{CORE}/services/booted/proxy/")[2] == b"ok"
     assert house.readings("lamp") == {"on": False} and not house.is_high("card", 15)
 
 
-def test_a_uart_read_waits_for_the_reply(house, project):
-    store_as_0_4(house, "serial")
-    deploy(house, project("serial"))
-    assert ask(house.cluster, "serial")["waited_ms"] >= 50  # a busy machine can only lengthen it
-
-
-@pytest.mark.parametrize(("is_adopted", "hz"), [(True, 100000), (False, 400000)])
-def test_a_bus_with_pins_from_variables_gets_the_default_ones(house, project, is_adopted, hz):
+@pytest.mark.parametrize("is_adopted", [True, False])
+def test_a_bus_with_pins_from_variables_gets_the_default_ones(house, project, is_adopted):
     if is_adopted:
         store_as_0_4(house, "envpins")
     folder = project("envpins")
     assert "also gets GPIO 8 and 9" in deploy(house, folder)
     assert ask(house.cluster, "envpins") == [0x76]
-    assert f"hz={hz}" in pod_of(house.cluster, "envpins")["metadata"]["annotations"]["kube32.io/i2c-bus-0"]
+    assert "hz=400000" in pod_of(house.cluster, "envpins")["metadata"]["annotations"]["kube32.io/i2c-bus-0"]
     assert "would" not in house.cluster.cli("deploy", str(folder), "--plan")
 
 

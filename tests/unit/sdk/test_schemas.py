@@ -22,7 +22,7 @@ name: shed
 node: shed
 program: main.py
 programNode: desk
-defaults: 0.5.0
+defaults: 0.8.0
 timezone: Europe/Berlin
 storage: true
 callbacks: wait

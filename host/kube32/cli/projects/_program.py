@@ -106,17 +106,8 @@ def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program
     from_file = not objects
     if from_file:
         objects = [_bare_pod(name, info)]
-    program = Program(
-        name,
-        file,
-        data,
-        info,
-        flags,
-        objects,
-        main_of(objects, shown),
-        from_file,
-        has_default_objects=from_file,
-    )
+    program = Program(name, file, data, info, flags, objects, main_of(objects, shown), from_file)
+    program.has_default_objects = from_file
     settings = _socket_settings.read(source) if source.is_dir() else SocketSettings()
     if manifests.pod_of(program.main):
         program.sockets = _sockets.for_module(socket_settings(program, settings), info)

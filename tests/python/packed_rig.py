@@ -1,10 +1,8 @@
-"""Runs and inspects a project for the tests of the release defaults."""
+"""Runs a project's packed program with sockets, and inspects its pod."""
 
 from kube32.cli.manifests import pod_of
 from kube32.cli.python import installing
 from tests.python.socket_rig import SocketPod
-
-NEW = "defaults: 0.8.0\n"
 
 
 def start(wanted, **options):

@@ -1,4 +1,4 @@
-"""What a program gets with `defaults: 0.8.0`, and what it keeps and is told without that line."""
+"""Code for a board behaves in a pod as it does there, without any setting."""
 
 import hashlib
 import textwrap
@@ -10,12 +10,8 @@ from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder
 from kube32.cli.python import installing
-from kube32.contract import paths
-from kube32.contract._release_defaults import NEWEST
-from kube32.contract.data import load
 from kube32.python import _limits
-from kube32.sdk.new import new_project
-from tests.python.defaults_rig import NEW, notes, pod_text, start
+from tests.python.packed_rig import notes, pod_text, start
 from tests.python.project_rig import App, project
 from tests.python.rig import http_server
 
@@ -26,29 +22,14 @@ CONNACK = bytes.fromhex("20020000")
 def read(tmp_path):
     count = iter(range(100))
 
-    def read(main, settings=NEW, **files):
+    def read(main, settings="", **files):
         files = {f"{name.replace('__', '/', 1)}.py": text for name, text in files.items()}
         return project(tmp_path / f"app-{next(count)}", textwrap.dedent(main), settings, files)
 
     return read
 
 
-def test_the_manual_has_each_row_of_the_table():
-    rows = [name for name, row in load("release_defaults.yaml")["rows"].items() if row["since"] == NEWEST]
-    section = (paths.ROOT / "docs/reference/python.md").read_text().split("## Defaults")[1].split("\n## ")[0]
-    assert section.count("\n| ") == len(rows) + 1
-
-
-@pytest.mark.parametrize(
-    ("language", "template"), [("python", "http"), ("python", "driver"), ("", "empty"), ("", "sprinkler")]
-)
-def test_a_new_project_has_the_newest_defaults(tmp_path, language, template):
-    new_project(tmp_path / "app", language, template)
-    wanted = _folder.read(tmp_path / "app", "", PodFlags())
-    assert (wanted.defaults, wanted.notes) == ("0.8.0", [])
-
-
-def test_a_guarded_or_nested_import_works_only_with_the_line(read):
+def test_a_guarded_or_nested_import_works(read):
     main = """
         def has(name):
             try:
@@ -64,7 +45,6 @@ def test_a_guarded_or_nested_import_works_only_with_the_line(read):
             return True
         print(has("socket"), has("ntptime"), has("_thread"))
     """
-    assert start(read(main, "")).log == ["False False False"]
     wanted = read(main)
     assert start(wanted).log == ["True True True"]
     assert "db.example:5432" in pod_text(wanted)
@@ -119,12 +99,10 @@ def test_umqtt_uses_tls_with_a_context(read):
     assert start(wanted, greeting=[CONNACK]).peers[0].tls == ("broker.example", b"", 1)
 
 
-def test_the_clusters_broker_stays_by_choice_or_with_a_note(read):
-    old, chosen = read(MQTT % "simple", ""), read(MQTT % "simple", NEW + "broker: cluster")
-    assert pod_text(old) == pod_text(chosen)
-    assert "mqtt-publish" in pod_text(old)
-    assert "main.py:3: umqtt uses the cluster's broker" in notes(old)
-    assert (chosen.notes, read(MQTT % "simple", "broker: cluster").notes) == ([], [])
+def test_the_clusters_broker_is_a_choice(read):
+    chosen = read(MQTT % "simple", "broker: cluster")
+    assert ("mqtt-publish" in pod_text(chosen), "broker.example" in pod_text(chosen)) == (True, False)
+    assert chosen.notes == []
     assert start(read(MQTT % "simple", "broker: program"), greeting=[CONNACK]).peers[0].sent
 
 
@@ -223,10 +201,9 @@ def test_requests_through_the_node_sends_bytes_and_names_a_redirect(read):
     """
     calls = []
     server = http_server(calls, lambda call: (200, bytes(int(call[1][17:]))) if call[2] else (302, b""))
-    assert start(read(main % 2000, ""), k32_http_call=server).log == ["2000", "302"]
-    assert calls[0][2] == "X-Id: 12ab\r\n"
     log = start(read(main % 9000), k32_http_call=server).log
     assert (log[0], "a redirect (302): pass allow_redirects" in log[-1]) == ("9000", True)
+    assert calls[0][2] == "X-Id: 12ab\r\n"
 
 
 def test_the_station_is_disconnected_until_it_connects(read):
@@ -239,9 +216,6 @@ def test_the_station_is_disconnected_until_it_connects(read):
         print(station.isconnected())
     """
     assert start(read(main)).log == ["False 1000 False", "True"]
-    old = read(main, "")
-    assert start(old).log == ["True 1010 True", "True"]
-    assert 'main.py:4: the station stays connected after this call; with "defaults: 0.8.0"' in notes(old)
 
 
 @pytest.mark.parametrize("sleep", ["time.sleep_ms(50)", "await asyncio.sleep_ms(50)"])
@@ -263,9 +237,6 @@ def test_an_i2c_write_without_a_stop_leaves_before_a_sleep(read, sleep):
     }
     bus["k32_i2c_setup"] = lambda *_: 1
     assert start(read(main), **bus).log == ["rite 0", "read 50", "sfer 50"]
-    old = read(main, "")
-    assert start(old, **bus).log == ["sfer 50", "sfer 50"]
-    assert "main.py:5: this write is sent only with the next transfer" in notes(old)
 
 
 def test_spi_has_default_pins_unless_some_call_sets_the_clock(read):
@@ -274,8 +245,7 @@ def test_spi_has_default_pins_unless_some_call_sets_the_clock(read):
     assert all(name in pod_text(wanted) for name in ("gpio-12", "gpio-11", "gpio-input-13"))
     opened = start(wanted, k32_spi_open=lambda pod, *pins: pod.log.append(pins[:3]) or 0)
     assert opened.log == [(12, 11, 13)]
-    assert "gpio-12" not in pod_text(read(main + "bus.init(sck=4)")) + pod_text(read(main, ""))
-    assert "main.py:2: this bus has no pins" in notes(read(main, ""))
+    assert "gpio-12" not in pod_text(read(main + "bus.init(sck=4)"))
 
 
 @pytest.mark.parametrize(("zone", "hour"), [("", 4), ("timezone: Asia/Tokyo", 13)])
@@ -287,9 +257,9 @@ def test_setting_the_rtc_moves_the_programs_clock(read, zone, hour):
         time.sleep_ms(100)
         print(rtc.datetime(), time.localtime()[:4], time.time())
     """
-    wanted = read(main, NEW + zone)
+    wanted = read(main, zone)
     assert start(wanted).log == [f"(2030, 2, 3, 6, 4, 5, 6, 100000) (2030, 2, 3, {hour}) 1896321906"]
-    assert (wanted.notes, "defaults: 0.8.0" in notes(read(main, zone))) == ([], True)
+    assert wanted.notes == []
 
 
 @pytest.mark.parametrize("module", ["hashlib", "uhashlib"])
@@ -306,7 +276,6 @@ def test_sha1_agrees_with_cpython(read, module):
     wanted = read(main)
     expected = [hashlib.sha1(b"a" + bytes(range(size))).hexdigest() for size in sizes]
     assert (start(wanted).log, wanted.notes) == ([*expected, hashlib.sha256(b"a").hexdigest()], [])
-    assert "defaults: 0.8.0" in notes(read(main, ""))
 
 
 VIPER = """
@@ -344,9 +313,6 @@ def test_viper_runs_with_its_casts_and_wraps_at_32_bits(read):
     assert (first, wanted.notes) == ("3214735720 0 00f0f00f (2, 8, -8, 2147483647, -1)", [])
     assert '  File "main.py", line 15, in fill' in traceback
     assert traceback[-1] == "NotImplementedError: a pod cannot reach the chip's registers"
-    assert "a call of fnv will fail, because a pod cannot run @micropython.viper: with" in notes(
-        read(VIPER, "")
-    )
 
 
 @pytest.mark.parametrize(
@@ -359,11 +325,10 @@ def test_viper_that_is_not_translated_is_refused_by_name(read, line, subject):
     assert subject in start(wanted).log[-1]
 
 
-@pytest.mark.parametrize("settings", [NEW, ""])
 @pytest.mark.parametrize("others", [{}, {"boot": "print('boot')"}])
-def test_a_stored_module_is_named_in_the_log_and_by_deploy(read, tmp_path, settings, others):
+def test_a_stored_module_is_named_in_the_log_and_by_deploy(read, tmp_path, others):
     main = "import limits\nprint(limits.MOST)\nopen('limits.py', 'w').close()"
-    wanted = read(main, settings, limits="MOST = 20", **others)
+    wanted = read(main, limits="MOST = 20", **others)
     assert "main.py:3: import never runs a stored file such as limits.py" in notes(wanted)
     boot = ["boot"] * len(others)
     assert App(wanted, tmp_path / "node").log == [*boot, "20"]
@@ -371,14 +336,13 @@ def test_a_stored_module_is_named_in_the_log_and_by_deploy(read, tmp_path, setti
     assert App(wanted, tmp_path / "node").log == [*boot, ignored, "20"]
 
 
-def test_a_module_that_only_a_string_names_is_packed_or_named(read):
+def test_a_module_that_only_a_string_names_is_packed(read):
     package = {
         "shapes____init__": "def load(name):\n    return __import__('shapes.' + name, None, None, True)"
     }
     files = package | {"shapes__square": "SIDES = 4", "shapes__circle": ""}
     main = "import shapes\nprint(shapes.load('square').SIDES)"
     assert start(read(main, **files)).log == ["4"]
-    assert "square.py is left out: only a computed import can reach it" in notes(read(main, "", **files))
 
 
 SERVER = """
@@ -391,8 +355,8 @@ SERVER = """
 
 
 def test_a_listener_has_sockets_for_a_second_client(read):
-    assert "'kube32.io/sockets': '3'" in pod_text(read(SERVER, NEW + "listen: [80]"))
-    assert "'kube32.io/sockets': '2'" in pod_text(read(SERVER, "listen: [80]"))
+    assert "'kube32.io/sockets': '3'" in pod_text(read(SERVER, "listen: [80]"))
+    assert "'kube32.io/sockets': '2'" in pod_text(read(SERVER, "listen: [80]\nsockets: 2"))
 
 
 def test_a_header_that_the_service_drops_is_named(read):
@@ -428,13 +392,13 @@ def test_a_branch_for_another_platform_gets_no_grants(read, test, is_granted):
 
 def test_a_module_that_does_not_compile_fails_only_when_it_is_imported(read):
     main = "print('started')\ndef turn():\n    import rotation\nturn()"
-    wanted = read(main, "", rotation="UNIT = 1j")
-    cause = 'complex values not supported; with "defaults: 0.8.0" in devices.yaml, there are complex numbers'
+    wanted = read(main, "", rotation="del 1")
+    cause = "can't delete expression"
     assert f"rotation.py:1: SyntaxError: {cause}. The program fails only" in notes(wanted)
     log = start(wanted).log
     assert (log[0], log[-1]) == ("started", f"SyntaxError: rotation.py:1: {cause}")
-    with pytest.raises(CliError, match="complex values"):
-        read("if __name__ == '__main__':\n    import rotation", "", rotation="UNIT = 1j")
+    with pytest.raises(CliError, match="can't delete"):
+        read("if __name__ == '__main__':\n    import rotation", "", rotation="del 1")
 
 
 def test_latin_1_is_accepted_only_in_comments(tmp_path):
