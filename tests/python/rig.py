@@ -190,6 +190,12 @@ class Pod:
         self.open[descriptor] = [content, 0]
         return descriptor
 
+    def k32_fs_stat(self, path, length, size):
+        if (content := self.files.get(self.text(path, length))) is None:
+            return NOENT
+        self.write(size, struct.pack("<I", len(content)))
+        return 0x8000
+
     def k32_fs_seek(self, descriptor, offset, origin):
         content, at = self.open[descriptor]
         offset += (0, at, len(content))[origin]

@@ -27,7 +27,7 @@ def log_of(built):
     return pod.run(100).log[1:]
 
 
-@pytest.mark.parametrize("emitter", ["viper", "asm_thumb"])
+@pytest.mark.parametrize("emitter", ["asm_xtensa", "asm_thumb"])
 def test_machine_code_fails_only_when_it_is_called(build, emitter):
     built = build(
         f"class A:\n @staticmethod\n @micropython.{emitter} # fast\n def f(\n  r0):\n  nop()\nprint(1)\nA.f(2)"
@@ -116,32 +116,21 @@ def test_topics_and_pins_may_be_defined_in_the_boot_file(build):
     assert (needs.mqtt_topics, needs.outputs, needs.unknown) == ({"a/b"}, {4}, {})
 
 
-@pytest.mark.parametrize(
-    ("imports", "main", "runs"),
-    [
-        ("import esp", "print(1)", False),
-        ("from machine import *", "print(1)", False),
-        ("import esp", "print(led)", True),
-        ("import esp", "import boot", True),
-        ("try: import esp\nexcept ImportError: pass", "print(1)", True),
-    ],
-)
-def test_a_boot_file_that_0_5_left_out_runs_only_if_it_is_needed(build, imports, main, runs):
-    built = build(main, boot=f"{imports}\nfrom machine import Pin\nled = Pin(4, Pin.OUT)")
-    assert built.needs.outputs == ({4} if runs else set())
-    assert ['with "import boot"' in warning for warning in built.warnings] == [True] * (not runs)
+@pytest.mark.parametrize("main", ["print(1)", "import boot"])
+def test_the_pins_of_a_boot_file_are_granted_and_it_runs_once(build, main):
+    built = build(main, boot="import esp\nfrom machine import *\nled = Pin(4, Pin.OUT)\nprint('boot')")
+    assert (built.needs.outputs, built.warnings, log_of(built).count("boot")) == ({4}, (), 1)
 
 
 @pytest.mark.parametrize(
     ("use", "others", "printed"),
     [
-        ("chip.flash_size()", {}, "absent"),
         ("chip.osdebug(None, chip.LOG_NONE)", {}, "None"),
         ("hasattr(chip, 'flash_size') and chip.flash_size()", {}, "False"),
         ("0 and chip.flash_size()", {"other": "import esp"}, "0"),
     ],
 )
-def test_a_guarded_import_of_esp_fails_if_the_program_needs_more_than_its_stub(build, use, others, printed):
+def test_a_guarded_import_of_esp_gets_its_stub(build, use, others, printed):
     main = f"import other\ntry:\n import esp as chip\n print({use})\nexcept ImportError:\n print('absent')"
     assert log_of(build(main, **{"other": ""} | others)) == [printed]
 
@@ -154,15 +143,12 @@ def work(in_background):
     with lock:
         print(lock.locked(), lock.acquire(0))
     if in_background:
-        _thread.start_new_thread(print, ())
+        _thread.start_new_thread(print, ("thread",))
 """
     built = build(
         "import worker\nworker.work(False)\nprint(worker.lock.locked())\nworker.work(True)", worker=worker
     )
-    log = log_of(built)
-    assert log[:2] == ["True False", "False"]
-    assert log[-1] == "NotImplementedError: a pod has no threads: use asyncio"
-    assert "worker.py:7: this call always fails, because a pod has no threads" in built.warnings[0]
+    assert (log_of(built), built.warnings) == (["True False", "False", "True False", "thread"], ())
 
 
 @pytest.mark.parametrize(("unix_ms", "last_line"), [(1_800_000_000_500, "1800000000"), (0, "ETIMEDOUT")])
@@ -171,14 +157,6 @@ def test_ntptime_reads_the_clock_of_the_node(build, unix_ms, last_line):
     pod = Pod("", k32_unix_time_ms=lambda _: unix_ms)
     pod.files["/python/code"] = built.packed().encode()
     assert pod.run(2000).log[-1].endswith(last_line)
-
-
-@pytest.mark.parametrize("module", ["_thread", "ntptime"])
-def test_a_substitute_does_not_change_a_program_that_worked_without_it(build, module):
-    guarded = build(f"try:\n    import {module}\nexcept ImportError:\n    print('fallback')")
-    assert log_of(guarded) == ["fallback"]
-    beside_boot = build("print(1)", boot=f"import {module}\nprint(0)")
-    assert log_of(beside_boot) == ["1"] and "boot.py is left out" in beside_boot.warnings[0]
 
 
 def test_only_a_program_that_streams_a_response_pays_for_it(build):

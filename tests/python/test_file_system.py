@@ -189,7 +189,7 @@ def test_the_next_start_completes_an_interrupted_conversion(start, tmp_path, mon
     calls = iter(range(steps, -1, -1))
 
     def cut(function):
-        return lambda *arguments: function(*arguments) if next(calls) > 1 else sys.exit()
+        return lambda *given, **options: function(*given, **options) if next(calls) > 1 else sys.exit()
 
     with monkeypatch.context() as patch, pytest.raises(SystemExit):
         for name in ("rename", "unlink"):

@@ -115,7 +115,8 @@ def test_an_open_without_storage_names_its_line_and_the_setting(tmp_path, path):
 )
 def test_a_program_that_has_its_volumes_gets_no_warning_and_no_further_code(tmp_path, main):
     wanted = project(tmp_path, main)
-    assert (wanted.notes, list(wanted.program.script.program.library)) == ([], ["_repl.py"])
+    start_check = {"_stored_modules.py", "__boot__.py"} if has_claim(wanted) else set()
+    assert (wanted.notes, set(wanted.program.script.program.library)) == ([], {"_repl.py"} | start_check)
 
 
 def test_unlisted_files_are_named(tmp_path):

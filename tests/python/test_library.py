@@ -248,6 +248,7 @@ def test_machine_calls_the_hardware():
         "esp32_gpio_write": record("write"),
         "esp32_gpio_set_mode": record("mode"),
         "k32_pwm_set": record("pwm"),
+        "k32_i2c_setup": lambda *_: 1,
     }
     assert Pod(source, k32_i2c_transfer=transfer, esp32_adc_read=record("adc", 4095), **functions).log == [
         "65535"
@@ -267,7 +268,9 @@ def test_machine_calls_the_hardware():
 def test_a_uart_reads_lines_also_through_asyncio():
     waiting = bytearray(b"one\ntwo\nthree\n")
 
-    def read(pod, port, out, count):
+    def receive(pod, port, out, count, wait_ms):
+        if not count:
+            return len(waiting)
         pod.write(out, data := bytes(waiting[:count]))
         del waiting[:count]
         return len(data)
@@ -282,7 +285,7 @@ def test_a_uart_reads_lines_also_through_asyncio():
             print(await reader.readline(), await reader.readline(), uart.read())
         asyncio.run(main())
     """
-    pod = Pod(source, env={"UART1_BAUD": "9600"}, esp32_uart_read=read).run(100)
+    pod = Pod(source, k32_uart_setup=lambda *_: 9600, k32_uart_receive=receive).run(100)
     assert pod.log == ["b'on' b'e\\n' 10", "b'two\\n' b'three\\n' None"]
 
 

@@ -34,10 +34,9 @@ def test_python_agrees_with_zoneinfo(tmp_path, name):
     assert app.log == list(map(str, moments + inverse))
 
 
-def test_python_keeps_utc_until_the_project_opts_in(tmp_path):
+def test_python_has_the_zone_of_the_rules_or_of_the_devices(tmp_path):
     wanted = project(tmp_path / "app", MAIN, files=RULES)
-    assert App(wanted, tmp_path).log == ["08:00 8 8"]
-    assert "main.py:2: local time is UTC here" in wanted.notes[0]
+    assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])
     assert DENVER in map(_zone, wanted.rule_objects())
     wanted = project(tmp_path / "app", MAIN, f"timezone: {DENVER}")
     assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])

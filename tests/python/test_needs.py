@@ -99,7 +99,7 @@ def test_a_node_of_0_4_is_refused_a_bus_without_pins():
 
 
 def test_topics_are_found_by_their_parameter():
-    _, needs = planned("""
+    main = """
         from kube32 import mqtt
         from umqtt.simple import MQTTClient
         BASE = "home"
@@ -109,5 +109,6 @@ def test_topics_are_found_by_their_parameter():
             client.subscribe(b"in/" + b"+")
             return client
         connect().publish(b"out", b"1")
-    """)
+    """
+    _, needs = planned({"main.py": main, "devices.yaml": "broker: cluster"})
     assert (needs.mqtt_topics, needs.topics, needs.unknown) == ({"home/a", "out"}, {"mqtt.in/+"}, {})

@@ -6,9 +6,9 @@ import signal
 import pytest
 
 from kube32.cli.errors import CliError
-from kube32.cli.python import devices, installing, repl
-from kube32.cli.testing.run import _check_python_memory
-from kube32.cli.testing.subject import subject_of
+from kube32.cli.manifests import PodFlags
+from kube32.cli.projects import _folder
+from kube32.cli.python import _sizing, devices, installing, repl
 from kube32.python import _library, _limits, _memory, _private_modules, archive
 from tests.python.cluster import write
 from tests.python.rig import Pod
@@ -82,8 +82,8 @@ def test_boot_py_runs_first_with_the_same_variables(read):
         "set",
     ]
     assert read("Pin(4, Pin.OUT)", boot="from machine import Pin").needs.outputs == {4}
-    (warning,) = read("", boot="import webrepl").warnings
-    assert warning.startswith("boot.py is left out: ") and "boot.py:1: there is no module webrepl" in warning
+    with pytest.raises(CliError, match="there is no module webrepl"):
+        read("", boot="import webrepl")
 
 
 def test_mistakes_with_kube32_are_found_before_the_pod_runs(read):
@@ -136,23 +136,11 @@ def test_the_default_memory_covers_the_library(read, main, most_kib):
     assert (kib <= most_kib, statuses) == (True, {200 if is_device else 404}), (kib, pod.log)
 
 
-def test_a_test_applies_the_memory_of_its_board(tmp_path):
-    folder = tmp_path / "app"
-    files = {
-        "main.py": "from kube32 import env",
-        "a.py": SENSOR,
-        "test.yaml": "hardware: cardputer\nsteps: [migrate]",
-    }
-    write(folder, files | {"devices.yaml": "devices: {a: {driver: a.py, memory: 150Ki}}"})
-    subject = subject_of(folder, "node", None)
-    with pytest.raises(CliError, match=r"has 166Ki of memory, and a cardputer has \d+Ki for pods"):
-        _check_python_memory(subject, "cardputer", folder)
-    _check_python_memory(subject, "devkit", folder)
-
-
 def test_the_memory_of_a_device_in_pod_yaml_counts(tmp_path):
     device = (
         "{apiVersion: kube32.io/v1alpha1, kind: Device, metadata: {name: a}, spec: {driver: a, image: a}}"
     )
     write(tmp_path, {"main.py": SENSOR, "pod.yaml": device})
-    assert subject_of(tmp_path, "node", None).python_bytes == 38 << 10
+    wanted = _folder.read(tmp_path, "", PodFlags())
+    wanted.program.script.add_defaults(wanted.program)
+    assert [pod.lowest for pod in _sizing.pods_of(wanted)] == [38 << 10]

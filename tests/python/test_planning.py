@@ -97,7 +97,7 @@ def test_only_imported_modules_are_deployed(project):
         ("match 1:\n    case 1: pass", "main.py:1: SyntaxError"),
         ("\nimport numpy", "main.py:2: there is no module numpy; copy"),
         ("import logging", "kube32-cli install logging"),
-        ("import threading", "a pod has no threads"),
+        ("import threading", "use asyncio, or _thread"),
         ("open('bad.py')", "main.py:1: only the project's Python files are deployed"),
         (
             "from kube32 import route\n@route('/')\nasync def f(r): pass",
@@ -169,10 +169,9 @@ def test_a_bad_driver_is_refused(project, fields, code, message):
     assert message in str(error.value)
 
 
-def test_a_main_py_that_is_no_pod_leaves_a_project_as_it_was(project):
+def test_main_py_is_the_program_unless_it_is_a_driver_or_beside_compiled_code(project):
     devices = {"devices.yaml": "devices: {}"}
-    assert Project(project("import requests", **devices)).has_only_devices
-    assert Project(project("from kube32.client.api import ApiClient")).has_only_devices
+    assert Project(project("import requests", **devices)).is_python
     assert Project(project("from kube32 import route")).is_python
     assert Project(project(DRIVER, **{"devices.yaml": "devices: {a: {driver: main.py}}"})).has_only_devices
     assert not Project(project("", **{"main.c": "", "pod.yaml": ""})).is_python

@@ -89,7 +89,7 @@ def test_each_field_works_without_devices(tmp_path, field):
     code = "from machine import Timer\nTimer(period=100, callback=print)"
     files = {"devices.yaml": f"{field}: {value}", "main.py": code, "a.txt": ""}
     assert effect in json.dumps(list(printed(tmp_path / "app", files).values()), indent=1)
-    assert not findings(tmp_path / "app")
+    assert [each["severity"] for each in findings(tmp_path / "app")] == ["note"] * (field == "defaults")
 
 
 @pytest.mark.parametrize("field", ["name", "node", "programNode", "timezone"])

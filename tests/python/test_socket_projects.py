@@ -15,7 +15,7 @@ from kube32.formats._sockets import has_sockets, host_ports, http_port, requeste
 from kube32.formats.objects import annotation
 from kube32.python import _limits
 from tests.python.cluster import write
-from tests.python.project_rig import App, project
+from tests.python.project_rig import project
 from tests.python.socket_programs import SERVERS
 from tests.python.socket_rig import SocketPod
 from tests.support.checking import assert_marked, run
@@ -176,13 +176,13 @@ def test_only_code_that_starts_tls_requests_a_session(tmp_path, main, settings, 
         (
             WEB_SERVERS["tuple"].replace("80", "21") + "\ns.bind(('', 1333))",
             "listen: 21",
-            {"listen": ["21"], "sockets": 2},
+            {"listen": ["21"], "sockets": 3},
         ),
         (SERVERS["socket"], "httpPort: 81", {"http": 81, "service": "NodePort"}),
         (
             SERVERS["socket"],
             "httpPort: 80\nlisten: 80",
-            {"http": 80, "service": "NodePort", "listen": ["80"], "sockets": 2},
+            {"http": 80, "service": "NodePort", "listen": ["80"], "sockets": 3},
         ),
         (WEB_SERVERS["tuple"] + "\nimport kube32\nkube32.route('/')", "", {"service": "NodePort"}),
     ],
@@ -236,22 +236,23 @@ GUARDED = {
 
 
 @pytest.mark.parametrize("form", GUARDED)
-def test_a_guarded_import_gets_no_socket_and_no_library(tmp_path, form):
-    assert deployed(tmp_path, GUARDED[form], **({"client": CLIENT} if form == "module" else {})) is None
+def test_a_guarded_import_gets_the_library_and_only_the_grants_of_its_calls(tmp_path, form):
+    grants = {
+        "try": {"http": 80, "service": "NodePort"},
+        "function": {"connect": "a:1", "sockets": 1},
+        "module": {"connect": "db.example:5432", "sockets": 1},
+    }
+    others = {"client": CLIENT} if form == "module" else {}
+    assert deployed(tmp_path, GUARDED[form], **others) == grants.get(form)
     program = _folder.read(tmp_path / "app", "", PodFlags()).program.script.program
-    assert program.library.keys().isdisjoint({"socket.py", "ssl.py", "_net.py", "_select.py"})
+    assert ("socket.py" in program.library) == (form not in ("stream", "exec"))
     assert run("check", tmp_path / "app", "--strict").exit_code == 0
-
-
-@pytest.mark.parametrize(("settings", "log"), [("", "absent"), ("connect: []", "present")])
-def test_a_guarded_import_raises_import_error_unless_the_project_has_a_list(tmp_path, settings, log):
-    main = "try:\n import socket\n print('present')\nexcept ImportError:\n print('absent')"
-    assert App(project(tmp_path / "app", main, settings), tmp_path / "node").run(0).log[-1] == log
 
 
 def test_code_that_opens_no_socket_gets_none(tmp_path):
     assert deployed(tmp_path, "import socket, ssl") is None
-    assert deployed(tmp_path, "from umqtt.simple import MQTTClient\nMQTTClient('a', 'b').connect()") is None
+    client = "from umqtt.simple import MQTTClient\nMQTTClient('a', 'b').connect()"
+    assert deployed(tmp_path, client, "broker: cluster") is None
     assert deployed(tmp_path, CLIENT, socket="class socket:\n def connect(self, address): pass") is None
 
 
@@ -296,14 +297,9 @@ u.sendto(data, peer)
             "s.sendto(b'', ('255.255.255.255', 9))  # note: no broadcasts",
         },
         {
-            "main.py": 'def f():\n import socket\n s = socket.socket()  # note: add "connect: [a:1]"\n'
-            " s.connect(('a', 1))\nf()"
-        },
-        {
             "main.py": "import socket\ns = socket.socket()\n"
             "s.bind(('', 21))  # warning: listen: [21, 1333]\ns.bind(('', 1333))  # warning: listen: [21, 1333]"
         },
-        {"main.py": GUARDED["function"], "devices.yaml": "sockets: 0"},
         {
             "main.py": "import socket\nsocket.socket().bind(('', 80))",
             "devices.yaml": "httpPort: 8080  # warning: httpPort is 8080, but the program binds only port 80",

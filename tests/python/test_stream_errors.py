@@ -34,7 +34,6 @@ def test_a_listener_cannot_be_read(start):
         attempt(server.readline)
     """
     assert start(main).log == ["ENOTCONN", "ENOTCONN"]
-    assert start(main, "").log == ["ETIMEDOUT", "ETIMEDOUT"]
 
 
 def test_a_port_has_one_listener_until_that_is_closed(start):
@@ -48,7 +47,6 @@ def test_a_port_has_one_listener_until_that_is_closed(start):
         attempt(lambda: bool(listening()))
     """
     assert start(main, ports=(80, 21)).log == ["EADDRINUSE", "EADDRINUSE"]
-    assert start(main, "", ports=(80, 21)).log == ["True", "True"]
 
 
 def test_a_dropped_listener_frees_its_port(start):
@@ -81,7 +79,7 @@ def test_poll_raises_the_error_of_a_stream(tmp_path, imports):
 
 def test_only_a_registered_stream_can_be_modified(start):
     main = "attempt(select.poll().modify, connected(), select.POLLIN)"
-    assert (start(main).log, start(main, "").log) == (["ENOENT"], ["None"])
+    assert start(main).log == ["ENOENT"]
 
 
 def test_a_data_file_is_read_only_and_can_be_closed(start):
@@ -95,7 +93,6 @@ def test_a_data_file_is_read_only_and_can_be_closed(start):
         attempt(open("a.txt").write, "x")
     """
     assert start(main, "files: [a.txt]").log == ["2", "EBADF", "EBADF", "EBADF", "EBADF"]
-    assert start(main, "files: [a.txt]").log[:4] == ["2", r"b'rst\n'", r"b'second\n'", "0"]
 
 
 DEFERRED = """
@@ -128,10 +125,9 @@ def test_a_later_error_of_tls_is_named(start, error, text):
             await reader.read(1)
         asyncio.run(main())
     """
-    new, old = start(main), start(main, "")
-    new.peers[0].error = old.peers[0].error = error
-    assert text in new.run(100).log[-1]
-    assert old.run(100).log[-1] == f"OSError: {-error}"
+    pod = start(main)
+    pod.peers[0].error = error
+    assert text in pod.run(100).log[-1]
 
 
 @pytest.mark.parametrize(
@@ -144,7 +140,7 @@ def test_a_later_error_of_tls_is_named(start, error, text):
 )
 def test_a_wrong_setting_of_tls_raises_at_once(start, line, text):
     main = f"import ssl, tls\n{line}\nprint(hasattr(ssl, 'MBEDTLS_VERSION'))"
-    assert (start(main).log[-1], start(main, "").log) == (text, ["False"])
+    assert start(main).log[-1] == text
 
 
 def test_a_program_that_tests_for_verify_callback_does_not_skip_it(start):

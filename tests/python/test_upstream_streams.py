@@ -1,4 +1,4 @@
-"""MicroPython's tests of files, sockets, `select` and TLS, in pods with `defaults: 0.8.0`."""
+"""MicroPython's tests of files, sockets, `select` and TLS, in pods."""
 
 import pytest
 
@@ -10,7 +10,6 @@ from tests.python.upstream_streams.instances import in_pod, on_cpython, output_o
 from tests.python.upstream_streams.sites import serving
 
 pytestmark = pytest.mark.nightly
-SETTINGS = "defaults: 0.8.0"
 # Its stored output has the headers of a public site.
 COMPARED_WITH_CPYTHON = "net_inet/asyncio_tcp_read_headers"
 # The order of its two tasks depends on how soon the connection is made.
@@ -32,7 +31,7 @@ def sites(tmp_path_factory):
 def run(case, program, root, folder, pod=None):
     """The output of the case's instance, which is in a pod if `pod` has a cluster and a node."""
     starts = [
-        in_pod(*pod, folder / "case", SETTINGS, program, role)
+        in_pod(*pod, folder / "case", "", program, role)
         if pod and role == case.instance
         else on_cpython(folder / f"cpython-{role}", root, program, role)
         for role in ([None] if case.instance is None else [0, 1])
