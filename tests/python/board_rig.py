@@ -25,11 +25,11 @@ from tests.python.rig import Pod
 _board = cache(boards.board)
 
 
-def planned(sources, hardware="", annotations=()):
+def planned(sources, hardware="", annotations=(), settings=None):
     """The pod, and the program's needs."""
     sources = {"main.py": sources} if isinstance(sources, str) else sources
     trees = {Path(name): ast.parse(textwrap.dedent(text)) for name, text in sources.items()}
-    needs = needs_of(trees, Path("main.py"))
+    needs = needs_of(trees, Path("main.py"), settings=settings)
     pod = {
         "kind": "Pod",
         "metadata": {"name": "a", "annotations": dict(annotations)},

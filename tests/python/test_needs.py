@@ -5,6 +5,7 @@ import pytest
 from kube32.cli.python import _wiring
 from kube32.formats.hardware.allocation import refusal
 from kube32.formats.hardware.requests import request_of
+from kube32.python._settings import Settings
 from tests.python.board_rig import planned
 
 HEAD = "import os, config, part\nfrom machine import I2C, SPI, UART, Pin, SoftI2C\n"
@@ -110,5 +111,5 @@ def test_topics_are_found_by_their_parameter():
             return client
         connect().publish(b"out", b"1")
     """
-    _, needs = planned({"main.py": main, "devices.yaml": "broker: cluster"})
+    _, needs = planned(main, settings=Settings(broker="cluster"))
     assert (needs.mqtt_topics, needs.topics, needs.unknown) == ({"home/a", "out"}, {"mqtt.in/+"}, {})

@@ -31,7 +31,7 @@ def sites(tmp_path_factory):
 def run(case, program, root, folder, pod=None):
     """The output of the case's instance, which is in a pod if `pod` has a cluster and a node."""
     starts = [
-        in_pod(*pod, folder / "case", "", program, role)
+        in_pod(*pod, folder / "case", program, role)
         if pod and role == case.instance
         else on_cpython(folder / f"cpython-{role}", root, program, role)
         for role in ([None] if case.instance is None else [0, 1])

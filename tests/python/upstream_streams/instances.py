@@ -96,8 +96,8 @@ class _Process(_Instance):
 
 
 @contextmanager
-def in_pod(cluster, node, folder, settings, adapted, instance):
-    """`settings` are lines for devices.yaml. The pod may connect only to loopback."""
+def in_pod(cluster, node, folder, adapted, instance):
+    """The pod may connect only to loopback."""
     _write(folder, adapted, instance, _POD_START)
     protocol = "/udp" * ("SOCK_DGRAM" in adapted.source)
     grants = {"files": list(adapted.data_files), "storage": "open(" in adapted.source}
@@ -105,7 +105,7 @@ def in_pod(cluster, node, folder, settings, adapted, instance):
         listened = [] if instance == 1 else [f"{port}{protocol}" for port in adapted.ports]
         grants |= {"connect": [f"{HOST}:*{protocol}"], "listen": listened, "sockets": 8}
     lines = [f"{name}: {json.dumps(value)}" for name, value in grants.items()]
-    (folder / "devices.yaml").write_text("\n".join([settings, *lines]))
+    (folder / "devices.yaml").write_text("\n".join(lines))
     (folder / "pod.yaml").write_text(_POD)
     try:
         cluster.cli("deploy", str(folder), "--node", node)
