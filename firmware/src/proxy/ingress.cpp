@@ -1,8 +1,6 @@
 // Ranks Ingress rules.
 #include "kube32/proxy/ingress.hpp"
 
-#include "kube32/generated/names.hpp"
-
 #include <algorithm>
 #include <tuple>
 
@@ -49,36 +47,14 @@ uint16_t port_of(std::string_view text) {
     return number < 65536 ? uint16_t(number) : 0;
 }
 
-std::optional<Backend> named(const RouteTable &table, std::string_view host, std::string_view port) {
-    for (const std::string_view domain : names::service_domains) {
-        if (host.size() <= domain.size() || host.substr(host.size() - domain.size()) != domain) {
-            continue;
-        }
-        const std::string_view name = host.substr(0, host.size() - domain.size());
-        const size_t dot = name.find('.');
-        if (dot == name.npos || name.find('.', dot + 1) != name.npos) {
-            continue;
-        }
-        auto found = table.find(name.substr(dot + 1), name.substr(0, dot), port_of(port));
-        if (!found) {
-            found = table.find(name.substr(dot + 1), name.substr(0, dot), 0);
-        }
-        return found ? std::optional<Backend>({found->space, found->service, found->port}) : std::nullopt;
-    }
-    return std::nullopt;
-}
-
 } // namespace
 
-std::optional<Backend> match(const RouteTable &table, std::string_view host, std::string_view path,
-                             bool is_near) {
+std::optional<Backend> match(const RouteTable &table, std::string_view host, std::string_view path) {
     const std::string whole = in_small_letters(host);
     const size_t colon = std::min(whole.substr(0, 1) == "[" ? whole.npos : whole.find(':'), whole.size());
     const std::string_view name = std::string_view(whole).substr(0, colon);
-    const std::string_view port = std::string_view(whole).substr(std::min(colon + 1, whole.size()));
     std::optional<Backend> best;
     std::tuple<int, size_t, bool> best_rank;
-    bool is_default = false;
     for (const JsonView ingress : table.ingresses()) {
         for (const JsonView rule : ingress["rules"]) {
             const std::string wanted = in_small_letters(rule["host"].text());
@@ -90,13 +66,7 @@ std::optional<Backend> match(const RouteTable &table, std::string_view host, std
                 best = Backend{ingress["namespace"].text(), rule["service"].text(),
                                port_of(rule["port"].text())};
                 best_rank = rank;
-                is_default = wanted.empty() && below.empty();
             }
-        }
-    }
-    if (is_near && (!best || is_default)) {
-        if (std::optional<Backend> own = named(table, name, port)) {
-            return own;
         }
     }
     return best;

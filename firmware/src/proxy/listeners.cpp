@@ -45,8 +45,7 @@ class Listeners::Ingress final : public Door {
     std::optional<ServicePort> choose(const net::Exchange &exchange, std::string_view path,
                                       PodAnswer &instead) const override {
         const std::string_view host = exchange.request.headers.find("host").value_or("");
-        const bool is_near = exchange.client_address().substr(0, 4) == "127.";
-        const std::optional<Backend> backend = match(table_, host, path, is_near);
+        const std::optional<Backend> backend = match(table_, host, path);
         if (!backend) {
             instead = in_words(
                 404, words(text::routes::no_rule, host.substr(0, most_host), path.substr(0, most_path)));

@@ -149,8 +149,8 @@ TEST_CASE("Ingress rules rank as Kubernetes ranks them") {
             {"host": "a.example.org", "path": "/", "pathType": "Prefix", "service": "root", "port": 3},
             {"host": "a.example.org", "path": "/api/", "pathType": "Prefix", "service": "api", "port": 4},
             {"host": "a.example.org", "path": "/api", "pathType": "Exact", "service": "exact", "port": 5}]}]})"));
-    const auto service = [&table](std::string_view host, std::string_view path, bool is_near = false) {
-        return match(table, host, path, is_near)->service;
+    const auto service = [&table](std::string_view host, std::string_view path) {
+        return match(table, host, path)->service;
     };
     CHECK(service("A.example.org:8080", "/x") == "root");
     CHECK(service("a.example.org", "/api/x") == "api");
@@ -158,7 +158,6 @@ TEST_CASE("Ingress rules rank as Kubernetes ranks them") {
     CHECK(service("b.example.org", "/api") == "wild");
     CHECK(service("b.a.example.org", "/") == "default");
     CHECK(service("own.shop.svc", "/") == "default");
-    CHECK(service("own.shop.svc", "/", true) == "own");
 }
 
 TEST_CASE("no path leads out of a pod") {

@@ -52,7 +52,7 @@ class Listeners:
         if ingress is not None:
             self.ingress = Listener(
                 *ingress,
-                lambda host, path, near: match(self.table, host, path, near=near),
+                lambda host, path: match(self.table, host, path),
                 self.forwarder,
                 limits,
             )
@@ -129,7 +129,7 @@ class Listeners:
             self._refused = {port: cause for port, cause in self._refused.items() if port in wanted}
 
     async def _listen(self, port: int) -> None:
-        def choose(host: str, path: str, near: bool) -> tuple[str, str, int] | None:
+        def choose(host: str, path: str) -> tuple[str, str, int] | None:
             found: ServicePort | None = self.table.node_ports.get(port)
             return None if found is None else found.key
 

@@ -8,7 +8,6 @@ from urllib.parse import urlsplit
 from kube32.client.transport import TransportError
 from kube32.contract import CONSTANTS, Limits, text
 from kube32.formats.headers import FOR_PODS
-from kube32.formats.hosts import is_loopback
 from kube32.formats.pod_failures import failure_in_words, pod_failure
 from kube32.formats.urls import path_fault
 from kube32.proxy.forward import Forwarder, NoAnswer
@@ -18,7 +17,7 @@ from kube32.proxy.http.server import HttpServer
 from kube32.proxy.pods import PodAnswer, PodRequest, failed
 
 _FOR_PODS = [(name, name.lower()) for name in FOR_PODS]
-Choose = Callable[[str, str, bool], tuple[str, str, int] | None]
+Choose = Callable[[str, str], tuple[str, str, int] | None]
 Send = Callable[[PodRequest], Awaitable[PodAnswer]]
 
 
@@ -76,9 +75,7 @@ class HttpListener:
 
 
 class Listener(HttpListener):
-    """In front of Services. `choose` returns the Service and its port for a Host header and a path; it is also told
-    whether the client is on this computer.
-    """
+    """In front of Services. `choose` returns the Service and its port for a Host header and a path."""
 
     def __init__(self, host: str, port: int, choose: Choose, forwarder: Forwarder, limits: Limits) -> None:
         super().__init__(host, port, limits)
@@ -87,7 +84,7 @@ class Listener(HttpListener):
 
     def _route(self, request: Request) -> Send:
         host, path = request.headers.get("host", ""), request.target.partition("?")[0]
-        backend = self._choose(host, path, is_loopback(request.client))
+        backend = self._choose(host, path)
         if backend is None:
             words = text.routes.no_rule(host=host[:253], path=path[:200])
             return always(failed(failure_in_words(HTTPStatus.NOT_FOUND, words)))

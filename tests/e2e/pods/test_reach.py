@@ -1,4 +1,4 @@
-"""Pods as their users reach them: NodePorts, the Ingress, the Service's name, the service proxy; through moves."""
+"""Pods as their users reach them: NodePorts, the Ingress, the service proxy; through moves."""
 
 import http.client
 import json
@@ -110,6 +110,13 @@ def _answers(found: Reach) -> bool:
         return False
 
 
+def expose(cluster: SimCluster, service: str) -> str:
+    """Creates an Ingress for the Service, and returns its host."""
+    port = cluster.get("service", service, "-n", SPACE)["spec"]["ports"][0]["port"]
+    cluster.kubectl("create", "ingress", service, "-n", SPACE, f"--rule={service}.example/*={service}:{port}")
+    return f"{service}.example"
+
+
 def pods(cluster: SimCluster) -> list[dict[str, Any]]:
     items: list[dict[str, Any]] = cluster.get("pods", "-n", SPACE, "-l", "app=web")["items"]
     return items
@@ -129,7 +136,7 @@ def test_cookies_go_both_ways_wherever_the_pod_is(reach: Reach) -> None:
     for node in ("control", "node-b"):
         pod, service = pod_with_service(f"on-{node}", "wasm://session", node)
         callers.apply(pod, service)
-        host = f"on-{node}.{SPACE}.svc"
+        host = expose(reach.cluster, f"on-{node}")
         reach.cluster.until("it is known", lambda host=host: reach.ask(reach.ingress, "/", host)[0] == 200)
         connection = http.client.HTTPConnection(*reach.ingress, timeout=PATIENCE_S)
         connection.request("GET", "/", headers={"Host": host, "Cookie": "user=7"})
@@ -146,13 +153,13 @@ def test_every_way_to_a_pod_gives_it_the_same_path_or_refuses_it(reach: Reach) -
     callers.apply(*pod_with_service("near", "wasm://session", "node-a"))
     callers.apply(*pod_with_service("far", "wasm://session", "control"))
     for name in ("near", "far"):
-        host = f"{name}.{SPACE}.svc"
+        host = expose(reach.cluster, name)
         reach.cluster.until("it is known", lambda host=host: reach.ask(reach.ingress, "/", host)[0] == 200)
     base = f"/api/v1/namespaces/{SPACE}"
     with ExitStack() as stack:
         ways: dict[str, Callable[[str], tuple[int, bytes]]] = {
-            "near": lambda path: reach.ask(reach.ingress, path, f"near.{SPACE}.svc"),
-            "far": lambda path: reach.ask(reach.ingress, path, f"far.{SPACE}.svc"),
+            "near": lambda path: reach.ask(reach.ingress, path, "near.example"),
+            "far": lambda path: reach.ask(reach.ingress, path, "far.example"),
             "pod": lambda path: reach.cluster.http("GET", f"{base}/pods/near/proxy{path}")[::2],
             "service": lambda path: reach.cluster.http("GET", f"{base}/services/far/proxy{path}")[::2],
         }

@@ -18,7 +18,6 @@ from kube32.client.transport import TransportError
 from kube32.contract import ABI, LIMITS, Limits
 from kube32.proxy.listeners import Listeners
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest
-from kube32.sim.addresses import own_addresses
 
 QUICK = LIMITS.replace(proxy_hold_ms=2000, proxy_hold_retry_ms=10, node_port_retry_ms=20)
 
@@ -413,22 +412,16 @@ async def test_while_too_many_clients_are_there_requests_are_turned_away(
         await world.listeners.stop()
 
 
-async def test_a_service_answers_to_its_name_on_this_computer_alone(world: World) -> None:
-    elsewhere = next((address for address in own_addresses() if ":" not in address), None)
-    if elsewhere is None:
-        pytest.skip("this computer has no network")
+async def test_the_ingress_port_serves_no_service_that_has_no_rule(world: World) -> None:
     port = {"name": "", "port": 80, "endpoints": [{"pod": "a", "node": "here"}], "waits": False}
     services = [{"namespace": "default", "name": "echo", "ports": [port], "sticky": False}]
     await world.listeners.replace(orjson.dumps({"services": services, "ingresses": []}))
     assert world.listeners.ingress is not None
-    for source, status in (("127.0.0.1", b"200"), (elsewhere, b"404")):
-        reader, writer = await asyncio.open_connection(
-            "127.0.0.1", world.listeners.ingress.port, local_addr=(source, 0)
-        )
-        writer.write(b"GET / HTTP/1.1\r\nHost: echo.default.svc\r\n\r\n")
-        async with asyncio.timeout(PATIENCE_S):
-            assert (await reader.readline()).split()[1] == status
-        writer.close()
+    reader, writer = await asyncio.open_connection("127.0.0.1", world.listeners.ingress.port)
+    writer.write(b"GET / HTTP/1.1\r\nHost: echo.default.svc\r\n\r\n")
+    async with asyncio.timeout(PATIENCE_S):
+        assert (await reader.readline()).split()[1] == b"404"
+    writer.close()
 
 
 @pytest.mark.parametrize("target", ["*", "/a#b", "http://[/", "http://[x]/"])

@@ -73,23 +73,8 @@ def test_nothing_fits_an_unknown_host() -> None:
     assert match(RouteTable((), (rule("a", "a.example"),)), "b.example", "/") is None
 
 
-def test_a_service_is_reached_by_its_own_name() -> None:
-    ports = (port("echo"), port("echo", 8080), port("echo", 80, "other"))
-    table = RouteTable(ports, (rule("fallback", path=""),))
-    assert match(table, "echo.default.svc", "/") == ("default", "echo", 80)
-    assert match(table, "echo.default.svc.cluster.local:8080", "/") == ("default", "echo", 8080)
-    assert match(table, "echo.other.svc:9999", "/") == ("other", "echo", 80)
-    assert chosen(table, "nobody.default.svc") == "fallback"
-
-
-def test_a_rule_goes_before_the_name_of_a_service() -> None:
-    table = RouteTable((port("echo"),), (rule("chosen", "echo.default.svc"),))
-    assert chosen(table, "echo.default.svc") == "chosen"
-
-
-def test_who_is_on_another_computer_reaches_no_service_that_nobody_has_opened() -> None:
-    table = RouteTable((port("secret"),), (rule("web", "web.example"),))
-    assert match(table, "secret.default.svc", "/", near=False) is None
-    assert match(table, "web.example", "/", near=False) == ("default", "web", 80)
-    opened = RouteTable((port("secret"),), (rule("fallback", path=""),))
-    assert match(opened, "secret.default.svc", "/", near=False) == ("default", "fallback", 80)
+def test_the_name_of_a_service_is_a_host_like_any_other() -> None:
+    assert match(RouteTable((port("echo"),)), "echo.default.svc", "/") is None
+    table = RouteTable((port("echo"),), (rule("fallback", path=""), rule("chosen", "other.default.svc")))
+    assert chosen(table, "echo.default.svc") == "fallback"
+    assert chosen(table, "other.default.svc") == "chosen"

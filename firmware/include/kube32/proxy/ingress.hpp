@@ -1,4 +1,4 @@
-// Which Service a request is for: by Ingress rules, as Kubernetes matches them, or by the Service's own name.
+// Which Service a request is for: by Ingress rules, as Kubernetes matches them.
 #pragma once
 
 #include "kube32/proxy/table.hpp"
@@ -12,9 +12,7 @@ struct Backend {
 };
 
 // Nothing if no rule fits the Host header and the path. Exact hosts come before wildcards, and those before
-// rules for any host; exact paths before prefixes, and longer ones before shorter ones. SERVICE.NAMESPACE.svc
-// is a host too, for clients on this machine (`is_near`): others reach what a rule opens to them.
-std::optional<Backend> match(const RouteTable &table, std::string_view host, std::string_view path,
-                             bool is_near);
+// rules for any host; exact paths before prefixes, and longer ones before shorter ones.
+std::optional<Backend> match(const RouteTable &table, std::string_view host, std::string_view path);
 
 } // namespace kube32::proxy

@@ -9,7 +9,6 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.listeners import NO_RESPONSE, Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.hosts import is_loopback
 from kube32.formats.objects import Obj
 
 
@@ -77,18 +76,13 @@ async def rules(s: Session) -> None:
         (f"other.{domain}", "/app/v1/long", 203),
         *((web, target, 404) for target in ("/", "/apple")),
         *((host, "/app/v1/long", 404) for host in (domain, f".{domain}", deep, "[::1]:80")),
+        # A Service's name opens nothing, also to a client on the node's own computer.
+        *((f"a.{domain}.svc{rest}", "/", 404) for rest in ("", ":80", ".cluster.local:8080")),
         *((web, target, 503) for target in ("/port", "/name", "/none")),
     )
     await s.patch("Ingress", "web", spec={"defaultBackend": _to("b")})
     await node.until(202, "/", deep)
-    # Only a client on the node's own computer may name a Service.
-    own = is_loopback(node.host)
-    await expect(
-        (web, "/apple", 202),
-        (web, "/app", 201),
-        *((f"a.{domain}.svc{rest}", "/", 201 if own else 202) for rest in ("", ":80", ".cluster.local:8080")),
-        *((host, "/", 202) for host in (f"x.{domain}.svc", f"a.a.{domain}.svc", "a.svc", ".svc")),
-    )
+    await expect((web, "/apple", 202), (web, "/app", 201), (f"a.{domain}.svc", "/", 202))
 
 
 @scenario("Ingress", "Service", on_node=True, nodes=2, pods=2, may_skip=True)
