@@ -87,7 +87,7 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
   public:
     State(async::Loop &loop, client::Api &api, Options options)
         : ready(loop), options_(within_heap(std::move(options))), loop_(loop), api_(api),
-          sockets_(loop, api, options_),
+          sockets_(loop, api, options_, registry_, services_),
           modules_(loop, api, options_.folder + "/modules", options_.pipe != nullptr,
                    {options_.folder + std::string(cache_folder),
                     options_.firmware != nullptr ? options_.firmware->state().running.sha256 : "",

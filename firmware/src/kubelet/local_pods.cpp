@@ -4,6 +4,7 @@
 #include "words.hpp"
 
 #include "kube32/base/memory.hpp"
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/head.hpp"
@@ -49,6 +50,18 @@ bool is_loop(const proxy::PodRequest &request, const PodWorker &pod) {
         const std::string chain = "," + value + ",";
         return chain.find(own) != chain.npos ||
                std::count(value.begin(), value.end(), ',') + 1 >= int64_t(abi::chain_pods);
+    }
+    return false;
+}
+
+// Whether a pod of another namespace calls a driver or rules. The caller's node appends it to the chain.
+bool is_foreign(const proxy::PodRequest &request, const PodWorker &pod) {
+    for (const auto &[name, value] : request.headers) {
+        if (net::same_name(name, names::header_chain) &&
+            before_first(after_last(value, ','), '/') != pod.space()) {
+            const JsonView labels = (*pod.pod())["metadata"]["labels"];
+            return labels[names::label_driver] || labels[names::label_rules];
+        }
     }
     return false;
 }
@@ -106,6 +119,9 @@ async::Task<PodAnswer> LocalPods::call(const std::string &space, const std::stri
 }
 
 async::Task<PodAnswer> LocalPods::ask(PodPtr pod, const proxy::PodRequest &request) {
+    if (is_foreign(request, *pod)) {
+        co_return proxy::in_words(403, words(text::answers::foreign_caller, pod->name()));
+    }
     if (is_loop(request, *pod)) {
         co_return proxy::in_its_place(abi::loop);
     }

@@ -102,7 +102,8 @@ async::Task<PodAnswer> Forwarder::try_each(const ServicePort &port, const PodReq
                                            bool has_waited) {
     Fate fate = port.waits ? Fate::soon : Fate::missed;
     // The table may be from a time when a Device's driver on this node was not Ready, such as a safe boot.
-    if (port.is_device && port.endpoints.empty() && !request.only) {
+    if (port.is_device && port.endpoints.empty() && !request.only &&
+        (request.is_exempt || !table_.has_ingress_policy(port.space))) {
         std::string_view device = port.service;
         consume(device, names::device_route_prefix);
         const std::string driver = std::string(device) + "-driver";
@@ -134,11 +135,12 @@ async::Task<PodAnswer> Forwarder::try_each(const ServicePort &port, const PodReq
 async::Task<PodAnswer> Forwarder::ask(const std::string &space, const Endpoint &endpoint,
                                       const PodRequest &request) {
     if (endpoint.node.empty() || endpoint.node == node_) {
-        PodAnswer answer = co_await local_.call(space, endpoint.pod, request);
+        const std::string pod(request.is_exempt ? before_first(endpoint.pod, ':') : endpoint.pod);
+        PodAnswer answer = co_await local_.call(space, pod, request);
         if (answer.fate != Fate::elsewhere) {
             co_return answer;
         }
-        // It has moved away since the table was made. The API server knows where it is.
+        // It has moved away since the table was made, or ingress rules apply. The API server handles both.
     }
     PodAnswer answer = co_await remote_.call(space, endpoint.pod, request);
     co_return answer;

@@ -122,6 +122,12 @@ Callee callee_of(const Caller &caller, const wasm::ServiceCall &call, std::strin
     return has_header || is_built_in_driver ? Callee::device_or_stand_in : Callee::service;
 }
 
+bool operates_devices(const Caller &caller) {
+    const JsonView labels = (*caller.pod)["metadata"]["labels"];
+    return labels[names::label_driver] || labels[names::label_rules] ||
+           labels[names::label_component].is(names::component_page);
+}
+
 // The route to the Device that a host names.
 std::optional<ServicePort> device_of(const RouteTable &table, const Url &url, std::string_view space) {
     const Name name = service_of(url.host, space);
@@ -190,6 +196,7 @@ async::Task<int32_t> ServiceCalls::ask(Caller caller, wasm::ServiceCall call, ui
     }
     request.body += as_text(call.body);
     request.client = caller.space + "/" + caller.name;
+    request.is_exempt = port && port->space == caller.space && operates_devices(caller);
     if (!port && is_outside(table_, url.host, caller.space)) {
         request.target = call.url;
         request.headers = read_headers(call.headers, is_for_servers);

@@ -1,8 +1,14 @@
 // Reads the route table.
 #include "kube32/proxy/table.hpp"
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/names.hpp"
+
+#include <arpa/inet.h>
+#include <sys/socket.h>
+
+#include <algorithm>
 
 namespace kube32::proxy {
 
@@ -38,6 +44,56 @@ bool selects(JsonView selector, JsonView labels) {
         }
     }
     return true;
+}
+
+bool covers(JsonView cidr, uint32_t address) {
+    const std::string text = cidr.text();
+    const std::string first(before_first(text, '/'));
+    const int64_t bits = parse_integer(after_last(text, '/')).value_or(32);
+    uint32_t network = 0;
+    return inet_pton(AF_INET, first.c_str(), &network) == 1 &&
+           uint64_t(ntohl(network ^ address)) >> (32 - std::clamp<int64_t>(bits, 0, 32)) == 0;
+}
+
+// A peer of a host port is never a pod, so only an ipBlock matches it.
+bool has_peer(JsonView peers, uint32_t address) {
+    bool is_empty = true;
+    for (const JsonView peer : peers) {
+        is_empty = false;
+        bool is_inside = covers(peer["ipBlock"]["cidr"], address);
+        for (const JsonView excepted : peer["ipBlock"]["except"]) {
+            is_inside = is_inside && !covers(excepted, address);
+        }
+        if (is_inside) {
+            return true;
+        }
+    }
+    return is_empty;
+}
+
+// Resolves the name of a container port; 0 if the pod has no such port.
+uint16_t port_number(const client::Object &pod, JsonView port) {
+    for (const JsonView container : pod["spec"]["containers"]) {
+        for (const JsonView row : container["ports"]) {
+            if (row["name"].is(port.text())) {
+                return port_of(row["containerPort"]);
+            }
+        }
+    }
+    return port_of(port);
+}
+
+bool has_port(JsonView ports, const client::Object &pod, uint16_t port, bool is_udp) {
+    bool is_empty = true;
+    for (const JsonView row : ports) {
+        is_empty = false;
+        const uint16_t first = port_number(pod, row["port"]);
+        const uint16_t last = std::max(first, port_of(row["endPort"]));
+        if (row["protocol"].is(is_udp ? "UDP" : "TCP") && (!row["port"] || (first <= port && port <= last))) {
+            return true;
+        }
+    }
+    return is_empty;
 }
 
 ServicePort read(JsonView service, JsonView row) {
@@ -133,6 +189,32 @@ bool RouteTable::is_restricted(std::string_view space, JsonView labels) const {
         }
     }
     return !policies;
+}
+
+bool RouteTable::has_ingress_policy(std::string_view space) const {
+    for (const JsonView policy : whole()["ingressPolicies"]) {
+        if (policy["namespace"].is(space)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool RouteTable::admits(const client::Object &pod, uint16_t port, bool is_udp, uint32_t address) const {
+    bool is_open = table_ != nullptr;
+    for (const JsonView policy : whole()["ingressPolicies"]) {
+        if (!policy["namespace"].is(pod.namespace_()) ||
+            !selects(policy["podSelector"], pod["metadata"]["labels"])) {
+            continue;
+        }
+        is_open = false;
+        for (const JsonView rule : policy["ingress"]) {
+            if (has_peer(rule["from"], address) && has_port(rule["ports"], pod, port, is_udp)) {
+                return true;
+            }
+        }
+    }
+    return is_open;
 }
 
 std::vector<uint16_t> RouteTable::node_ports() const {

@@ -224,6 +224,7 @@ events:
   NodePortTaken:    {type: Warning, message: "{cause}"}
   NodePortOpen:     {message: "{cause}"}
   NoListener:       {type: Warning, message: "No node listens for Ingress requests. Start one with --ingress HOST:PORT, or use the Service's NodePort"}
+  PolicyNotEnforced: {type: Warning, message: "{cause}"}
   UnknownClass:     {type: Warning, message: "No controller serves the class \"{ingress_class}\": there is no such IngressClass. Omit ingressClassName, or set it to {known}"}
   ClaimInUse:       {message: "The PVC will be deleted when these pods have terminated: {pods}"}
   ClaimDataHeld:    {type: Warning, reason: FailedDelete, message: "The volume will be deleted when node {node} and its storage are available again. To abandon it: kubectl delete node {node}"}
@@ -392,6 +393,7 @@ probes:
 
 answers:
   loop:              "pod {pod} is already serving this call chain"
+  foreign_caller:    "pod {pod} runs a Device or rules, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"
   port_forwards:     "{limit} clients are already forwarding ports; try again later"
   frozen:            "pod {pod} is frozen; try again in 1 s"
   not_running:       "pod {pod} is not running"

@@ -87,6 +87,7 @@ EventName: TypeAlias = Literal[
     "NodePortTaken",
     "NodePortOpen",
     "NoListener",
+    "PolicyNotEnforced",
     "UnknownClass",
     "ClaimInUse",
     "ClaimDataHeld",
@@ -421,8 +422,12 @@ class Egress:
         """no response came in time"""
     def other_cause(self) -> str:
         """see the errors of k32_http_call"""
-    def ingress(self) -> str:
-        """ingress rules have no effect: Kube32 enforces only egress rules"""
+    def no_ingress(self, *, pod: object, source: object) -> str:
+        """a NetworkPolicy selects pod {pod}, and no ingress rule matches {source}"""
+    def peer_denied(self, *, port: object) -> str:
+        """[kube32] a NetworkPolicy denied a peer of port {port}"""
+    def old_node(self, *, pod: object, node: object) -> str:
+        """a NetworkPolicy cannot protect the host ports of pod {pod}, because node {node} runs a release before 0.9.0; update the node"""
     def peer_missing(self) -> str:
         """must specify a peer"""
     def peer_both(self) -> str:
@@ -1637,6 +1642,8 @@ class Probes:
 class Answers:
     def loop(self, *, pod: object) -> str:
         """pod {pod} is already serving this call chain"""
+    def foreign_caller(self, *, pod: object) -> str:
+        """pod {pod} runs a Device or rules, and takes calls only from its own namespace; use the API server's proxy, an Ingress or a NodePort"""
     def port_forwards(self, *, limit: object) -> str:
         """{limit} clients are already forwarding ports; try again later"""
     def frozen(self, *, pod: object) -> str:

@@ -1,17 +1,18 @@
-"""Decides what the egress rules of NetworkPolicies allow. Pure."""
+"""Decides what the rules of NetworkPolicies allow. Pure."""
 
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
+from kube32.formats._sockets import all_host_ports
 from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj, labels_of, namespace_of, spec_of
+from kube32.formats.objects import Obj, is_finished, labels_of, namespace_of, spec_of, status_of
 
 
 @dataclass(frozen=True, slots=True)
 class Destination:
-    """A host outside the cluster, or a `pod` behind a Service with the labels of its namespace."""
+    """The peer of a rule: a host outside the cluster, or a `pod` with the labels of its namespace."""
 
     address: str
     port: int
@@ -39,6 +40,22 @@ def restricts_egress(policy: Obj) -> bool:
     return "Egress" in (spec_of(policy).get("policyTypes") or ())
 
 
+def restricts_ingress(policy: Obj) -> bool:
+    """Whether the policy limits who may reach the pods that it selects."""
+    return "Ingress" in (spec_of(policy).get("policyTypes") or ())
+
+
+def is_isolated(policies: Iterable[Obj], pod: Obj) -> bool:
+    """Whether the ingress rules of any policy apply to the pod."""
+    return bool(_selecting(filter(restricts_ingress, policies), pod))
+
+
+def has_unprotected_ports(pod: Obj, node: Obj) -> bool:
+    """Whether the pod has host ports on a node before 0.9.0, which ignores `ingressPolicies` in its route table."""
+    version = (status_of(node).get("nodeInfo") or {}).get("kubeletVersion") or ""
+    return bool(re.match(r"v0\.[0-8]\.", version) and all_host_ports(pod)) and not is_finished(pod)
+
+
 def port_number(pod: Obj, port: int | str) -> int:
     """Resolves the name of a container port; 0 if the pod has no such port."""
     if isinstance(port, int):
@@ -48,20 +65,42 @@ def port_number(pod: Obj, port: int | str) -> int:
 
 
 def allows(policies: Iterable[Obj], caller: Obj, to: Destination) -> bool:
-    """`policies` are those of the caller's namespace. A pod that none of them selects may call everything."""
-    specs = [spec_of(policy) for policy in policies if restricts_egress(policy)]
-    specs = [spec for spec in specs if selects(spec.get("podSelector") or {}, labels_of(caller))]
+    """Applies the egress rules. A pod that no policy selects may call everything."""
+    specs = _selecting(filter(restricts_egress, policies), caller)
+    rules = (rule for spec in specs for rule in spec.get("egress") or ())
     return not specs or any(
-        (not rule.get("to") or any(_is_peer(peer, namespace_of(caller), to) for peer in rule["to"]))
-        and (not rule.get("ports") or any(_is_port(port, to) for port in rule["ports"]))
-        for spec in specs
-        for rule in spec.get("egress") or ()
+        _has_peer(rule.get("to"), caller, to) and _has_port(rule.get("ports"), to.pod or {}, to)
+        for rule in rules
     )
+
+
+def admits(policies: Iterable[Obj], pod: Obj, source: Destination) -> bool:
+    """Applies the ingress rules. `source.port` is that of `pod`. A pod that no policy selects admits everything."""
+    specs = _selecting(filter(restricts_ingress, policies), pod)
+    rules = (rule for spec in specs for rule in spec.get("ingress") or ())
+    return not specs or any(
+        _has_peer(rule.get("from"), pod, source) and _has_port(rule.get("ports"), pod, source)
+        for rule in rules
+    )
+
+
+def _selecting(policies: Iterable[Obj], pod: Obj) -> list[Obj]:
+    """The specs of the policies that select the pod."""
+    specs = (spec_of(policy) for policy in policies if namespace_of(policy) == namespace_of(pod))
+    return [spec for spec in specs if selects(spec.get("podSelector") or {}, labels_of(pod))]
+
+
+def _has_peer(peers: list[Obj] | None, pod: Obj, other: Destination) -> bool:
+    return not peers or any(_is_peer(peer, namespace_of(pod), other) for peer in peers)
+
+
+def _has_port(ports: list[Obj] | None, server: Obj, other: Destination) -> bool:
+    return not ports or any(_is_port(port, server, other) for port in ports)
 
 
 def _is_peer(peer: Obj, namespace: str, to: Destination) -> bool:
     if block := peer.get("ipBlock"):
-        host = f"{to.address}/32"
+        host = f"{to.address}/{128 if ':' in to.address else 32}"
         return covers(block["cidr"], host) and not any(
             covers(cidr, host) for cidr in block.get("except") or ()
         )
@@ -73,10 +112,10 @@ def _is_peer(peer: Obj, namespace: str, to: Destination) -> bool:
     )
 
 
-def _is_port(rule: Obj, to: Destination) -> bool:
+def _is_port(rule: Obj, server: Obj, to: Destination) -> bool:
     if rule.get("protocol", "TCP") != to.protocol:
         return False
     if rule.get("port") is None:
         return True
-    first = port_number(to.pod or {}, rule["port"])
+    first = port_number(server, rule["port"])
     return 0 < first <= to.port <= (rule.get("endPort") or first)

@@ -12,7 +12,7 @@ class Caller:
     namespace: str
     name: str
     token: Callable[[], Awaitable[str]]
-    # The node asks for the pod, in a lifecycle hook. NetworkPolicy does not apply, and only Services are reached.
+    # The node asks for the pod, in a lifecycle hook. Egress rules do not apply, and only Services are reached.
     is_node: bool = False
     # Returns the pod's present labels.
     labels: Callable[[], Mapping[str, str]] = dict

@@ -1,11 +1,15 @@
-"""Decides where the sockets of a simulated node's pods may connect."""
+"""Decides where the sockets of a simulated node's pods may connect, and who may reach their host ports."""
 
 import ssl
+from collections.abc import Callable
 
 from kube32.contract import ABI, text
 from kube32.egress.dialer import Dialer, _is_own, is_protected
+from kube32.egress.policy import Destination, admits
+from kube32.formats._sockets import HostPort
 from kube32.formats.objects import Obj
 from kube32.proxy.egress import CallRefused, Egress
+from kube32.proxy.table import RouteTable
 
 _PERM = ABI.errors["K32_ERR_PERM"]
 
@@ -13,7 +17,8 @@ _PERM = ABI.errors["K32_ERR_PERM"]
 class SocketGateway:
     """Adds the node's own guard and roots to the control plane's review."""
 
-    def __init__(self, egress: Egress, dialer: Dialer) -> None:
+    def __init__(self, egress: Egress, dialer: Dialer, table: Callable[[], RouteTable]) -> None:
+        self._table = table
         self._egress = egress
         self._dialer = dialer
 
@@ -30,6 +35,12 @@ class SocketGateway:
             return verdict
         self._dialer.log_denial(pod, f"{verdict['address']}:{port}", cause)
         return {"error": _PERM, "cause": cause}
+
+    def admits(self, pod: Obj, port: HostPort, address: str) -> bool:
+        """Whether ingress rules let this peer reach a host port of the pod. False before the first route table."""
+        policies = self._table().ingress_policies
+        source = Destination(address, port.container_port, protocol="UDP" if port.is_udp else "TCP")
+        return policies is not None and admits(policies, pod, source)
 
     def trusted(self, is_shared: bool) -> ssl.SSLContext:
         """A context with the system's roots and those of --egress-ca."""

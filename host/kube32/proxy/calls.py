@@ -11,6 +11,7 @@ from kube32.client.api import ApiError
 from kube32.client.transport import ClientResponse, ConnectFailed, Transport, TransportError
 from kube32.contract import ABI, HEADERS, NAMES, Limits
 from kube32.egress.policy import covers
+from kube32.formats.callers import operates_devices
 from kube32.formats.headers import is_for_servers
 from kube32.formats.service_call import Caller, ServiceCall
 from kube32.formats.urls import path_fault
@@ -87,7 +88,10 @@ class ServiceCalls:
         )
         if is_command_for_stand_in and not await self._acts_as_device(port, caller, call):
             return _ERRORS["K32_ERR_NOENT"], b""
-        return await self._ask_pod(port, caller, call, target)
+        is_exempt = (
+            device is not None and port.namespace == caller.namespace and operates_devices(caller.labels())
+        )
+        return await self._ask_pod(port, caller, call, target, is_exempt=is_exempt)
 
     async def _acts_as_device(self, port: ServicePort, caller: Caller, command: ServiceCall) -> bool:
         query = replace(command, method="GET", body=b"", capacity=REPORT_START_BYTES)
@@ -109,7 +113,9 @@ class ServiceCalls:
         )
         return answer.status, await _read(answer, call.capacity)
 
-    async def _ask_pod(self, port: ServicePort, caller: Caller, call: ServiceCall, target: str) -> Answer:
+    async def _ask_pod(
+        self, port: ServicePort, caller: Caller, call: ServiceCall, target: str, *, is_exempt: bool = False
+    ) -> Answer:
         """Asks a pod of the Service. While it is frozen or moves, the call's time goes on; then it is 503."""
         own_name = f"{caller.namespace}/{caller.name}"
         headers = {k: v for k, v in call.headers if k.lower() in HEADERS.of_a_call}
@@ -119,7 +125,14 @@ class ServiceCalls:
         if self._egress and not caller.is_node and is_restricted:
             only = await self._egress.allowed_backends(own_name, port)
         request = PodRequest(
-            call.method, target, headers, call.body, client=own_name, near_first=True, only=only
+            call.method,
+            target,
+            headers,
+            call.body,
+            client=own_name,
+            near_first=True,
+            only=only,
+            is_exempt=is_exempt,
         )
         try:
             # It ends a little before the call does, so that the pod learns that nobody has seen its request.

@@ -79,7 +79,7 @@ class Forwarder:
         """Asks each pod until one responds. A request that was `held` meets others, so it waits for a busy pod too."""
         soon = port.waits
         # The table may be from a time when a Device's driver on this node was not Ready.
-        if port.is_device and not port.endpoints and request.only is None:
+        if port.is_device and not port.endpoints and self._is_unrestricted(port, request):
             driver = port.service.removeprefix(NAMES.device_route_prefix) + "-driver"
             with suppress(NotDelivered):
                 return Try(await self._local.call(port.namespace, driver, request))
@@ -90,14 +90,21 @@ class Forwarder:
                 soon = soon or refused.soon or (held and refused.busy)
         return Try(soon=soon)
 
+    def _is_unrestricted(self, port: ServicePort, request: PodRequest) -> bool:
+        """Whether no NetworkPolicy can apply to the request."""
+        return request.only is None and (
+            request.is_exempt or not self.table.has_ingress_policy(port.namespace)
+        )
+
     async def _ask(self, namespace: str, endpoint: Endpoint, request: PodRequest) -> PodAnswer:
         if endpoint.node == self._node:
+            name = endpoint.pod.partition(":")[0] if request.is_exempt else endpoint.pod
             try:
-                return await self._local.call(namespace, endpoint.pod, request)
+                return await self._local.call(namespace, name, request)
             except NotDelivered as refused:
                 if not refused.elsewhere:
                     raise
-                # It has moved away since the table was made. The API server knows where it is.
+                # It has moved away since the table was made, or ingress rules apply. The API server handles both.
         return await self._remote.call(namespace, endpoint.pod, request)
 
     def _in_turn(self, port: ServicePort, request: PodRequest) -> list[Endpoint]:

@@ -27,6 +27,8 @@ class PodRequest:
     near_first: bool = False
     # The pods that NetworkPolicy lets the client call; None: all.
     only: frozenset[str] | None = None
+    # From rules, a page or a driver to a Device of their namespace, so ingress rules do not apply.
+    is_exempt: bool = False
 
 
 Lender = Callable[[], Awaitable[Callable[[bytes | memoryview], bytes] | None]]

@@ -149,7 +149,7 @@ def _outgoing(request: Request) -> Mapping[str, str]:
     headers = request.headers
     of_the_connection = headers.get("connection", "").lower()
     kept = {name: headers[key] for name, key in _FOR_PODS if key in headers and key not in of_the_connection}
-    if request.client:
-        earlier = kept.get("X-Forwarded-For")
-        kept["X-Forwarded-For"] = f"{earlier}, {request.client}" if earlier else request.client
+    # Ingress rules rely on the last entry, so it is never the client's own.
+    earlier = kept.get("X-Forwarded-For")
+    kept["X-Forwarded-For"] = f"{earlier}, {request.client}" if earlier else request.client
     return kept

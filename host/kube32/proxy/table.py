@@ -12,7 +12,7 @@ from typing import Any
 import orjson
 
 from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, namespace_of
 
 _PORTS = range(1, 65536)
 
@@ -23,7 +23,7 @@ class TableError(ValueError):
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """A Ready pod of a Service, and its node."""
+    """A Ready pod of a Service, and its node. `pod` is NAME:PORT if the API server must apply ingress rules."""
 
     pod: str
     node: str
@@ -80,6 +80,12 @@ class RouteTable:
     policies: tuple[tuple[str, Obj], ...] = ()
     # Whether each Device has a route. A control plane up to 0.6.0 lists only Services.
     device_routes: bool = False
+    # The NetworkPolicies for ingress. None before the first table.
+    ingress_policies: tuple[Obj, ...] | None = None
+
+    def has_ingress_policy(self, namespace: str) -> bool:
+        """Whether ingress rules may apply to a pod of the namespace."""
+        return any(namespace_of(policy) == namespace for policy in self.ingress_policies or ())
 
     def is_restricted(self, namespace: str, labels: Mapping[str, str]) -> bool:
         """Whether a NetworkPolicy for egress may select a pod with these labels."""
@@ -112,6 +118,7 @@ def parse(data: bytes) -> RouteTable:
             found.get("localEvents") is True,
             tuple((_text(each["namespace"]), {**each["podSelector"]}) for each in found.get("policies", ())),
             found.get("deviceRoutes") is True,
+            tuple(map(_ingress_policy, found.get("ingressPolicies", ()))),
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None
@@ -135,6 +142,10 @@ def _ports(service: Obj) -> Iterator[ServicePort]:
             _text(service.get("address", "")),
             service.get("device") is True,
         )
+
+
+def _ingress_policy(row: Obj) -> Obj:
+    return {"metadata": {"namespace": _text(row["namespace"])}, "spec": {**row, "policyTypes": ["Ingress"]}}
 
 
 def _rules(ingress: Obj) -> Iterator[PathRule]:

@@ -92,7 +92,7 @@ def make_listeners(
     kubelet.count_held = lambda: (room.waiting, room.total)
     dialer = Dialer(options.egress_allow, options.egress_roots)
     egress = Egress(transport, dialer)
-    kubelet._gateway = SocketGateway(egress, dialer)
+    kubelet._gateway = SocketGateway(egress, dialer, lambda: listeners.table)
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)
     kubelet.service_links = lambda namespace: service_links(listeners.table, namespace)
     return listeners

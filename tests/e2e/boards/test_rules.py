@@ -282,6 +282,8 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
     ):
         policy = {"metadata": {"name": name}, "spec": {"podSelector": selector, "policyTypes": ["Egress"]}}
         assert desk.send("POST", POLICIES, policy)[0] == 201  # neither selects the rules
+    deny_all = {"metadata": {"name": "deny-all"}, "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}}
+    assert desk.send("POST", POLICIES, deny_all)[0] == 201  # the rules are exempt from it
     desk.create("heater", driver="switch", pins={"pin": RELAY})
     desk.reads(desk.create("air", driver="sht4x"), temperature_c=22, humidity_pct=45)
     text = "numbers: {setpoint: {min: 5, max: 30, initial: 20}}\nrules:\n- {while: %s, then: heater on}\n"

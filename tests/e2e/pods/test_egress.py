@@ -279,10 +279,10 @@ def test_egress_rules_select_peers_and_ports(pods, hosts):
         world.json("DELETE", f"{POLICIES}/p")
 
 
-def test_policies_are_validated_and_ingress_rules_get_a_warning(pods):
+def test_policies_are_validated(pods):
     status, headers, body = pods.cluster.http("POST", f"{POLICIES}?dryRun=All", json.dumps(policy()).encode())
     assert (status, json.loads(body)["spec"]) == (201, {"podSelector": {}, "policyTypes": ["Ingress"]})
-    assert "ingress rules have no effect" in headers["Warning"]
+    assert "Warning" not in headers
     peers = [
         {},
         {"ipBlock": {"cidr": "10.0.0.1"}},

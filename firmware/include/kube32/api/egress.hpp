@@ -1,11 +1,12 @@
-// Calls from pods to hosts outside the cluster, and the NetworkPolicy rules for all their calls.
+// Calls from pods to hosts outside the cluster, and the rules of NetworkPolicies in both directions.
 #pragma once
 
+#include "kube32/api/call.hpp"
 #include "kube32/api/cluster.hpp"
 
 namespace kube32::api::egress {
 
-// A host outside the cluster, or a pod behind a Service with the labels of its namespace.
+// The peer of a rule: a host outside the cluster, or a pod with the labels of its namespace.
 struct Destination {
     std::string_view address;
     int64_t port = 0;
@@ -22,6 +23,20 @@ bool is_protected(std::string_view address, std::string_view allowed, bool is_no
 int64_t port_number(const Value &pod, const Value &port);
 // A pod that no policy selects may call everything.
 bool allows(const Cluster &cluster, const Value &caller, const Destination &to);
+// The same for requests to `pod`. `from.port` is that of `pod`.
+bool admits(const Cluster &cluster, const Value &pod, const Destination &from);
+// Whether the ingress rules of this policy, or of any, apply to the pod.
+bool isolates(const Value &policy, const Value &pod);
+bool is_isolated(const Cluster &cluster, const Value &pod);
+
+// --- ingress_rules.cpp ---
+
+// 403 unless the pod takes the request that a node forwards in this call.
+Failure check_forwarded(const Call &call, std::string_view name, const Value &port);
+// Why the pod's node cannot apply ingress rules to its host ports; empty if it can, or if there are none.
+std::string why_unenforceable(const Cluster &cluster, const Value &pod);
+// 403 if this write of a Pod or NetworkPolicy would leave such ports open.
+Failure check_enforceable(const Call &call, const Value &old, const Value &object);
 
 // Serves POST /apis/kube32.io/v1/egress. The arrays tell where the API is served, which no socket may reach.
 void install_gateway(Cluster &cluster, const Value &api_hosts, const Value &api_ports);

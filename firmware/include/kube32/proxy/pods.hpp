@@ -24,6 +24,8 @@ struct PodRequest {
     // The pods that NetworkPolicy lets the client call; nothing: all.
     std::optional<std::vector<std::string>> only;
     bool near_first = false; // pods of this node are asked before others
+    // From rules, a page or a driver to a Device of their namespace, so ingress rules do not apply.
+    bool is_exempt = false;
 };
 
 // An answer's body, read as it arrives. Its sender learns when it goes.

@@ -14,7 +14,7 @@ namespace kube32::proxy {
 
 // A Ready pod of a Service, and its node.
 struct Endpoint {
-    std::string pod;
+    std::string pod;  // NAME, or NAME:PORT if the API server must apply ingress rules
     std::string node; // empty: any, this one first
 };
 
@@ -50,6 +50,10 @@ class RouteTable {
     std::vector<uint16_t> node_ports() const;
     // Whether a NetworkPolicy for egress selects a pod with these labels.
     bool is_restricted(std::string_view space, JsonView labels) const;
+    bool has_ingress_policy(std::string_view space) const;
+    // Whether ingress rules let a peer reach a host port of the pod. `port` is the container's, and `address`
+    // is in network byte order. False before the first table.
+    bool admits(const client::Object &pod, uint16_t port, bool is_udp, uint32_t address) const;
     // Whether the control plane skips the subscribers that a node has served itself.
     bool has_local_events() const { return has_local_events_; }
     // The Ingresses that are ours, with their rules.

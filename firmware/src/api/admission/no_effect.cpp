@@ -6,7 +6,6 @@
 #include "kube32/api/formats/sockets.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
-#include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_hardware.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 #include "kube32/hardware/allocation.hpp"
@@ -165,11 +164,6 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
             if (label.key().starts_with("pod-security.kubernetes.io/")) {
                 warn(text::warnings::label, label.key());
             }
-        }
-    } else if (resource.id == Kind::NetworkPolicy && object) {
-        const Value &types = object.at("spec.policyTypes");
-        if (object.at("spec.ingress") || !types || types.contains("Ingress")) {
-            warn(text::egress::ingress);
         }
     } else if (resource.id == Kind::Device && !object.at("spec.image")) {
         const Value driver = devices::driver_of(object);

@@ -107,6 +107,9 @@ Value review_service(const Call &call, const Value &caller, int64_t port) {
             if (allows(call.cluster, caller,
                        {pod.str("status.podIP"), port_number(pod, target), pod, labels_of(space)})) {
                 allowed.push(name_of(pod));
+                if (is_isolated(call.cluster, pod)) { // its name in the route table
+                    allowed.push(cat(name_of(pod), ":", target));
+                }
             }
         }
     }

@@ -1,4 +1,4 @@
-// Decides what the guard and the egress rules of NetworkPolicies allow.
+// Decides what the guard and the rules of NetworkPolicies allow.
 #include "kube32/api/egress.hpp"
 #include "kube32/api/identity/x509.hpp"
 #include "kube32/generated/names.hpp"
@@ -20,7 +20,7 @@ struct Cidr {
 bool is_listed(std::string_view address, std::string_view cidrs) {
     while (!cidrs.empty()) {
         const size_t end = std::min(cidrs.find_first_of(" ,\r\n"), cidrs.size());
-        if (covers(cidrs.substr(0, end), cat(address, "/32"))) {
+        if (covers(cidrs.substr(0, end), cat(address, contains(address, ":") ? "/128" : "/32"))) {
             return true;
         }
         cidrs.remove_prefix(std::min(end + 1, cidrs.size()));
@@ -40,23 +40,44 @@ bool is_peer(const Value &peer, std::string_view ns, const Destination &to) {
     return namespaces.is_null() ? namespace_of(to.pod) == ns : selects(namespaces, to.namespace_labels);
 }
 
-bool is_port(const Value &rule, const Destination &to) {
-    const int64_t first = port_number(to.pod, rule["port"]);
+bool is_port(const Value &rule, const Value &server, const Destination &to) {
+    const int64_t first = port_number(server, rule["port"]);
     return rule["protocol"] == (to.is_udp ? "UDP" : "TCP") &&
            (rule["port"].is_null() ||
             (first > 0 && first <= to.port && to.port <= rule["endPort"].integer(first)));
 }
 
-bool matches(const Value &rule, std::string_view ns, const Destination &to) {
-    bool has_peer = !rule["to"];
-    for (const Value &peer : rule["to"]) {
-        has_peer = has_peer || is_peer(peer, ns, to);
+bool applies(const Value &policy, const Value &pod, bool is_ingress) {
+    return policy.at("spec.policyTypes").contains(is_ingress ? "Ingress" : "Egress") &&
+           selects(policy.at("spec.podSelector"), labels_of(pod));
+}
+
+bool matches(const Value &rule, const Value &pod, const Destination &other, bool is_ingress) {
+    const Value &peers = rule[is_ingress ? "from" : "to"];
+    bool has_peer = !peers;
+    for (const Value &peer : peers) {
+        has_peer = has_peer || is_peer(peer, namespace_of(pod), other);
     }
     bool has_port = !rule["ports"];
     for (const Value &port : rule["ports"]) {
-        has_port = has_port || is_port(port, to);
+        has_port = has_port || is_port(port, is_ingress ? pod : other.pod, other);
     }
     return has_peer && has_port;
+}
+
+bool permits(const Cluster &cluster, const Value &pod, const Destination &other, bool is_ingress) {
+    bool is_selected = false;
+    for (const Value &policy : cluster.list(Kind::NetworkPolicy, namespace_of(pod))) {
+        if (applies(policy, pod, is_ingress)) {
+            is_selected = true;
+            for (const Value &rule : policy.at(is_ingress ? "spec.ingress" : "spec.egress")) {
+                if (matches(rule, pod, other, is_ingress)) {
+                    return true;
+                }
+            }
+        }
+    }
+    return !is_selected;
 }
 
 } // namespace
@@ -86,19 +107,24 @@ int64_t port_number(const Value &pod, const Value &port) {
 }
 
 bool allows(const Cluster &cluster, const Value &caller, const Destination &to) {
-    bool is_selected = false;
-    for (const Value &policy : cluster.list(Kind::NetworkPolicy, namespace_of(caller))) {
-        if (policy.at("spec.policyTypes").contains("Egress") &&
-            selects(policy.at("spec.podSelector"), labels_of(caller))) {
-            is_selected = true;
-            for (const Value &rule : policy.at("spec.egress")) {
-                if (matches(rule, namespace_of(caller), to)) {
-                    return true;
-                }
-            }
+    return permits(cluster, caller, to, false);
+}
+
+bool admits(const Cluster &cluster, const Value &pod, const Destination &from) {
+    return permits(cluster, pod, from, true);
+}
+
+bool isolates(const Value &policy, const Value &pod) {
+    return applies(policy, pod, true);
+}
+
+bool is_isolated(const Cluster &cluster, const Value &pod) {
+    for (const Value &policy : cluster.list(Kind::NetworkPolicy, namespace_of(pod))) {
+        if (isolates(policy, pod)) {
+            return true;
         }
     }
-    return !is_selected;
+    return false;
 }
 
 } // namespace kube32::api::egress

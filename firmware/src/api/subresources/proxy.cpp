@@ -4,6 +4,7 @@
 
 #include "workload_handlers.hpp"
 
+#include "kube32/api/egress.hpp"
 #include "kube32/api/formats/checkpoints.hpp"
 #include "kube32/api/identity/credentials.hpp"
 #include "kube32/generated/messages.hpp"
@@ -40,8 +41,8 @@ Failure marked_frozen(Failure failure, const Value &pod, bool is_frozen) {
     return is_frozen ? std::move(failure).with_header(names::header_frozen, uid_of(pod)) : std::move(failure);
 }
 
-// A pod has one handler for all its ports.
-Failure proxied_pod_name(const Call &call, std::string_view &name) {
+// A pod has one handler for all its ports, so the port matters only to NetworkPolicy.
+Failure check_proxied_pod(const Call &call, std::string_view &name) {
     std::string_view scheme, port;
     bool is_valid = split_proxy_name(call.name, scheme, name, port) && port.size() <= 15 &&
                     (scheme.empty() || WordList("http https").has(scheme)) &&
@@ -50,7 +51,14 @@ Failure proxied_pod_name(const Call &call, std::string_view &name) {
         const int64_t number = parse_integer(port).value_or(0);
         is_valid = number > 0 && number < 65536;
     }
-    return is_valid ? Failure() : bad_request(say(text::answers::proxy_port, call.name));
+    if (!is_valid) {
+        return bad_request(say(text::answers::proxy_port, call.name));
+    }
+    if (call.user.node().empty()) {
+        return {};
+    }
+    const Value target_port = is_digits(port) ? Value(parse_integer(port).value_or(0)) : Value(port);
+    return egress::check_forwarded(call, name, target_port);
 }
 
 Failure as_pod_body_failure(const Call &call, Failure failure) {
@@ -265,8 +273,8 @@ async::Task<Answer> pod_proxy(Call &call) {
     std::string_view pod;
     ProxiedRequest request(call);
     request.failure = co_await call.read_body(size_t(limits::pod_request_body_bytes));
-    request.failure =
-        request.failure ? as_pod_body_failure(call, std::move(request.failure)) : proxied_pod_name(call, pod);
+    request.failure = request.failure ? as_pod_body_failure(call, std::move(request.failure))
+                                      : check_proxied_pod(call, pod);
     for (bool tries = !request.failure; tries;) {
         co_await request.send_to_pod(pod);
         tries = call.user.node().empty() && request.is_worth_holding() && request.hold();

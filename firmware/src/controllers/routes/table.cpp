@@ -2,9 +2,11 @@
 #include "table.hpp"
 
 #include "kube32/api/computed/facts.hpp"
+#include "kube32/api/egress.hpp"
 #include "kube32/api/formats/devices.hpp"
 #include "kube32/base/memory.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -14,9 +16,18 @@ using namespace api;
 
 namespace {
 
+// No node has a pod named NAME:PORT, so each sends these requests to the API server, which applies the
+// ingress rules.
+Value endpoint_name(const Cluster &cluster, std::string_view space, const PodFacts &pod, const Value &port) {
+    const bool is_isolated = cluster.count(Kind::NetworkPolicy) != 0 &&
+                             egress::is_isolated(cluster, cluster.get(Kind::Pod, space, pod.name.str()));
+    return is_isolated ? Value(cat(pod.name, ":", port["targetPort"])) : pod.name;
+}
+
 // A migrating pod has no endpoint until it runs again, and a Ready pod without one is about to get it.
 // Requests wait for both.
-Value port_route(const Value &service, const Value &port, const std::vector<PodFacts> &pods) {
+Value port_route(const Cluster &cluster, std::string_view space, const Value &service, const Value &port,
+                 const std::vector<PodFacts> &pods) {
     const Value only_this = make_json("{spec:{ports:[$]}}", port);
     Value endpoints = Value::array();
     bool has_held_up = false, has_unlisted = false;
@@ -24,7 +35,7 @@ Value port_route(const Value &service, const Value &port, const std::vector<PodF
         has_held_up |= pod.is_held_up;
         has_unlisted |= pod.is_ready && !pod.is_terminating && !pod.is_endpoint;
         if (pod.node && pod.takes_requests(service) && pod.target_ports(only_this)) {
-            endpoints.push(make_json("{node:$,pod:$}", pod.node, pod.name));
+            endpoints.push(make_json("{node:$,pod:$}", pod.node, endpoint_name(cluster, space, pod, port)));
         }
     }
     const bool waits = has_held_up || (has_unlisted && !endpoints);
@@ -112,7 +123,7 @@ class RouteWriter {
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);
         for (const Value &port : spec["ports"]) {
             if (port.is("protocol", "TCP") && !is_full_) {
-                write_item(port_route(service, port, pods));
+                write_item(port_route(cluster_, namespace_of(service), service, port, pods));
             }
         }
         text_ += spec.is("sessionAffinity", "ClientIP") ? "],\"sticky\":true}" : "]}";
@@ -131,9 +142,10 @@ class RouteWriter {
             driver.emplace_back(pod);
         }
         // With `device`, a node tries its own pod of the driver's name.
-        write_item(make_json("{device:?,name:$,namespace:$,ports:[$]}", !is_foreign,
-                             cat(names::device_route_prefix, name_of(device)), namespace_of(device),
-                             port_route(wanted, wanted.at("spec.ports").item(0), driver)));
+        write_item(make_json(
+            "{device:?,name:$,namespace:$,ports:[$]}", !is_foreign,
+            cat(names::device_route_prefix, name_of(device)), namespace_of(device),
+            port_route(cluster_, namespace_of(device), wanted, wanted.at("spec.ports").item(0), driver)));
     }
 
     // The port is 0 if the Service has none of that name.
@@ -170,6 +182,27 @@ class RouteWriter {
     bool is_full_ = false;
 };
 
+// Nodes apply these to host ports. A policy that was stored before a node could do so gets an Event.
+Value ingress_policies(Cluster &cluster) {
+    Value found;
+    for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
+        if (policy.at("spec.policyTypes").contains("Ingress")) {
+            found.push(make_json("{ingress:?,namespace:$,podSelector:?}", policy.at("spec.ingress"),
+                                 namespace_of(policy), policy.at("spec.podSelector")));
+        }
+    }
+    if (!found) {
+        return found;
+    }
+    for (const Value &pod : cluster.list(Kind::Pod)) {
+        const std::string why = egress::why_unenforceable(cluster, pod);
+        if (!why.empty() && egress::is_isolated(cluster, pod)) {
+            cluster.event(pod, names::event_component_routes, events::PolicyNotEnforced, why);
+        }
+    }
+    return found;
+}
+
 } // namespace
 
 const Value &ingress_class_of(const Value &ingress) {
@@ -186,7 +219,12 @@ bool is_ingress_served(const Cluster &cluster, const Value &ingress) {
 
 Failure make_route_table(Cluster &cluster, std::string &into) {
     RouteWriter writer(cluster, into);
-    into = "{\"deviceRoutes\":true,\"ingresses\":[";
+    const Value isolating = ingress_policies(cluster);
+    into = "{\"deviceRoutes\":true,";
+    if (isolating) {
+        into += cat("\"ingressPolicies\":", isolating, ",");
+    }
+    into += "\"ingresses\":[";
     writer.write_all(Kind::Ingress);
     Value restricted;
     std::string policies;

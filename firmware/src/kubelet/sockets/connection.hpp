@@ -5,6 +5,8 @@
 
 #include "kube32/generated/abi.hpp"
 
+#include <functional>
+
 namespace kube32::kubelet {
 
 // An IPv4 address and a port, in network byte order.
@@ -59,6 +61,9 @@ class Port {
     virtual bool has_peer() = 0;
     // Only if it has a peer.
     virtual std::unique_ptr<Connection> accept() = 0;
+
+    // Whether NetworkPolicy lets a peer reach a host port. It is set before the port opens.
+    std::function<bool(Peer)> admits;
 };
 
 } // namespace kube32::kubelet

@@ -104,7 +104,7 @@ void UdpSocket::deliver(Bytes datagram, Peer sender) {
     if (found != nullptr) {
         store_datagram(found->received_, datagram, sender);
         found->refresh();
-    } else if (waiting_) {
+    } else if (waiting_ && admits(sender)) {
         if (!has_peer()) {
             context_.wake();
         }

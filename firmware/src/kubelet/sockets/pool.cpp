@@ -1,7 +1,10 @@
 #include "pool.hpp"
 
+#include "../registry.hpp"
+#include "../services.hpp"
 #include "connection.hpp"
 
+#include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/serial_link.hpp"
@@ -85,6 +88,12 @@ bool SocketPool::is_own(wasm::SocketPort port) const {
         return port.number == limits::dhcp_client_port || port.number == limits::mdns_port;
     }
     return port.number == options_.port || std::ranges::count(options_.api_ports, port.number) != 0;
+}
+
+bool SocketPool::admits(std::string_view pod, wasm::SocketPort port, uint32_t address) const {
+    const PodPtr found =
+        registry_.find(std::string(before_first(pod, '/')), std::string(after_last(pod, '/')));
+    return found != nullptr && services_.table().admits(*found->pod(), port.number, port.is_udp, address);
 }
 
 void SocketPool::adopt(std::unique_ptr<Connection> connection) {

@@ -11,6 +11,8 @@
 namespace kube32::kubelet {
 
 class Connection;
+class Registry;
+class Services;
 
 struct SocketShare {
     // What a container requests. It is nothing without the capability SOCKETS.
@@ -26,8 +28,10 @@ struct SocketShare {
 
 class SocketPool {
   public:
-    SocketPool(async::Loop &its_loop, client::Api &its_api, const Options &options)
-        : loop(its_loop), api(its_api), options_(options), lingering_(its_loop) {}
+    SocketPool(async::Loop &its_loop, client::Api &its_api, const Options &options, const Registry &registry,
+               const Services &services)
+        : loop(its_loop), api(its_api), options_(options), registry_(registry), services_(services),
+          lingering_(its_loop) {}
 
     // Why a container cannot have this share now, if it cannot. It then waits as it does for memory.
     Obstacle shortage(SocketShare share) const;
@@ -38,6 +42,8 @@ class SocketPool {
     const std::string &host() const { return options_.listen; }
     // Whether the node needs a port, also if it has not opened it yet.
     bool is_own(wasm::SocketPort port) const;
+    // Whether NetworkPolicy lets an address reach a container's port. `pod` is NAMESPACE/NAME.
+    bool admits(std::string_view pod, wasm::SocketPort port, uint32_t address) const;
     // Lets a connection deliver its data after its container has ended.
     void adopt(std::unique_ptr<Connection> connection);
 
@@ -46,6 +52,8 @@ class SocketPool {
 
   private:
     const Options &options_;
+    const Registry &registry_;
+    const Services &services_;
     SocketShare used_;
     async::Tasks lingering_;
 };

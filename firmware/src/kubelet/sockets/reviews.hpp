@@ -39,6 +39,7 @@ class Reviews {
     // `pod` is NAMESPACE/NAME.
     Reviews(async::Loop &loop, client::Api &api, std::string pod);
 
+    const std::string &pod() const { return pod_; }
     async::Task<SocketFailure> approve(const SocketTarget &target, Approval &approval);
     // The cluster's root certificates, in PEM. False if they could not be read.
     async::Task<bool> read_roots(std::string &roots);

@@ -48,6 +48,7 @@ class SocketTable final : public wasm::PodSockets {
     };
 
     Obstacle open_host_port(JsonView row);
+    bool admits(wasm::SocketPort port, Peer peer);
     Entry *find(uint32_t id);
     Entry &add(uint32_t id, bool is_request);
     // 0 if the id has an open connection, or the result of a call that needs one.

@@ -5,6 +5,7 @@
 #include "tcp_port.hpp"
 
 #include "kube32/formats/strings.hpp"
+#include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -24,11 +25,12 @@ uint16_t http_port_of(const client::Object &pod) {
 
 template <class Kind>
 Error open_as(std::unique_ptr<Port> &port, SocketContext &context, const SocketPool &pool,
-              wasm::SocketPort own) {
+              wasm::SocketPort own, std::function<bool(Peer)> admits) {
     if (pool.is_own(own)) {
         return net::not_bound(pool.host(), own.number, EADDRINUSE);
     }
     auto made = std::make_unique<Kind>(context);
+    made->admits = std::move(admits);
     Error error = made->open(pool.host(), own.number);
     port = std::move(made);
     return error;
@@ -64,9 +66,11 @@ Obstacle SocketTable::open_host_port(JsonView row) {
         return config_obstacle(std::string(message));
     }
     const wasm::SocketPort own{uint16_t(row["hostPort"].number()), row["protocol"].is("UDP")};
+    const wasm::SocketPort inner{uint16_t(row["containerPort"].number()), own.is_udp};
+    const auto gate = [this, inner](Peer peer) { return admits(inner, peer); };
     std::unique_ptr<Port> port;
-    const Error error = own.is_udp ? open_as<UdpSocket>(port, context_, pool_, own)
-                                   : open_as<TcpPort>(port, context_, pool_, own);
+    const Error error = own.is_udp ? open_as<UdpSocket>(port, context_, pool_, own, gate)
+                                   : open_as<TcpPort>(port, context_, pool_, own, gate);
     if (error.cause() == ErrorCause::address_in_use) {
         return config_obstacle(words(text::sockets::port_in_use, port_text(own)));
     }
@@ -74,8 +78,16 @@ Obstacle SocketTable::open_host_port(JsonView row) {
         return config_obstacle(std::string("cannot open the host port ").append(error.text()));
     }
     context_.used_sockets++;
-    ports_.push_back({{uint16_t(row["containerPort"].number()), own.is_udp}, std::move(port)});
+    ports_.push_back({inner, std::move(port)});
     return {};
+}
+
+bool SocketTable::admits(wasm::SocketPort port, Peer peer) {
+    const bool is_admitted = pool_.admits(reviews_.pod(), port, peer.address);
+    if (!is_admitted) {
+        context_.log(words(text::egress::peer_denied, port_text(port)));
+    }
+    return is_admitted;
 }
 
 } // namespace kube32::kubelet

@@ -46,6 +46,9 @@ async::Task<void> TcpPort::listen() {
             continue;
         }
         const Peer peer = peer_of(*socket);
+        if (!admits(peer)) {
+            continue;
+        }
         waiting_ = std::make_unique<TcpConnection>(context_, std::move(*socket));
         waiting_->peer = peer;
         context_.wake();

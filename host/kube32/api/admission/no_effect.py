@@ -118,10 +118,6 @@ def _of_networks(kind: str, obj: Obj) -> list[str]:
     spec = obj.get("spec") or {}
     if kind == "Service" and spec.get("type") == "LoadBalancer" and not spec.get("loadBalancerClass"):
         return [text.warnings.load_balancer()]
-    if kind == "NetworkPolicy" and (
-        spec.get("ingress") or "Ingress" in (spec.get("policyTypes") or ["Ingress"])
-    ):
-        return [text.egress.ingress()]
     if kind != "Ingress":
         return []
     names = (obj.get("metadata") or {}).get("annotations") or ()

@@ -16,7 +16,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import bad_request, dump, forbidden_because, method_not_allowed
 from kube32.api.subresources import _socket_review
 from kube32.contract import ABI, NAMES, resource_of, text
-from kube32.egress.policy import Destination, allows, port_number
+from kube32.egress.policy import Destination, allows, is_isolated, port_number
 from kube32.formats import _destinations
 from kube32.formats.devices import _service_spec
 from kube32.formats.grants import grants_of
@@ -69,13 +69,15 @@ class _Caller:
             for pod in _list(self.cluster, "Pod", namespace)
             if selector and selects({"matchLabels": selector}, labels_of(pod))
         ]
-        names = [
-            name_of(pod)
-            for pod in pods
+        policies = _list(self.cluster, "NetworkPolicy", namespace)
+        names = []
+        for pod in pods:
             if self._allows(
                 Destination(status_of(pod).get("podIP", ""), port_number(pod, target), pod, labels)
-            )
-        ]
+            ):
+                names.append(name_of(pod))
+                if is_isolated(policies, pod):  # its name in the route table
+                    names.append(f"{name_of(pod)}:{target}")
         return {"allowed": self._logged(bool(names) or not pods, f"{service}:{port}"), "pods": names}
 
     def _allows(self, to: Destination) -> bool:

@@ -14,6 +14,7 @@ from urllib.parse import quote
 
 from kube32.api.cluster import Cluster
 from kube32.api.http import Request, Response
+from kube32.api.ingress_rules import check_forwarded
 from kube32.api.nodes.kubelets import KubeletStream
 from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
@@ -48,9 +49,10 @@ async def pod_proxy(cluster: Cluster, request: Request, info: RequestInfo) -> Re
     """Forwards a request to a pod's k32_handle, through its kubelet. While the pod is frozen or moves, it waits.
 
     Raises ApiFailure 404 if the pod does not exist, 503 if it is not running (with Retry-After if it may run
-    soon), 413 if the body is too large for a pod.
+    soon), 413 if the body is too large for a pod, 403 if a node forwards a request that the pod must not get.
     """
     if _is_node(request):
+        check_forwarded(cluster.store, request, info.namespace, *_name_and_port(info.name))
         return await ask_pod(cluster, request, info)
     body = b"".join([chunk async for chunk in _Limited(request, cluster.limits).chunks()])
 
@@ -163,6 +165,10 @@ def _marked(failure: ApiFailure, pod: dict[str, Any]) -> ApiFailure:
 
 def pod_name(asked: str) -> str:
     """Returns the pod's name from "pod", "pod:port" or "scheme:pod:port". A pod has one handler for all ports."""
+    return _name_and_port(asked)[0]
+
+
+def _name_and_port(asked: str) -> tuple[str, int | str]:
     parts = asked.split(":")
     if len(parts) == 3 and parts[0] in ("http", "https", ""):
         parts = parts[1:]
@@ -170,7 +176,7 @@ def pod_name(asked: str) -> str:
     number = port.isascii() and port.isdigit()
     if len(parts) > 2 or (number and not 0 < int(port[:6]) < 65536) or not (port == "" or _is_port(port)):
         raise bad_request(text.answers.proxy_port(name=asked))
-    return name
+    return name, int(port) if number else port
 
 
 def _is_port(port: str) -> bool:

@@ -80,7 +80,9 @@ async def service_rules(s: Session) -> None:
         await _await_routes(s, pod)
         result = (await pod.ask("http://web/")).result
         s.expect(f"result with the selector {selector}", result in (denied if is_selected else both))
-    await s.patch("NetworkPolicy", "policy", spec={"policyTypes": ["Ingress"], "egress": None})
+    await s.patch(
+        "NetworkPolicy", "policy", spec={"policyTypes": ["Ingress"], "ingress": [{}], "egress": None}
+    )
     await _gives(s, "an ingress policy", pod, 200)
 
 

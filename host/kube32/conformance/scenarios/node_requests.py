@@ -140,7 +140,7 @@ async def route_table(s: Session, node: ScriptedKubelet) -> None:
 
     async def read() -> Obj:
         table = orjson.loads(pushes[-1].body) if (pushes := node.requests("routes")) else {}
-        lists = {key: table.get(key, []) for key in ("services", "ingresses", "policies")}
+        lists = {key: table.get(key, []) for key in ("services", "ingresses", "policies", "ingressPolicies")}
         return {key: [one for one in rows if one["namespace"] == s.namespace] for key, rows in lists.items()}
 
     def endpoints(table: Obj) -> Any:

@@ -17,7 +17,10 @@ refused:      "the connection was refused"
 unreachable:  "the host or the control plane is unreachable"
 timeout:      "no response came in time"
 other_cause:  "see the errors of k32_http_call"
-ingress:      "ingress rules have no effect: Kube32 enforces only egress rules"
+# Ingress rules.
+no_ingress:   "a NetworkPolicy selects pod {pod}, and no ingress rule matches {source}"
+peer_denied:  "[kube32] a NetworkPolicy denied a peer of port {port}"
+old_node:     "a NetworkPolicy cannot protect the host ports of pod {pod}, because node {node} runs a release before 0.9.0; update the node"
 # Validation, in kube-apiserver's words.
 peer_missing: "must specify a peer"
 peer_both:    "may not specify both ipBlock and another peer"

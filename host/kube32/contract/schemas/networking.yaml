@@ -103,7 +103,7 @@ types:
     doc: The pods and their rules.
     fields:
       egress: {type: "[NetworkPolicyEgressRule]", list: atomic, doc: A call must match a rule of a policy that selects the pod.}
-      ingress: {type: "[NetworkPolicyIngressRule]", list: atomic, doc: Stored but not enforced.}
+      ingress: {type: "[NetworkPolicyIngressRule]", list: atomic, doc: A request or peer must match a rule of a policy that selects the pod.}
       podSelector: {type: LabelSelector, doc: The pods of this namespace; all if it is empty.}
       policyTypes: {type: "[string]", list: atomic, doc: "Ingress, Egress or both."}
   NetworkPolicyEgressRule:
@@ -112,7 +112,7 @@ types:
       ports: {type: "[NetworkPolicyPort]", list: atomic, doc: Empty matches all.}
       to: {type: "[NetworkPolicyPeer]", list: atomic, doc: Empty matches all.}
   NetworkPolicyIngressRule:
-    doc: Stored but not enforced.
+    doc: Allows requests and peers that match a source and a port.
     fields:
       from: {type: "[NetworkPolicyPeer]", list: atomic, doc: Empty matches all.}
       ports: {type: "[NetworkPolicyPort]", list: atomic, doc: Empty matches all.}
@@ -121,13 +121,13 @@ types:
     fields:
       ipBlock: {type: IPBlock, doc: Addresses of hosts or pods.}
       namespaceSelector: {type: LabelSelector, doc: "The pods' namespaces; by default the policy's."}
-      podSelector: {type: LabelSelector, doc: Pods behind Services.}
+      podSelector: {type: LabelSelector, doc: The pods; all if it is missing.}
   NetworkPolicyPort:
     doc: A port or a range of ports.
     fields:
       endPort: {type: int32, doc: The last port of a range.}
       port: {type: int-or-string, doc: "The host's port, or the pod's by number or name."}
-      protocol: {type: string, enum: [SCTP, TCP, UDP], doc: "TCP, the default. Pods make no other calls."}
+      protocol: {type: string, enum: [SCTP, TCP, UDP], doc: "TCP, the default, or UDP. Pods do not use SCTP."}
   IPBlock:
     doc: A range of addresses.
     fields:

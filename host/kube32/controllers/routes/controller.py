@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import logging
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Collection
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -18,7 +18,19 @@ from kube32.contract import NAMES, EventName, Limits, resource_of, text
 from kube32.controllers.routes.held_up import HeldUp
 from kube32.controllers.routes.node_ports import NodePorts
 from kube32.controllers.routes.table import Cluster, class_of, make, served
-from kube32.formats.objects import Key, Obj, annotation, condition, is_true, name_of, status_of, uid_of
+from kube32.egress.policy import has_unprotected_ports, is_isolated
+from kube32.formats.objects import (
+    Key,
+    Obj,
+    annotation,
+    condition,
+    is_true,
+    labels_of,
+    name_of,
+    node_of,
+    status_of,
+    uid_of,
+)
 from kube32.formats.times import now_rfc3339
 
 _LOG = logging.getLogger(__name__)
@@ -118,7 +130,9 @@ class RoutesController:
     def _on_pod(self, kind: str, pod: Obj, old: Obj | None) -> None:
         # Slices tell which endpoints are ready. Pods tell for which of them requests wait, and who has a driver's name.
         changes_driver = name_of(pod).endswith("-driver") and _comes_or_goes(kind, pod, old)
-        if self._held_up.see(kind, pod) or changes_driver:
+        # Their labels decide whether ingress rules apply.
+        changes_labels = labels_of(old or {}) != labels_of(pod) and bool(self._network_policies())
+        if self._held_up.see(kind, pod) or changes_driver or changes_labels:
             self._changed.set()
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
@@ -155,7 +169,7 @@ class RoutesController:
                 self._classes.items.values(),
                 self._held_up.pods,
                 self._held_up.unlisted(self._slices.items.values()),
-                () if self._policies is None else self._policies.items.values(),
+                self._network_policies(),
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
             )
@@ -164,6 +178,19 @@ class RoutesController:
         self._digest = hashlib.sha256(table).hexdigest()
         for sender in self._senders.values():
             sender.offer(self._digest)
+        self._report_unprotected_ports()
+
+    def _network_policies(self) -> Collection[Obj]:
+        return () if self._policies is None else self._policies.items.values()
+
+    def _report_unprotected_ports(self) -> None:
+        """The API server refuses new cases, but a policy may have been stored before it did."""
+        policies = self._network_policies()
+        for pod in self._pods.items.values() if policies else ():
+            node = self._nodes.get("", node_of(pod)) or {}
+            if has_unprotected_ports(pod, node) and is_isolated(policies, pod):
+                cause = text.egress.old_node(pod=name_of(pod), node=node_of(pod))
+                self._events.event(pod, "PolicyNotEnforced", cause=cause)
 
     async def _tell_reach(self, name: str, cause: str) -> None:
         """Writes into a Node that it cannot be reached and why, or ("") that it can be again."""

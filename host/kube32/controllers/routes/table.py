@@ -1,13 +1,14 @@
 """Makes the route table for nodes, as JSON. The same objects always make the same bytes. Pure."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 import orjson
 
 from kube32.contract import NAMES
 from kube32.controllers.routes._devices import device_routes
-from kube32.egress.policy import restricts_egress
+from kube32.egress.policy import is_isolated, restricts_egress, restricts_ingress
+from kube32.formats.devices import _service_spec
 from kube32.formats.objects import (
     Key,
     Obj,
@@ -37,7 +38,7 @@ class Cluster:
     classes: Iterable[Obj]
     held_up: Iterable[Obj]
     unlisted: Iterable[Obj]
-    policies: Iterable[Obj] = ()
+    policies: Collection[Obj] = ()
     devices: Iterable[Obj] = ()
     pods_by_key: Mapping[Key, Obj] = field(default_factory=dict)
 
@@ -52,10 +53,11 @@ def make(cluster: Cluster) -> bytes:
     late = _Late(list(cluster.held_up), list(cluster.unlisted))
     known = {key_of(s): s for s in services}
     rows = {key_of(s): _service(s, slices.get(key_of(s), []), late) for s in services if _has_ports(s)}
+    routes = [*device_routes(cluster.devices, cluster.pods_by_key, known, rows), *rows.values()]
     found: Obj = {
         "deviceRoutes": True,
         "localEvents": True,
-        "services": [*device_routes(cluster.devices, cluster.pods_by_key, known, rows), *rows.values()],
+        "services": routes,
         "ingresses": [
             {"namespace": namespace_of(i), "name": name_of(i), "rules": list(_rules(i, known))}
             for i in served(cluster.ingresses, cluster.classes)
@@ -67,7 +69,36 @@ def make(cluster: Cluster) -> bytes:
             {"namespace": namespace_of(each), "podSelector": spec_of(each).get("podSelector") or {}}
             for each in policies
         ]
+    if isolating := sorted(filter(restricts_ingress, cluster.policies), key=key_of):
+        found["ingressPolicies"] = list(map(_ingress_policy, isolating))
+        for row in routes:
+            _route_through_api(row, known, cluster.pods_by_key, isolating)
     return orjson.dumps(found, option=orjson.OPT_SORT_KEYS)
+
+
+def _ingress_policy(policy: Obj) -> Obj:
+    """Nodes apply it to host ports."""
+    spec = spec_of(policy)
+    fields = {name: spec[name] for name in ("ingress", "podSelector") if spec.get(name)}
+    return {"namespace": namespace_of(policy), **fields}
+
+
+def _route_through_api(
+    row: Obj, services: Mapping[Key, Obj], pods: Mapping[Key, Obj], policies: list[Obj]
+) -> None:
+    """Renames the endpoints to which ingress rules apply.
+
+    No node has a pod named NAME:PORT, so each sends these requests to the API server, which applies the rules.
+    """
+    namespace, name = row["namespace"], row["name"]
+    service = services.get((namespace, name)) or {"spec": _service_spec(name)}
+    targets = {port["port"]: port.get("targetPort", port["port"]) for port in _tcp(service)}
+    for port in row["ports"]:
+        for endpoint in port["endpoints"]:
+            pod = pods.get((namespace, endpoint["pod"]))
+            # A pod that the watch has yet to bring may be selected.
+            if pod is None or is_isolated(policies, pod):
+                endpoint["pod"] += f":{targets[port['port']]}"
 
 
 def served(ingresses: Iterable[Obj], classes: Iterable[Obj]) -> list[Obj]:

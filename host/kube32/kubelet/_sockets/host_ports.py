@@ -12,12 +12,14 @@ from kube32.system.sockets import bind_as_server, check_no_overlap
 
 _BACKLOG = 8
 _RETRY_S = 0.1
+# Whether NetworkPolicy lets this address reach the port.
+Admits = Callable[[str], bool]
 
 
 class TcpPort:
     """Holds one connection for the pod. Further ones wait in the system's backlog."""
 
-    def __init__(self, address: Address, wake: Callable[[], None], limits: Limits) -> None:
+    def __init__(self, address: Address, wake: Callable[[], None], limits: Limits, admits: Admits) -> None:
         check_no_overlap(*address)
         self._socket = socket.socket()
         try:
@@ -29,6 +31,7 @@ class TcpPort:
         self._socket.setblocking(False)
         self._wake = wake
         self._limits = limits
+        self._admits = admits
         self._waiting: asyncio.Queue[Stream] = asyncio.Queue()
         self._task = asyncio.create_task(self._listen())
         self._task.add_done_callback(lambda _: self._socket.close())
@@ -58,7 +61,12 @@ class TcpPort:
     async def _next(self) -> Stream:
         loop = asyncio.get_running_loop()
         stream = Stream(self._wake, self._limits)
-        sock, stream.peer = await loop.sock_accept(self._socket)
+        while True:
+            sock, stream.peer = await loop.sock_accept(self._socket)
+            if self._admits(stream.peer[0]):
+                break
+            sock.close()
+            await asyncio.sleep(0)  # sock_accept does not suspend while peers wait
         await loop.connect_accepted_socket(lambda: stream, sock)
         stream.is_open = True
         return stream
@@ -67,7 +75,8 @@ class TcpPort:
 class UdpPort:
     """Passes each datagram to the exchange with its sender, or keeps it until the pod accepts that sender."""
 
-    def __init__(self, address: Address, wake: Callable[[], None], limits: Limits) -> None:
+    def __init__(self, address: Address, wake: Callable[[], None], limits: Limits, admits: Admits) -> None:
+        self._admits = admits
         self._wake = wake
         self._limits = limits
         self._waiting = Queue(limits)
@@ -93,6 +102,8 @@ class UdpPort:
     def _deliver(self, data: bytes, peer: Address) -> None:
         if peer in self._exchanges:
             self._exchanges[peer].deliver(data, peer)
+            return
+        if not self._admits(peer[0]):
             return
         if not self._waiting:
             self._wake()

@@ -10,6 +10,7 @@ from typing import Protocol
 
 from kube32.contract import ABI, text
 from kube32.formats._server_names import ClientContext
+from kube32.formats._sockets import HostPort
 from kube32.formats.objects import Obj
 from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.datagrams import Exchange
@@ -24,6 +25,10 @@ class Gateway(Protocol):
 
     async def review_socket(self, pod: str, host: str, port: int, protocol: str) -> Obj | None:
         """The verdict: `address` and `port`, or `error` and `cause`. None if the control plane is unreachable."""
+
+    def admits(self, pod: Obj, port: HostPort, address: str) -> bool:
+        """Whether NetworkPolicy lets this peer reach a host port of the pod."""
+        ...
 
     def trusted(self, is_shared: bool) -> ssl.SSLContext:
         """A context that verifies against the node's roots. It may read files. A shared one must not change."""

@@ -3,13 +3,14 @@
 import errno
 from collections import Counter
 from collections.abc import Callable
+from functools import partial
 
 from kube32.contract import NAMES, Limits, text
 from kube32.formats._sockets import HostPort, host_ports, http_port, requested
 from kube32.formats.call_rules import rules_of
 from kube32.formats.footprint import pool_overhead
 from kube32.formats.objects import Obj, key_of
-from kube32.kubelet._sockets.host_ports import TcpPort, UdpPort
+from kube32.kubelet._sockets.host_ports import Admits, TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Gateway, Reviews
 from kube32.kubelet._sockets.requests import RequestPort
 from kube32.kubelet._sockets.table import Allowance, SocketTable
@@ -45,8 +46,9 @@ class SocketPool:
         self._limits = limits
         self._free = offered(limits)
 
-    def open(self, pod: Obj, container: Obj, log: Callable[[str], None]) -> SocketTable:
+    def open(self, current_pod: Callable[[], Obj], container: Obj, log: Callable[[str], None]) -> SocketTable:
         """Raises NoMemory or ConfigError, and then has reserved nothing."""
+        pod = current_pod()
         allowance = self._allowance(container)
         reviews = Reviews(self._gateway, "/".join(key_of(pod)))
         table = SocketTable(allowance, reviews, self._limits, log)
@@ -57,7 +59,8 @@ class SocketPool:
                 table.requests = RequestPort(table.wake, self._limits, body_bytes)
                 table.add_port(number, table.requests)
             for port in host_ports(container):
-                table.add_port(port.container_port, self._bind(port, table.wake))
+                admits = partial(self._admits, current_pod, port, table)
+                table.add_port(port.container_port, self._bind(port, table.wake, admits))
         except BaseException:
             table.close_all()
             raise
@@ -88,14 +91,19 @@ class SocketPool:
         self._free.subtract(wanted)
         table.cleanup.callback(lambda: self._free.update(wanted))
 
-    def _bind(self, port: HostPort, wake: Callable[[], None]) -> TcpPort | UdpPort:
+    def _admits(self, pod: Callable[[], Obj], port: HostPort, table: SocketTable, address: str) -> bool:
+        is_admitted = self._gateway.admits(pod(), port, address)
+        if not is_admitted:
+            table.log(text.egress.peer_denied(port=f"{port.container_port}{'/udp' * port.is_udp}"))
+        return is_admitted
+
+    def _bind(self, port: HostPort, wake: Callable[[], None], admits: Admits) -> TcpPort | UdpPort:
         if port.is_reserved:
             raise ConfigError(text.sockets.port_in_use(port=port))
         address = (self._host, port.port)
         try:
-            return (
-                UdpPort(address, wake, self._limits) if port.is_udp else TcpPort(address, wake, self._limits)
-            )
+            kind = UdpPort if port.is_udp else TcpPort
+            return kind(address, wake, self._limits, admits)
         except OSError as error:
             if error.errno == errno.EADDRINUSE:
                 raise ConfigError(text.sockets.port_in_use(port=port)) from None

@@ -67,7 +67,7 @@ class SocketTable:
             return self._none_left()
         connection = Exchange(self.wake, self._limits) if is_udp else Stream(self.wake, self._limits)
         self._connections[id_] = connection
-        self._outgoing[id_] = Outgoing(connection, Target(host, port, is_udp), self._reviews, self._log)
+        self._outgoing[id_] = Outgoing(connection, Target(host, port, is_udp), self._reviews, self.log)
         return 0
 
     def accept(self, id_: int, port: int, is_udp: bool) -> Address | int:
@@ -121,7 +121,7 @@ class SocketTable:
         if not isinstance(stream, Stream) or outgoing is None or outgoing.has_tls:
             return _ERRORS["K32_ERR_INVAL"]
         if sum(one.has_tls for one in self._outgoing.values()) >= self._allowance.tls_sessions:
-            self._log(text.sockets.no_session())
+            self.log(text.sockets.no_session())
             return _MFILE
         outgoing.start_tls(stream, request)
         return 0
@@ -182,14 +182,14 @@ class SocketTable:
             self._lingering.pop(0).abort()
 
     def _none_left(self) -> int:
-        self._log(text.sockets.none_left(count=self._allowance.sockets))
+        self.log(text.sockets.none_left(count=self._allowance.sockets))
         return _MFILE
 
     def _undeclared(self, port: int, is_udp: bool) -> int:
-        self._log(text.sockets.undeclared(port=f"{port}/udp" if is_udp else port))
+        self.log(text.sockets.undeclared(port=f"{port}/udp" if is_udp else port))
         return _PERM
 
-    def _log(self, line: str) -> None:
+    def log(self, line: str) -> None:
         if line != self._last_line:
             self._last_line = line
             self._write_log(line)

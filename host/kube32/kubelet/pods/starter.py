@@ -87,7 +87,7 @@ class Starter:
             if source_of_state is None:
                 surroundings = await self._surround_fresh(module, services)
             if node.sockets and "sockets" in services.grants:
-                services.sockets = node.sockets.open(pod, container, log.write)
+                services.sockets = node.sockets.open(lambda: self._context.pod, container, log.write)
             instance = await node.threads.run(
                 self._instantiate, module, services, source_of_state is not None
             )

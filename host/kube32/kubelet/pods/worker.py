@@ -9,8 +9,9 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import ABI, NAMES, text
+from kube32.formats.callers import is_foreign
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.objects import Obj, annotation, metadata_of, spec_of, status_of, version_of
+from kube32.formats.objects import Obj, annotation, labels_of, metadata_of, spec_of, status_of, version_of
 from kube32.formats.pins import pins
 from kube32.formats.times import seconds_since
 from kube32.formats.topics import topics_of
@@ -417,9 +418,12 @@ class PodWorker:
 
     def submit(self, call: HttpCall, on_over: Callable[[], None]) -> "asyncio.Future[HttpCall]":
         """Queues a request for the first container that takes requests. Raises NotDelivered, also for one that came
-        through this pod itself: it would wait for its own answer. So ends a chain of many pods too.
+        through this pod itself: it would wait for its own answer. So ends a chain of many pods too. A driver or rules
+        refuse the calls of other namespaces.
         """
         chain = next((v.split(",") for k, v in call.headers if k.lower() == _CHAIN), ())
+        if chain and is_foreign(chain[-1], self.key[0], labels_of(self.pod)):
+            raise NotDelivered("foreign_caller", HTTPStatus.FORBIDDEN)
         if chain and ("/".join(self.key) in chain or len(chain) >= ABI.limits["chain_pods"]):
             raise NotDelivered("loop", HTTPStatus.LOOP_DETECTED)
         return self._serving().submit(call, on_over)

@@ -11,6 +11,7 @@ from kube32.contract import NAMES, text
 from kube32.egress.dialer import Dialer
 from kube32.formats import _mock_log
 from kube32.proxy._socket_gateway import SocketGateway
+from kube32.proxy.table import RouteTable
 
 NODE = "198.51.100.7"
 OUTSIDE = "203.0.113.9"
@@ -92,7 +93,7 @@ async def test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses(ask, mo
         async def _review(self, pod, **query):
             return await ask(to(**query))
 
-    review = SocketGateway(ControlPlane(), Dialer(["0.0.0.0/0"])).review_socket
+    review = SocketGateway(ControlPlane(), Dialer(["0.0.0.0/0"]), RouteTable).review_socket
     approval = {"address": OUTSIDE, "port": port, "node": False, "kube32Port": True}
     assert await review("default/p", OUTSIDE, port, protocol) == approval
     monkeypatch.setattr("kube32.proxy._socket_gateway._is_own", lambda address: address == OUTSIDE)

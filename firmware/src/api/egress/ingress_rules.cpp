@@ -1,0 +1,83 @@
+// Who may reach a pod through a node, as in api/ingress_rules.py.
+#include "kube32/api/egress.hpp"
+
+#include "kube32/api/formats/sockets.hpp"
+#include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_egress.hpp"
+#include "kube32/generated/names.hpp"
+#include "kube32/net/server.hpp"
+
+namespace kube32::api::egress {
+
+namespace {
+
+bool runs_device_or_rules(const Value &pod) {
+    return labels_of(pod).has(names::label_driver) || labels_of(pod).has(names::label_rules);
+}
+
+// The node appends the last entry itself, so neither a pod nor a client can choose it.
+std::string_view last_entry(const Call &call, std::string_view header) {
+    return stripped(after_last(call.exchange->request.headers.find(header).value_or(""), ','));
+}
+
+// A node before 0.9.0 ignores `ingressPolicies` in its route table.
+bool ignores_ingress_rules(const Value &node) {
+    const std::string_view version = node.str("status.nodeInfo.kubeletVersion");
+    return version.starts_with("v0.") && version.size() > 4 && version[3] < '9' && version[4] == '.';
+}
+
+} // namespace
+
+Failure check_forwarded(const Call &call, std::string_view name, const Value &port) {
+    const Cluster &cluster = call.cluster;
+    const Value pod = cluster.get(Kind::Pod, call.ns, name);
+    const std::string_view caller = last_entry(call, names::header_chain);
+    const bool is_reserved = !caller.empty() && runs_device_or_rules(pod);
+    if (is_reserved && before_first(caller, '/') != call.ns) {
+        return {403, say(text::answers::foreign_caller, name)};
+    }
+    if (!pod || !is_isolated(cluster, pod)) {
+        return {};
+    }
+    Destination from{.port = port_number(pod, port)};
+    if (caller.empty()) {
+        from.address = last_entry(call, "X-Forwarded-For");
+    } else {
+        from.pod = cluster.get(Kind::Pod, caller);
+        from.address = from.pod.str("status.podIP");
+        const Value space = cluster.get(Kind::Namespace, before_first(caller, '/'));
+        from.namespace_labels = labels_of(space);
+    }
+    const bool operates_devices = runs_device_or_rules(from.pod) ||
+                                  labels_of(from.pod)[names::label_component] == names::component_page;
+    if ((is_reserved && operates_devices) || admits(cluster, pod, from)) {
+        return {};
+    }
+    return {403, say(text::egress::no_ingress, name, caller.empty() ? from.address : caller)};
+}
+
+std::string why_unenforceable(const Cluster &cluster, const Value &pod) {
+    if (is_finished(pod) || !sockets::all_host_ports(pod) ||
+        !ignores_ingress_rules(cluster.get(Kind::Node, node_of(pod)))) {
+        return {};
+    }
+    return say(text::egress::old_node, name_of(pod), node_of(pod));
+}
+
+Failure check_enforceable(const Call &call, const Value &old, const Value &object) {
+    std::string why;
+    if (call.resource->id == Kind::NetworkPolicy && old["spec"] != object["spec"]) {
+        for (const Value &pod : call.cluster.list(Kind::Pod, namespace_of(object))) {
+            if (why.empty() && isolates(object, pod)) {
+                why = why_unenforceable(call.cluster, pod);
+            }
+        }
+    } else if (call.resource->id == Kind::Pod &&
+               (node_of(old) != node_of(object) || labels_of(old) != labels_of(object)) &&
+               is_isolated(call.cluster, object)) {
+        why = why_unenforceable(call.cluster, object);
+    }
+    return why.empty() ? Failure() : forbidden_because(*call.resource, name_of(object), why);
+}
+
+} // namespace kube32::api::egress
