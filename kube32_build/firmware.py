@@ -27,6 +27,7 @@ from kube32.contract import (
 )
 from kube32.contract.data import load
 from kube32.contract.texts import areas, sections
+from kube32.formats import certificates
 from kube32_build import boards, hardware, message_arguments, tcp
 from kube32_build.templating import environment
 
@@ -118,6 +119,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         "events": {name: _event(name, row) for name, row in load("messages.yaml")["events"].items()},
         "speed": load("speed.yaml"),
         "link": load("link.yaml"),
+        "public_roots": _root_fields() if any(each["node_tls_sessions"] for each in of_profiles) else {},
         "tasks": tasks(),
         "small_mtu": tcp.SMALL_MTU,
         "tcp": tcp.receive_limits(facts),
@@ -134,6 +136,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         "events.hpp",
         "speed.hpp",
         "link.hpp",
+        "public_roots.hpp",
         "tasks.hpp",
         "names.hpp",
         "k32s_layout.hpp",
@@ -157,6 +160,12 @@ def render(facts: boards.Board) -> dict[str, str]:
         f"messages_{area}.hpp": jinja.get_template("messages.hpp.j2").render(sections={area: entries})
         for area, entries in of_areas.items()
     }
+
+
+def _root_fields() -> dict[str, bytes]:
+    """What a board needs of each public root. Without extensions, a root could not have constraints."""
+    roots = {label: certificates.Certificate.read(der) for label, der in certificates.public_roots().items()}
+    return {label: root.validity + root.subject + root.public_key for label, root in roots.items()}
 
 
 def tasks(file: Path = TASKS) -> dict[str, Any]:

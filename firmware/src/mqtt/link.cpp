@@ -9,6 +9,7 @@
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/messages_mqtt.hpp"
+#include "kube32/generated/messages_tls.hpp"
 #include "kube32/mqtt/filters.hpp"
 
 #include <algorithm>
@@ -78,9 +79,12 @@ async::Task<void> Link::connect(Open &open) {
         if (api::check_memory(net::outside_session_bytes(settings.ca))) {
             co_return end("OutOfMemory", text::mqtt::no_memory);
         }
-        auto made = net::Tls::for_client(settings.ca, nullptr);
+        auto made = net::Tls::for_outside({.roots = settings.ca,
+                                           .uses_public_roots = settings.ca.empty(),
+                                           .remedy = text::tls::broker_root.text});
         if (!made) {
-            co_return end("InvalidSettings", text::mqtt::bad_ca);
+            const bool has_no_root = made.error().kind() == ErrorKind::refused;
+            co_return end(has_no_root ? "InvalidSettings" : "OutOfMemory", made.error().text());
         }
         open.tls = std::move(*made);
     }
@@ -96,7 +100,7 @@ async::Task<void> Link::connect(Open &open) {
     if (stream) {
         open.stream = std::move(*stream);
     } else if (stream.error().cause() == ErrorCause::untrusted_certificate) {
-        end("TlsFailed", say(text::mqtt::untrusted, settings.host));
+        end("TlsFailed", stream.error().text());
     } else {
         end("TlsFailed", text::mqtt::tls_failed);
     }

@@ -83,8 +83,7 @@ std::string Settings::read(const Value &data) {
         (username.empty() && !password.empty())) {
         return say(text::mqtt::bad_credentials, contract::credential_bytes);
     }
-    // Without a CA, mbedTLS would accept any server.
-    return is_secure != ca.empty() ? "" : say(is_secure ? text::mqtt::no_ca : text::mqtt::ca_without_tls);
+    return is_secure || ca.empty() ? "" : say(text::mqtt::ca_without_tls);
 }
 
 } // namespace kube32::mqtt

@@ -2,6 +2,7 @@
 #include "kube32/net/tls.hpp"
 
 #include "handshake_gate.hpp"
+#include "server_check.hpp"
 #include "socket_calls.hpp"
 #include "tls_buffers.hpp"
 #include "tls_records.hpp"
@@ -15,7 +16,6 @@
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/crypto_task.hpp"
-#include "kube32/net/tls_details.hpp"
 #include "kube32/net/tls_support.hpp"
 #include "kube32/platform/heap.hpp"
 
@@ -196,7 +196,7 @@ struct Tls::State {
     uint8_t greeted = 0;
     std::shared_ptr<HandshakeGate> gate;              // with small records
     std::array<std::optional<async::Turn>, 2> greets; // whose handshake it is
-    std::unique_ptr<TlsDetails> details;              // of a pod's session
+    std::unique_ptr<ServerCheck> outside;
 };
 
 // What a handshake step needs. The crypto task shares it, because the session may be dropped meanwhile.
@@ -349,6 +349,9 @@ class Tls::Session final : public Stream {
         if (code == 0 && !server_name.empty()) {
             code = mbedtls_ssl_set_hostname(&ssl_, server_name.c_str());
         }
+        if (state.outside) {
+            state.outside->server_name = std::move(server_name);
+        }
         std::optional<async::Turn::Taken> mine;
         while (code == 0 || waits(code)) {
             if (!mine) {
@@ -357,8 +360,8 @@ class Tls::Session final : public Stream {
             }
             co_await handshake_step();
             code = context_->step_result;
-            if (state.details && !waits(code)) {
-                state.details->note_outcome(ssl_,
+            if (state.outside && !waits(code)) {
+                state.outside->note_outcome(ssl_,
                                             context_->has_failed_send ? MBEDTLS_ERR_SSL_CONN_EOF : code);
             }
             if (code == 0) {
@@ -384,6 +387,9 @@ class Tls::Session final : public Stream {
         }
         if (!state.is_server && is_out_of_memory(code)) {
             memory::node_shortage.note_failure(loop_.now_ms());
+        }
+        if (Error refusal = state.outside ? state.outside->refusal() : Error()) {
+            co_return refusal;
         }
         co_return tls_error("handshake", has_wrong_usage() ? MBEDTLS_ERR_X509_CERT_VERIFY_FAILED : code);
     }
@@ -536,18 +542,22 @@ Result<std::unique_ptr<Tls>> Tls::for_api_server(const std::string &ca, const Id
     return made;
 }
 
-const TlsDetails *Tls::add_details(Bytes suites, bool keeps_certificates, bool verifies) {
-    State &state = *state_;
-    state.details = std::make_unique<TlsDetails>();
-    if (keeps_certificates) {
-        state.details->keep_certificates(state.config);
+Result<std::unique_ptr<Tls>> Tls::for_outside(const OutsideOptions &options) {
+    auto made = for_client("", nullptr);
+    if (!made) {
+        return made;
     }
-    if (keeps_certificates && !verifies) { // mbedTLS builds no chain in the mode NONE
-        state.verifies_peer = false;
-        mbedtls_ssl_conf_authmode(&state.config, MBEDTLS_SSL_VERIFY_OPTIONAL);
+    const heap::RareFailures arithmetic;
+    State &state = *(*made)->state_;
+    state.outside = std::make_unique<ServerCheck>();
+    if (Error error = state.outside->configure(state.config, options)) {
+        return error;
     }
-    const bool has_suites = suites.empty() || state.details->restrict_suites(state.config, suites);
-    return has_suites ? state.details.get() : nullptr;
+    return made;
+}
+
+const TlsDetails &Tls::details() const {
+    return state_->outside->details;
 }
 
 bool Tls::admits(async::Loop &loop, const Socket &socket) {

@@ -25,27 +25,18 @@ bool TlsDetails::restrict_suites(mbedtls_ssl_config &config, Bytes numbers) {
     return true;
 }
 
-void TlsDetails::keep_certificates(mbedtls_ssl_config &config) {
-    mbedtls_ssl_conf_verify(&config, keep, this);
-}
-
-int TlsDetails::keep(void *self, mbedtls_x509_crt *certificate, int depth, uint32_t *) {
-    auto &chain = static_cast<TlsDetails *>(self)->chain_;
-    if (size_t(depth) >= chain.size()) {
+int TlsDetails::keep(const mbedtls_x509_crt &certificate, int depth) {
+    if (size_t(depth) >= chain_.size()) {
         return MBEDTLS_ERR_X509_FATAL_ERROR;
     }
-    Array<uint8_t> &kept = chain[size_t(depth)];
+    Array<uint8_t> &kept = chain_[size_t(depth)];
     kept.clear();
-    return kept.append(certificate->raw.p, certificate->raw.len) ? 0 : MBEDTLS_ERR_X509_ALLOC_FAILED;
+    return kept.append(certificate.raw.p, certificate.raw.len) ? 0 : MBEDTLS_ERR_X509_ALLOC_FAILED;
 }
 
-void TlsDetails::note_outcome(const mbedtls_ssl_context &ssl, int code) {
-    error = code;
-    if (code == 0) {
-        cipher = mbedtls_ssl_get_ciphersuite(&ssl);
-        version = mbedtls_ssl_get_version(&ssl);
-    } else if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) {
-        verify_flags = mbedtls_ssl_get_verify_result(&ssl);
+void TlsDetails::forget_certificates() {
+    for (Array<uint8_t> &kept : chain_) {
+        kept.clear();
     }
 }
 

@@ -1,34 +1,77 @@
-"""A server's certificate that has a CA."""
+"""Certificates of servers and their CAs."""
 
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
+from ipaddress import ip_address
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from kube32.conformance.broker import self_signed
+_PEM = serialization.Encoding.PEM
 
 
 @dataclass(frozen=True, slots=True)
-class Issued:
-    """PEM texts."""
+class Party:
+    """A certificate with its key."""
 
-    root: str
-    certificate: str
-    key: str
+    certificate: x509.Certificate
+    key: ec.EllipticCurvePrivateKey
+
+    @property
+    def pem(self) -> str:
+        return self.certificate.public_bytes(_PEM).decode()
+
+    @property
+    def der(self) -> bytes:
+        return self.certificate.public_bytes(serialization.Encoding.DER)
+
+    def pair(self, *issuers: "Party") -> tuple[str, str]:
+        """The chain that it sends as a server, and its key, in PEM."""
+        key = self.key.private_bytes(_PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
+        return "".join(party.pem for party in (self, *issuers)), key.decode()
 
 
-def issued(name: str) -> Issued:
-    """For a host name or an address, by a new CA."""
-    root_text, root_key_text = self_signed("ca.example")
-    model_text, key_text = self_signed(name)
-    root, model = (x509.load_pem_x509_certificate(text.encode()) for text in (root_text, model_text))
-    root_key = serialization.load_pem_private_key(root_key_text.encode(), None)
-    assert isinstance(root_key, ec.EllipticCurvePrivateKey)
-    now = datetime.now(UTC)
-    times = now - timedelta(days=1), now + timedelta(days=1)
-    builder = x509.CertificateBuilder(root.subject, model.subject, model.public_key(), 2, *times)
-    names = model.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
-    certificate = builder.add_extension(names, critical=False).sign(root_key, hashes.SHA256())
-    return Issued(root_text, certificate.public_bytes(serialization.Encoding.PEM).decode(), key_text)
+def authority(
+    name: str | x509.Name,
+    issuer: Party | None = None,
+    *,
+    key: ec.EllipticCurvePrivateKey | None = None,
+    days: tuple[int, int] = (-1, 1),
+    path_length: int | None = None,
+) -> Party:
+    """A CA, which is a root unless it has an issuer. `days` is its validity, counted from now."""
+    return _issue(name, issuer, key, days, x509.BasicConstraints(ca=True, path_length=path_length))
+
+
+def server(
+    name: str,
+    issuer: Party,
+    *,
+    key: ec.EllipticCurvePrivateKey | None = None,
+    days: tuple[int, int] = (-1, 1),
+) -> Party:
+    """For a host name or an address, which only its alternative names have."""
+    try:
+        entry: x509.GeneralName = x509.IPAddress(ip_address(name))
+    except ValueError:
+        entry = x509.DNSName(name)
+    return _issue("server", issuer, key, days, x509.SubjectAlternativeName([entry]))
+
+
+def _issue(
+    name: str | x509.Name,
+    issuer: Party | None,
+    key: ec.EllipticCurvePrivateKey | None,
+    days: tuple[int, int],
+    extension: x509.ExtensionType,
+) -> Party:
+    key = key or ec.generate_private_key(ec.SECP256R1())
+    subject = x509.Name.from_rfc4514_string(f"CN={name}") if isinstance(name, str) else name
+    issuer_name, issuer_key = (issuer.certificate.subject, issuer.key) if issuer else (subject, key)
+    start, end = (datetime.now(UTC) + timedelta(days=day) for day in days)
+    builder = x509.CertificateBuilder(
+        issuer_name, subject, key.public_key(), x509.random_serial_number(), start, end
+    )
+    certificate = builder.add_extension(extension, critical=False).sign(issuer_key, hashes.SHA256())
+    return Party(certificate, key)

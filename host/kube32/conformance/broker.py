@@ -50,11 +50,9 @@ def self_signed(name: str) -> tuple[str, str]:
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     times = now - timedelta(days=1), now + timedelta(days=1)
     builder = x509.CertificateBuilder(subject, subject, key.public_key(), x509.random_serial_number(), *times)
-    names: list[x509.GeneralName] = [
-        x509.DNSName(name)
-    ]  # also an address, because mbedTLS 2 compares only these
+    names: list[x509.GeneralName] = [x509.DNSName(name)]
     with suppress(ValueError):
-        names.append(x509.IPAddress(ip_address(name)))
+        names = [x509.IPAddress(ip_address(name))]
     builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)
     builder = builder.add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
     pem = serialization.Encoding.PEM

@@ -398,22 +398,16 @@ class Egress:
         """no egress rule matches"""
     def guarded(self, *, setting: object) -> str:
         """the address is loopback, link-local, reserved or a node's; allow it with {setting}"""
-    def no_roots(self) -> str:
-        """HTTPS needs the server's root certificate in ca.crt of the ConfigMap kube-system/kube32-egress"""
     def failed(self, *, host: object, error: object, cause: object) -> str:
         """[kube32] the call to {host} failed with error {error}: {cause}"""
     def policy(self) -> str:
         """a NetworkPolicy denies it"""
-    def bad_cert(self, *, detail: object) -> str:
-        """the certificate is not trusted: {detail}"""
-    def by_address(self) -> str:
-        """check its root, or use a DNS name instead of the IP address"""
     def unresolved(self) -> str:
         """the name does not resolve"""
     def untrusted(self) -> str:
         """the certificate has expired, is for another name, or has no trusted root"""
     def no_tls(self) -> str:
-        """the TLS handshake failed"""
+        """the TLS handshake failed; check that this port uses TLS. A board needs TLS 1.2, and an RSA, P-256 or P-384 key"""
     def refused(self) -> str:
         """the connection was refused"""
     def unreachable(self) -> str:
@@ -694,22 +688,14 @@ class Mqtt:
         """keepalive must be 1 to {limit} seconds"""
     def bad_credentials(self, *, limit: object) -> str:
         """username and password are limited to {limit} bytes each, and a password needs a username"""
-    def bad_ca(self) -> str:
-        """ca.crt is not a PEM certificate"""
     def ca_without_tls(self) -> str:
         """ca.crt needs a URL that starts with mqtts://"""
-    def no_ca(self) -> str:
-        """a board has no root certificates; give the broker's CA with kube32-cli mqtt connect --ca FILE"""
     def unknown_key(self, *, key: object) -> str:
         """the Secret has the unknown key {key}; use url, username, password, ca.crt, cluster, discovery-prefix or keepalive"""
     def unreachable(self, *, cause: object) -> str:
         """cannot reach the broker: {cause}"""
-    def untrusted(self, *, host: object) -> str:
-        """the broker's certificate is not trusted for the name {host}; check the name and --ca"""
-    def bad_certificate(self, *, cause: object) -> str:
-        """the broker's certificate is invalid: {cause}"""
     def tls_failed(self) -> str:
-        """the TLS handshake with the broker failed; check that this port uses TLS, and allows TLS 1.2 if the control plane is a board"""
+        """the TLS handshake with the broker failed; check that this port uses TLS. A board needs TLS 1.2, and an RSA, P-256 or P-384 key"""
     def not_authorized(self) -> str:
         """the broker refused the username or password"""
     def refused(self, *, code: object) -> str:
@@ -1066,6 +1052,32 @@ class Sockets:
         """container {name} cannot use its {resource}: it lacks the capability SOCKETS"""
     def own_port(self, *, port: object) -> str:
         """host port {port} is reserved for Kube32, so the container cannot start; choose another port"""
+
+class Tls:
+    def refused(self, *, cause: object) -> str:
+        """the certificate is not trusted: {cause}"""
+    def unknown_root(self, *, remedy: object) -> str:
+        """no known root has signed it; {remedy}"""
+    def skipped_roots(self, *, cause: object) -> str:
+        """{cause}. Some given roots were skipped: a board needs RSA, P-256 or P-384 keys, and no critical name constraints"""
+    def no_usable_root(self) -> str:
+        """no given root is usable; give certificates in PEM. A board needs RSA, P-256 or P-384 keys, and no critical name constraints"""
+    def expired(self) -> str:
+        """it or an issuer has expired; renew it, or correct the node's clock"""
+    def premature(self) -> str:
+        """it or an issuer is not valid yet; correct the node's clock"""
+    def other_name(self, *, host: object) -> str:
+        """it is not for the name {host}; connect by a name that it lists"""
+    def unsupported(self) -> str:
+        """its chain needs SHA-256 or better, and keys of RSA-2048 or better, P-256 or P-384; issue it again"""
+    def invalid(self) -> str:
+        """it or an issuer may not be used for this purpose; issue it again for a TLS server"""
+    def program_root(self) -> str:
+        """load the server's root in the program"""
+    def cluster_root(self) -> str:
+        """for a private server, add its root to ca.crt in ConfigMap kube-system/kube32-egress, or to --egress-ca of a simulator"""
+    def broker_root(self) -> str:
+        """for a private broker, give its root with kube32-cli mqtt connect --ca FILE"""
 
 class Workloads:
     def base64_excess(self) -> str:
@@ -2745,6 +2757,7 @@ class Texts:
     roles: Roles
     signing: Signing
     sockets: Sockets
+    tls: Tls
     workloads: Workloads
     blockers: Blockers
     refusals: Refusals

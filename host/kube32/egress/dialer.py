@@ -8,8 +8,6 @@ import errno
 import inspect
 import logging
 import socket
-import ssl
-import sys
 from collections.abc import Awaitable, Callable, Sequence
 from functools import cached_property
 from typing import Any
@@ -20,9 +18,9 @@ import aiohttp
 from kube32.contract import ABI, CONSTANTS, NAMES, text
 from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
-from kube32.formats._server_names import ClientContext
 from kube32.formats.headers import is_for_servers
 from kube32.formats.objects import Obj
+from kube32.formats.outside_tls import OutsideContext, Refusal, client_context
 from kube32.formats.service_call import ServiceCall
 from kube32.formats.urls import exact_url
 
@@ -59,11 +57,12 @@ def _is_own(address: str) -> bool:
 
 
 class Dialer:
-    """`allowed` are the CIDRs of --egress-allow; `roots` is PEM that is trusted beside the system's roots."""
+    """`allowed` are the CIDRs of --egress-allow; `roots` is PEM that is trusted beside the public roots."""
 
-    def __init__(self, allowed: Sequence[str] = (), roots: str = "") -> None:
+    def __init__(self, allowed: Sequence[str] = (), roots: str = "", *, is_board: bool = False) -> None:
         self._allowed = allowed
         self._roots = roots
+        self._is_board = is_board
         self._last_denial = ""
 
     async def call(self, pod: str, call: ServiceCall, review: Review) -> tuple[int, bytes]:
@@ -92,10 +91,8 @@ class Dialer:
         try:
             return await self._send(call, f"{url.scheme}://{address}:{port}")
         except (aiohttp.ClientError, OSError, ValueError) as error:
-            detail = getattr(getattr(error, "certificate_error", None), "verify_message", "")
-            return _ERRORS[_error_name(error)], text.egress.bad_cert(
-                detail=detail
-            ).encode() if detail else b""
+            refusal = getattr(error, "certificate_error", None)
+            return _ERRORS[_error_name(error)], str(refusal).encode() if isinstance(refusal, Refusal) else b""
 
     def log_denial(self, pod: str, target: str, reason: str) -> None:
         """Repeats are dropped, so that a pod that retries does not flood the log."""
@@ -105,17 +102,16 @@ class Dialer:
             _LOG.warning("%s", line)
 
     @cached_property
-    def _tls(self) -> ssl.SSLContext:
+    def _tls(self) -> OutsideContext:
         return self._new_tls()
 
-    def _new_tls(self) -> ssl.SSLContext:
-        context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.load_default_certs()
-        if sys.version_info >= (3, 13):  # as its ssl.create_default_context does
-            context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN | ssl.VERIFY_X509_STRICT
-        if self._roots:
-            context.load_verify_locations(cadata=self._roots)
-        return context
+    def _new_tls(self) -> OutsideContext:
+        return client_context(
+            self._roots.encode(),
+            is_board=self._is_board,
+            uses_public_roots=True,
+            remedy=text.tls.cluster_root(),
+        )
 
     async def _send(self, call: ServiceCall, base: str) -> tuple[int, bytes]:
         url = urlsplit(call.url)

@@ -13,6 +13,7 @@ from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.mqtt import BOUNDS, WORDS
 from kube32.formats.objects import Obj, is_true, metadata_of, name_of, uid_of
+from kube32.formats.outside_tls import is_board
 from kube32.mqtt.courier import Courier
 from kube32.mqtt.devices import Devices
 from kube32.mqtt.link import Link
@@ -41,7 +42,7 @@ class Bridge:
     def __init__(self, cluster: Cluster, events: EventRecorder) -> None:
         self._store = cluster.store.settled
         self._loop = asyncio.get_running_loop()
-        self._link = Link(self)
+        self._link = Link(self, is_board=is_board(cluster.limits))
         self._courier = Courier(cluster, self._link)
         self._devices = Devices(self._link, self._courier)
         self._pods = Pods(self._link, self._courier, events)

@@ -37,7 +37,8 @@ class Listener(Protocol):
 
 
 class Link:
-    def __init__(self, listener: Listener) -> None:
+    def __init__(self, listener: Listener, *, is_board: bool = False) -> None:
+        self._is_board = is_board
         self.settings = Settings()
         self.is_connected = False
         self._listener = listener
@@ -56,7 +57,7 @@ class Link:
         from kube32.mqtt.session import Failure, Session
 
         while True:
-            session, began = Session(self.settings, client_id, self._receive), 0.0
+            session, began = Session(self.settings, client_id, self._receive, is_board=self._is_board), 0.0
             self._ended.clear()
             try:
                 await session.open()

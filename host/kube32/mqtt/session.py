@@ -7,11 +7,9 @@ from collections.abc import Callable
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, WORDS
+from kube32.formats.outside_tls import NoUsableRoot, Refusal, client_context
 from kube32.mqtt.client import Client, Malformed, Refused
 from kube32.mqtt.settings import Settings
-
-# OpenSSL's X509_V_ERR codes for a certificate of another CA (2, 7, 18 to 21) or for another name (62, 64).
-_UNTRUSTED = (2, 7, 18, 19, 20, 21, 62, 64)
 
 
 class Failure(Exception):
@@ -26,19 +24,25 @@ class Session:
     """`receive` gets the topic, payload and retain flag of each message."""
 
     def __init__(
-        self, settings: Settings, client_id: str, receive: Callable[[str, bytes, bool], None]
+        self,
+        settings: Settings,
+        client_id: str,
+        receive: Callable[[str, bytes, bool], None],
+        *,
+        is_board: bool = False,
     ) -> None:
+        self._is_board = is_board
         self._settings = settings
         self.client = Client(client_id, BOUNDS["connect_ms"] / 1000, receive)
         self.client.paho.will_set(f"{settings.base}status", WORDS["offline"], retain=True)
         if settings.username:
             self.client.paho.username_pw_set(settings.username, settings.password or None)
-        if (context := settings.tls_context()) is not None:
-            self.client.paho.tls_set_context(context)
 
     async def open(self) -> None:
         """Raises Failure. One time limit covers all steps, from the name lookup to CONNACK."""
         settings = self._settings
+        if settings.is_secure:
+            self._use_tls()
         deadline = asyncio.get_running_loop().time() + BOUNDS["connect_ms"] / 1000
         try:
             async with asyncio.timeout_at(deadline):
@@ -51,14 +55,23 @@ class Session:
         except OSError as error:
             raise failure_of(error) from None
 
+    def _use_tls(self) -> None:
+        """Trusts only the given CA, or without one the public roots."""
+        ca = self._settings.ca.encode(errors="replace")
+        try:
+            context = client_context(
+                ca, is_board=self._is_board, uses_public_roots=not ca, remedy=text.tls.broker_root()
+            )
+        except NoUsableRoot as error:
+            raise Failure("InvalidSettings", str(error)) from None
+        self.client.paho.tls_set_context(context)
+
     def _connect_failure(self, cause: BaseException) -> Failure:
         settings = self._settings
         if isinstance(cause, TimeoutError):
             return Failure("Timeout", text.mqtt.no_answer())
-        if isinstance(cause, ssl.SSLCertVerificationError):
-            if cause.verify_code not in _UNTRUSTED:
-                return Failure("TlsFailed", text.mqtt.bad_certificate(cause=cause.verify_message))
-            return Failure("TlsFailed", text.mqtt.untrusted(host=settings.host))
+        if isinstance(cause, Refusal):
+            return Failure("TlsFailed", str(cause))
         if settings.is_secure and isinstance(cause, ssl.SSLError | ConnectionResetError | BrokenPipeError):
             return Failure("TlsFailed", text.mqtt.tls_failed())
         why = (

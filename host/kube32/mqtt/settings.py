@@ -2,13 +2,13 @@
 
 import base64
 import re
-import ssl
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, WORDS
 from kube32.formats.objects import Obj
+from kube32.formats.outside_tls import NoUsableRoot, client_context
 
 _URL = re.compile(r"mqtt(s?)://(?:([\w.-]{1,253})|\[([0-9A-Fa-f:.]{2,45})\])(?::(\d{1,5}))?/?", re.ASCII)
 _NAME = re.compile(rf"[A-Za-z0-9-]{{1,{BOUNDS['name_bytes']}}}")
@@ -67,18 +67,6 @@ class Settings:
         """The start of the cluster's topics: "kube32/CLUSTER/"."""
         return f"{WORDS['root']}/{self.cluster}/"
 
-    def tls_context(self) -> ssl.SSLContext | None:
-        """Trusts only `ca`, or without one the system's roots."""
-        if not self.is_secure:
-            return None
-        context = ssl.create_default_context(cadata=self.ca or None)
-        if self.ca:
-            # As on a board, `ca` need not be a root. Python 3.13 would also demand a key usage extension in it.
-            context.verify_flags = (
-                context.verify_flags & ~ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
-            )
-        return context
-
 
 def _fault(data: Mapping[str, str], keepalive_s: int, is_secure: bool) -> str:
     for key in data:
@@ -98,7 +86,7 @@ def _fault(data: Mapping[str, str], keepalive_s: int, is_secure: bool) -> str:
     if not is_secure:
         return text.mqtt.ca_without_tls()
     try:
-        ssl.create_default_context(cadata=data["ca.crt"])
-    except (ssl.SSLError, TypeError, ValueError):
-        return text.mqtt.bad_ca()
+        client_context(data["ca.crt"].encode(errors="replace"), is_board=False)
+    except NoUsableRoot as error:
+        return str(error)
     return ""

@@ -1,6 +1,5 @@
 """Decides where the sockets of a simulated node's pods may connect, and who may reach their host ports."""
 
-import ssl
 from collections.abc import Callable
 
 from kube32.contract import ABI, text
@@ -8,6 +7,7 @@ from kube32.egress.dialer import Dialer, _is_own, is_protected
 from kube32.egress.policy import Destination, admits
 from kube32.formats._sockets import HostPort
 from kube32.formats.objects import Obj
+from kube32.formats.outside_tls import OutsideContext
 from kube32.proxy.egress import CallRefused, Egress
 from kube32.proxy.table import RouteTable
 
@@ -42,8 +42,8 @@ class SocketGateway:
         source = Destination(address, port.container_port, protocol="UDP" if port.is_udp else "TCP")
         return policies is not None and admits(policies, pod, source)
 
-    def trusted(self, is_shared: bool) -> ssl.SSLContext:
-        """A context with the system's roots and those of --egress-ca."""
+    def trusted(self, is_shared: bool) -> OutsideContext:
+        """A context with the public roots and those of --egress-ca."""
         return self._dialer._tls if is_shared else self._dialer._new_tls()
 
     def _objection(self, verdict: Obj) -> str:

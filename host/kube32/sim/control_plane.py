@@ -21,6 +21,7 @@ from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
 from kube32.egress.dialer import Dialer
 from kube32.formats.hosts import https_url, is_loopback
+from kube32.formats.outside_tls import is_board
 from kube32.kubelet.node.status import NodeOptions
 from kube32.mqtt.bridge import bridging
 from kube32.sim._compiled import compiled_dir
@@ -228,7 +229,7 @@ async def _serve(
     if options.psram_bytes:
         cluster.has_board_limits = True
         cluster.modules.capacity_bytes = limits.cluster_module_bytes
-    cluster.dialer = Dialer(options.egress_allow, options.egress_roots)
+    cluster.dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))
     server = ApiServer(cluster)
     await server.start()
     stack.push_async_callback(server.close)

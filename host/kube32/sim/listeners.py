@@ -5,6 +5,7 @@ from http import HTTPStatus
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
 from kube32.egress.dialer import Dialer
+from kube32.formats.outside_tls import is_board
 from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
@@ -90,7 +91,7 @@ def make_listeners(
     kubelet.take_routes = listeners.replace
     kubelet.has_local_events = lambda: listeners.table.local_events
     kubelet.count_held = lambda: (room.waiting, room.total)
-    dialer = Dialer(options.egress_allow, options.egress_roots)
+    dialer = Dialer(options.egress_allow, options.egress_roots, is_board=is_board(limits))
     egress = Egress(transport, dialer)
     kubelet._gateway = SocketGateway(egress, dialer, lambda: listeners.table)
     kubelet.call_service = ServiceCalls(listeners.forwarder, for_pods, limits, egress)

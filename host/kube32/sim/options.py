@@ -3,14 +3,15 @@
 import ipaddress
 import os
 import socket
-import ssl
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, Limits
 from kube32.formats._home import home
+from kube32.formats.certificates import split
 from kube32.formats.names import is_dns_subdomain
+from kube32.formats.outside_tls import client_context
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.system.files import make_private_folder
 
@@ -241,9 +242,8 @@ def read_egress_roots(path: Path) -> str:
     """Raises StartError unless the file has certificates in PEM."""
     try:
         roots = path.read_text(encoding="ascii", errors="ignore")
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=roots)
-    except (ssl.SSLError, ValueError):
-        raise StartError(f"--egress-ca {path}: it contains no PEM certificate") from None
     except OSError as error:
         raise StartError(f"--egress-ca {path}: {error.strerror}") from None
+    if not any(map(client_context(is_board=False).add_root, split(roots.encode()))):
+        raise StartError(f"--egress-ca {path}: it contains no PEM certificate")
     return roots

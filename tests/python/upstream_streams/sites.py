@@ -7,7 +7,7 @@ import threading
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 
-from kube32.conformance._certificates import issued
+from kube32.conformance._certificates import authority, server
 from tests.conftest import own_port
 from tests.patience import PATIENCE_S
 
@@ -45,14 +45,14 @@ class _Handler(socketserver.BaseRequestHandler):
 
 @contextmanager
 def _web_server(context=None):
-    with socketserver.ThreadingTCPServer((HOST, own_port()), _Handler) as server:
-        server.context, server.daemon_threads = context, True
-        thread = threading.Thread(target=server.serve_forever)
+    with socketserver.ThreadingTCPServer((HOST, own_port()), _Handler) as listener:
+        listener.context, listener.daemon_threads = context, True
+        thread = threading.Thread(target=listener.serve_forever)
         thread.start()
         try:
-            yield server.server_address[1]
+            yield listener.server_address[1]
         finally:
-            server.shutdown()
+            listener.shutdown()
             thread.join()
 
 
@@ -67,12 +67,12 @@ def _silent_server():
 
 @contextmanager
 def serving(folder):
-    server = issued(HOST)
-    (folder / "pair.pem").write_text(server.certificate + server.root + server.key)
+    root = authority("ca.example")
+    (folder / "pair.pem").write_text("".join(server(HOST, root).pair(root)))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(folder / "pair.pem")
     with ExitStack() as servers:
         ports = [
             servers.enter_context(each) for each in (_web_server(), _web_server(context), _silent_server())
         ]
-        yield Sites(*ports, server.root)
+        yield Sites(*ports, root.pem)

@@ -61,19 +61,10 @@ async def connect(folder, served, ca):
 
 
 @pytest.mark.parametrize("ca_issuer", ["ca", "absent-root"])
-async def test_a_given_ca_is_trusted_under_the_strict_default_of_newer_pythons(
-    ca_issuer, tmp_path, monkeypatch
-):
-    def strict(**options):
-        context = default(**options)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT
-        return context
-
-    default = ssl.create_default_context
-    monkeypatch.setattr(ssl, "create_default_context", strict)
+async def test_a_given_ca_needs_no_key_usage_and_need_not_be_a_root(ca_issuer, tmp_path):
     await connect(tmp_path, certificate("localhost", "ca"), certificate("ca", ca_issuer))
 
 
 async def test_an_expired_certificate_is_reported_as_such(tmp_path):
-    with pytest.raises(Failure, match="is invalid: certificate has expired"):
+    with pytest.raises(Failure, match="not trusted: it or an issuer has expired"):
         await connect(tmp_path, certificate("localhost", "ca", days_left=-1), certificate("ca", "ca"))

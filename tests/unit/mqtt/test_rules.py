@@ -68,7 +68,7 @@ def test_urls(url, host, port):
         ({"discovery-prefix": "#"}, "discovery-prefix must"),
         ({"keepalive": "3601"}, "keepalive must"),
         ({"ca.crt": "x"}, "mqtts://"),
-        ({"ca.crt": "x", "url": "mqtts://h"}, "not a PEM"),
+        ({"ca.crt": "x", "url": "mqtts://h"}, "no given root is usable"),
     ],
 )
 def test_invalid_settings(data, fault):

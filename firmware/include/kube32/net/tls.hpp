@@ -1,4 +1,4 @@
-// TLS by mbedTLS. The cluster's CA is the only one that is trusted; peers prove their names by it.
+// TLS by mbedTLS. Within the cluster, its CA is the only one that is trusted; peers prove their names by it.
 #pragma once
 
 #include "kube32/generated/limits.hpp"
@@ -20,6 +20,16 @@ struct Identity {
     std::string key;
 };
 
+// How a client checks a server outside the cluster.
+struct OutsideOptions {
+    std::string_view roots; // PEM, or joined DER; those that a board cannot use are skipped
+    bool uses_public_roots = false;
+    std::string_view remedy; // for an unknown root; a text of the contract
+    bool verifies = true;    // otherwise any server is taken, and the roots only complete the chain
+    bool keeps_certificates = false;
+    Bytes suites = {}; // as for TlsDetails, or empty for all
+};
+
 class TlsDetails;
 
 // What sessions have in common: who we are, and whom we trust. It outlives them.
@@ -32,12 +42,12 @@ class Tls {
     static Result<std::unique_ptr<Tls>> for_server(const std::string &ca, const Identity &identity);
     // The same, but clients need no certificate. The caller must judge `Stream::peer_certificate`.
     static Result<std::unique_ptr<Tls>> for_api_server(const std::string &ca, const Identity &identity);
+    // For one connection. An error of `open` with the cause `untrusted_certificate` names the remedy.
+    static Result<std::unique_ptr<Tls>> for_outside(const OutsideOptions &options);
     ~Tls();
 
-    // For a client with one session, before it is opened. `suites` is as for TlsDetails, or empty for all.
-    // Unless it `verifies`, any server is taken, and the CA only completes the chain. nullptr: the heap is
-    // short.
-    const TlsDetails *add_details(Bytes suites, bool keeps_certificates, bool verifies);
+    // Only after `for_outside`.
+    const TlsDetails &details() const;
 
     // Whether a server keeps a connection that it has just accepted. See `HandshakeGate`.
     bool admits(async::Loop &loop, const Socket &socket);

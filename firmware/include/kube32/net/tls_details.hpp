@@ -7,7 +7,6 @@
 #include <array>
 
 struct mbedtls_ssl_config;
-struct mbedtls_ssl_context;
 struct mbedtls_x509_crt;
 
 namespace kube32::net {
@@ -25,10 +24,10 @@ class TlsDetails {
   public:
     // Offers only these suites, of 2 bytes each in network order. False if the heap is short.
     bool restrict_suites(mbedtls_ssl_config &config, Bytes numbers);
-    // Keeps the chain that mbedTLS builds, which has no certificate that the server merely appended.
-    void keep_certificates(mbedtls_ssl_config &config);
-    // `code` is the result of the handshake.
-    void note_outcome(const mbedtls_ssl_context &ssl, int code);
+    // For the chain that mbedTLS builds, which has no certificate that the server merely appended. Returns 0
+    // or an error of mbedTLS.
+    int keep(const mbedtls_x509_crt &certificate, int depth);
+    void forget_certificates();
 
     // The server's own has the depth 0. Call it only after a success, because the crypto task writes them.
     Bytes certificate(uint32_t depth) const;
@@ -40,7 +39,6 @@ class TlsDetails {
 
   private:
     static constexpr size_t longest_chain = 10;
-    static int keep(void *self, mbedtls_x509_crt *certificate, int depth, uint32_t *flags);
 
     Array<int> suites_;
     std::array<Array<uint8_t>, longest_chain> chain_;

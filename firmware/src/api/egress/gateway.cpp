@@ -1,6 +1,6 @@
 // POST /apis/kube32.io/v1/egress, as in api/subresources/egress.py.
 //
-// A board has neither flags nor public root certificates, so both come from a ConfigMap.
+// A board has no flags, so the allowed ranges and the private roots come from a ConfigMap.
 #include "gateway.hpp"
 
 #include "kube32/api/formats/devices.hpp"
@@ -8,6 +8,7 @@
 #include "kube32/base/node_log.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
+#include "kube32/generated/messages_tls.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/net/resolver.hpp"
 #include "kube32/net/server.hpp"
@@ -160,8 +161,8 @@ class Outbound {
         auto response = co_await client.ask(request(body));
         if (!response) {
             const int32_t error = result_of(response.error());
-            if (error == abi::K32_ERR_CERT && url_.host == place_.host) { // mbedTLS 2 matches only DNS names
-                cause_ = say(text::egress::bad_cert, text::egress::by_address);
+            if (error == abi::K32_ERR_CERT) {
+                cause_ = response.error().text();
             }
             co_return error;
         }
@@ -236,11 +237,10 @@ class Outbound {
         if (check_memory(net::outside_session_bytes(roots))) {
             return abi::K32_ERR_NOMEM;
         }
-        auto made = net::Tls::for_client(std::string(roots), nullptr);
-        if (roots.empty() || !made) { // without roots it would accept any server
-            cause_ = text::egress::no_roots.text;
-            log_denial(call_, url_.host, place_.port, cause_);
-            return abi::K32_ERR_CERT;
+        auto made = net::Tls::for_outside(
+            {.roots = roots, .uses_public_roots = true, .remedy = text::tls::cluster_root.text});
+        if (!made) {
+            return abi::K32_ERR_NOMEM;
         }
         tls_ = std::move(*made);
         place_.tls = tls_.get();

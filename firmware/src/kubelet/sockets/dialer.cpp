@@ -7,6 +7,7 @@
 #include "kube32/base/words.hpp"
 #include "kube32/generated/messages_egress.hpp"
 #include "kube32/generated/messages_sockets.hpp"
+#include "kube32/generated/messages_tls.hpp"
 
 #include <arpa/inet.h>
 #include <sys/socket.h>
@@ -32,7 +33,7 @@ SocketFailure failure_of(const Error &error) {
     case ErrorCause::connection_refused:
         return failure(abi::K32_ERR_CONNREFUSED, text::egress::refused);
     case ErrorCause::untrusted_certificate:
-        return failure(abi::K32_ERR_CERT, text::egress::untrusted);
+        return {abi::K32_ERR_CERT, std::string(error.text())};
     case ErrorCause::tls:
         return failure(abi::K32_ERR_TLS, text::egress::no_tls);
     default:
@@ -116,28 +117,30 @@ async::Task<SocketFailure> Dialer::secure(net::Socket socket) {
         co_return failure(abi::K32_ERR_TLS, text::egress::no_tls);
     }
     std::string roots = std::exchange(tls_->roots, {});
-    if (tls_->verifies && roots.empty()) {
+    const bool uses_cluster_roots = tls_->verifies && roots.empty();
+    if (uses_cluster_roots) {
         const bool is_read = co_await reviews_.read_roots(roots);
         if (!is_read) {
             co_return unreachable();
-        }
-        if (roots.empty()) { // mbedTLS would then be told to accept any server
-            co_return failure(abi::K32_ERR_CERT, text::egress::no_roots);
         }
     }
     if (!memory::has_free(memory::Work::queues, net::outside_session_bytes(roots))) {
         co_return short_of_memory();
     }
-    auto tls = net::Tls::for_client(std::exchange(roots, {}), nullptr);
+    auto tls = net::Tls::for_outside({
+        .roots = roots,
+        .uses_public_roots = uses_cluster_roots,
+        .remedy = uses_cluster_roots ? text::tls::cluster_root.text : text::tls::program_root.text,
+        .verifies = tls_->verifies,
+        .keeps_certificates = tls_->keeps_certificates,
+        .suites = as_bytes(tls_->suites),
+    });
+    std::string().swap(roots);
     if (!tls) {
-        co_return failure(abi::K32_ERR_CERT, text::egress::untrusted);
+        const bool has_no_root = tls.error().kind() == ErrorKind::refused;
+        co_return has_no_root ? failure(abi::K32_ERR_CERT, text::tls::no_usable_root) : short_of_memory();
     }
     tls_->client = std::move(*tls);
-    tls_->details =
-        tls_->client->add_details(as_bytes(tls_->suites), tls_->keeps_certificates, tls_->verifies);
-    if (tls_->details == nullptr) {
-        co_return short_of_memory();
-    }
     const int number = socket.number();
     auto stream = co_await tls_->client->open(context_.loop, std::move(socket), tls_->name);
     if (!stream) {

@@ -11,7 +11,7 @@
 
 namespace kube32::kubelet {
 
-// How the pod wants its server checked. Without `roots`, those of the cluster apply.
+// How the pod wants its server checked. Without `roots`, the public ones and those of the cluster apply.
 struct TlsRequest {
     std::string name;
     std::string roots;
@@ -19,7 +19,6 @@ struct TlsRequest {
     bool verifies = false;
     bool keeps_certificates = false;
     std::unique_ptr<net::Tls> client; // from the start of the handshake on; it owns the details
-    const net::TlsDetails *details = nullptr;
 };
 
 class Dialer {
@@ -35,7 +34,7 @@ class Dialer {
     // The handshake follows the connection, if that is still being made.
     void start_tls(const wasm::TlsOptions &options);
     // Only if it has TLS. nullptr unless a handshake has begun.
-    const net::TlsDetails *tls_details() const { return tls_->details; }
+    const net::TlsDetails *tls_details() const { return tls_->client ? &tls_->client->details() : nullptr; }
 
   private:
     async::Task<void> attempt(async::Task<SocketFailure> step);

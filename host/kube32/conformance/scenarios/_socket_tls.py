@@ -1,10 +1,9 @@
 """What a pod can choose for its TLS handshake, and learn about it. The peers are those of `_sockets`."""
 
-import ssl
 import struct
 
 from kube32.conformance import _peers, agent
-from kube32.conformance._certificates import issued
+from kube32.conformance._certificates import authority, server
 from kube32.conformance.agent import Agent, Errors, Out
 from kube32.conformance.broker import self_signed
 from kube32.conformance.scenarios._socket_errors import _NAME, _needs_tls
@@ -44,9 +43,10 @@ async def session(s: Session) -> None:
     """The reported chain is the one that leads to the root, whatever else the server sends."""
     _needs_tls(s)
     pod, address = await _client(s, 1)
-    server, appended = issued(_NAME), self_signed("other.example")[0]
-    peer = await _peers.tcp(s, (server.certificate + appended, server.key))
-    own, root = map(ssl.PEM_cert_to_DER_cert, (server.certificate, server.root))
+    issuer = authority("ca.example")
+    served = server(_NAME, issuer)
+    peer = await _peers.tcp(s, served.pair(authority("other.example")))
+    own, root = served.der, issuer.der
     for roots, flags, chain in (
         (root, _VERIFY | _CERTIFICATES, [own, root]),
         (root, _CERTIFICATES, [own, root]),
@@ -99,11 +99,11 @@ async def failures(s: Session) -> None:
         s.expect("the cause", struct.unpack("<iI", await _report(pod, _FAILURE)), (code, flags))
         await pod.expect("no session", ((_ACCEPT, 1, 0, _CERTIFICATES, Out(8)), error), ((_CLOSE, 1), 0))
 
-    server = issued(_NAME)
-    peer = await _peers.tcp(s, (server.certificate, server.key))
+    issuer = authority("ca.example")
+    peer = await _peers.tcp(s, server(_NAME, issuer).pair())
     for name, root, flags in (
-        ("other.example", server.root, _NAME_MISMATCH),
-        ("an.other.example", server.root, _NAME_MISMATCH),
+        ("other.example", issuer.pem, _NAME_MISMATCH),
+        ("an.other.example", issuer.pem, _NAME_MISMATCH),
         (_NAME, self_signed("other.example")[0], _NOT_TRUSTED),
     ):
         start = _TLS, 1, name, root, _VERIFY | _CERTIFICATES

@@ -178,8 +178,9 @@ async def wrong_password(site: Site) -> None:
 async def tls(site: Site) -> None:
     broker, client = site.broker, await site.client()
     for url, ca, part in (
+        (broker.tls_url, "", "for a private broker, give its root"),
         (broker.tls_url, self_signed("localhost")[0], "not trusted"),
-        (broker.tls_url.replace("localhost", "127.0.0.1"), broker.ca, "not trusted"),
+        (broker.tls_url.replace("localhost", "127.0.0.1"), broker.ca, "not for the name 127.0.0.1"),
         (f"mqtts://localhost:{broker.port}", broker.ca, "handshake"),
     ):
         await site.configure(url=url, **{"ca.crt": ca})

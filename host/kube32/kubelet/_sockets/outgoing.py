@@ -9,9 +9,9 @@ from functools import partial
 from typing import Protocol
 
 from kube32.contract import ABI, text
-from kube32.formats._server_names import ClientContext
 from kube32.formats._sockets import HostPort
 from kube32.formats.objects import Obj
+from kube32.formats.outside_tls import NoUsableRoot, OutsideContext, Refusal, client_context
 from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.stream import Stream
@@ -30,7 +30,7 @@ class Gateway(Protocol):
         """Whether NetworkPolicy lets this peer reach a host port of the pod."""
         ...
 
-    def trusted(self, is_shared: bool) -> ssl.SSLContext:
+    def trusted(self, is_shared: bool) -> OutsideContext:
         """A context that verifies against the node's roots. It may read files. A shared one must not change."""
 
 
@@ -103,12 +103,12 @@ class Outgoing:
         self._steps: list[Callable[[], Awaitable[None]]] = [self._connect]
         self._task = asyncio.create_task(self._open())
 
-    def start_tls(self, stream: Stream, request: TlsRequest) -> None:
+    def start_tls(self, stream: Stream, request: TlsRequest, is_board: bool) -> None:
         """The handshake follows the connection, if that is still being made."""
         self.has_tls = True
         stream.is_open = False
         stream.refresh()
-        self._steps.append(partial(self._secure, stream, request))
+        self._steps.append(partial(self._secure, stream, request, is_board))
         if self._task.done():
             self._task = asyncio.create_task(self._open())
 
@@ -161,44 +161,37 @@ class Outgoing:
                 raise _Failed(_ERRORS["K32_ERR_PERM"], text.sockets.reserved()) from None
             raise _Failed(_ERRORS["K32_ERR_HOSTUNREACH"], text.egress.unreachable()) from None
 
-    async def _secure(self, stream: Stream, request: TlsRequest) -> None:
+    async def _secure(self, stream: Stream, request: TlsRequest, is_board: bool) -> None:
         if self._is_mock:
             return
-        untrusted = _Failed(_ERRORS["K32_ERR_CERT"], text.egress.untrusted())
         try:
-            context = await asyncio.to_thread(self._context, request)
-        except (OSError, ValueError):
-            raise untrusted from None
+            context = await asyncio.to_thread(self._context, request, is_board)
+        except NoUsableRoot as error:
+            raise _Failed(_ERRORS["K32_ERR_CERT"], str(error)) from None
         try:
             _restrict(context, request.suites)
             session = await stream.secure(context, request.name)
         except (OSError, ValueError) as error:
             self._report = tls_report.of_failure(error)
-            if isinstance(error, ssl.SSLCertVerificationError):
-                raise untrusted from None
+            if isinstance(error, Refusal):
+                raise _Failed(_ERRORS["K32_ERR_CERT"], str(error)) from None
             raise _Failed(_ERRORS["K32_ERR_TLS"], text.egress.no_tls()) from None
-        self._report = tls_report.of_session(session, request.keeps_certificates)
+        self._report = tls_report.of_session(
+            session, context.chain_of(session) if request.keeps_certificates else []
+        )
 
-    def _context(self, request: TlsRequest) -> ssl.SSLContext:
+    def _context(self, request: TlsRequest, is_board: bool) -> OutsideContext:
         if request.verifies and not request.roots:
             return self._reviews.gateway.trusted(is_shared=not request.suites)
-        context = ClientContext(ssl.PROTOCOL_TLS_CLIENT)
-        if not request.verifies:
-            context.check_hostname = False
-            context.verify_mode = ssl.CERT_NONE
-        uses_roots = request.verifies or request.keeps_certificates
-        if not (uses_roots and request.roots):
-            return context
-        if b"-----BEGIN" in request.roots:
-            context.load_verify_locations(cadata=request.roots.decode("ascii", "ignore").rstrip("\0"))
-        else:
-            context.load_verify_locations(cadata=request.roots)
-        return context
+        roots = request.roots if request.verifies or request.keeps_certificates else b""
+        return client_context(
+            roots, is_board=is_board, remedy=text.tls.program_root(), verifies=request.verifies
+        )
 
 
-def _restrict(context: ssl.SSLContext, suites: tuple[int, ...]) -> None:
+def _restrict(context: OutsideContext, suites: tuple[int, ...]) -> None:
     """Leaves out the unknown suites, as mbedTLS does. Raises SSLError if none remains."""
     if suites:
-        known = tls_report.suites()
+        known = tls_report.suites(context.is_board)
         context.maximum_version = ssl.TLSVersion.TLSv1_2  # TLS 1.3 would ignore the list
         context.set_ciphers(":".join(known[number] for number in suites if number in known))

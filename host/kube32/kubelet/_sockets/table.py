@@ -7,6 +7,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
 from kube32.contract import ABI, Limits, text
+from kube32.formats.outside_tls import is_board
 from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.connection import AGAIN, READABLE, RESET, Address, Connection
 from kube32.kubelet._sockets.datagrams import Exchange
@@ -123,14 +124,14 @@ class SocketTable:
         if sum(one.has_tls for one in self._outgoing.values()) >= self._allowance.tls_sessions:
             self.log(text.sockets.no_session())
             return _MFILE
-        outgoing.start_tls(stream, request)
+        outgoing.start_tls(stream, request, is_board(self._limits))
         return 0
 
     def report_tls(self, id_: int, report: int, index: int) -> bytes | int:
         if not self._limits.node_tls_sessions:
             return _ERRORS["K32_ERR_NOTSUP"]
         if report == ABI.constants["K32_NET_TLS_SUITES"]:
-            return tls_report.suite_at(index)
+            return tls_report.suite_at(index, is_board(self._limits))
         if id_ not in self._connections:
             return RESET
         outgoing = self._outgoing.get(id_)
