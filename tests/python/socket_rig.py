@@ -57,7 +57,7 @@ class SocketPod(Pod):
         return self._add(number, peer)
 
     def k32_net_accept(self, number, port, flags, out, capacity):
-        if flags & ~UDP:  # as a node of 0.7.0, which has no TLS reports
+        if flags & ~UDP:  # it has no TLS reports
             return INVAL
         if not self.waiting[port | flags]:
             return AGAIN

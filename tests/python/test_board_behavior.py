@@ -88,15 +88,23 @@ def test_umqtt_reports_a_refusal_and_the_robust_client_connects_again(read):
     assert (first.is_closed, second.sent[1], pod.log) == (True, b"\x33\6\0\1t\0\0021", [])
 
 
-def test_umqtt_uses_tls_with_a_context(read):
-    wanted = read("""
-        import tls
+@pytest.mark.parametrize(
+    ("options", "expected"),
+    [
+        ("ssl=ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)", ("broker.example", b"", 1)),
+        ("ssl=True", ("broker.example", b"", 1)),
+        ("ssl=True, ssl_params={'cert_reqs': ssl.CERT_NONE}", ("", b"", 0)),
+    ],
+)
+def test_umqtt_verifies_its_broker_unless_it_gets_cert_none(read, options, expected):
+    wanted = read(f"""
+        import ssl
         from umqtt.simple import MQTTClient
-        MQTTClient("id", "broker.example", ssl=tls.SSLContext(tls.PROTOCOL_TLS_CLIENT)).connect()
+        MQTTClient("id", "broker.example", {options}).connect()
     """)
     assert "broker.example:8883" in pod_text(wanted)
     assert "tls-sessions" in pod_text(wanted)
-    assert start(wanted, greeting=[CONNACK]).peers[0].tls == ("broker.example", b"", 1)
+    assert start(wanted, greeting=[CONNACK]).peers[0].tls == expected
 
 
 def test_the_clusters_broker_is_a_choice(read):

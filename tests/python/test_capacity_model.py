@@ -189,10 +189,10 @@ def test_check_needs_no_board_to_refuse_a_page_with_too_many_devices(tmp_path):
     assert done.exit_code == 1 and "a page shows at most 64 Devices" in done.stdout
 
 
-@pytest.mark.parametrize(("board", "is_noted"), [("devkit", True), ("cardputer", False)])
-def test_https_calls_from_a_control_plane_board_get_a_note_about_its_certificate(tmp_path, board, is_noted):
+@pytest.mark.parametrize("board", ["devkit", "cardputer"])
+def test_https_calls_need_no_root_certificate(tmp_path, board):
     found = verdict(tmp_path, {"main.py": "import requests\nrequests.get('https://example.com/')"}, board)
-    assert (found.problems, any("root certificate" in line for line in found.table)) == ([], is_noted)
+    assert (found.problems, any("root certificate" in line for line in found.table)) == ([], False)
 
 
 def test_a_shortage_of_memory_has_the_figures_of_the_table(tmp_path):

@@ -35,4 +35,5 @@ def test_each_file_is_either_packed_or_named(tmp_path, files, left_out):
 
 def test_an_https_address_in_boot_py_counts(tmp_path):
     files = {"boot.py": "URL = 'https://example.com'", "main.py": "import requests\nrequests.get(URL)"}
-    assert read(tmp_path / "app", files).uses_https
+    [request] = read(tmp_path / "app", files).program.script.program.needs.requests
+    assert request.url == "https://example.com"

@@ -215,11 +215,8 @@ def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):
         said = cli("deploy", folder, "-o", "json", code=None)
         assert "hunter2" not in said + json.dumps([house.items(DEVICES), house.items(f"{CORE}/pods")])
         assert ask(house.cluster, "vault")[1] == token and house.readings("part") == {"n": len(token)}
-    assert "kube32-egress" not in said  # its code makes no calls
     write(tmp_path / "vault", {"main.py": PROGRAM % 1 + CALL})
-    said = cli("deploy", folder, code=None)
-    assert "create configmap kube32-egress" in said
-    assert ("HTTPS calls will fail" in said) == (house.cluster.control_plane_kind == "firmware")
+    assert "kube32-egress" not in cli("deploy", folder)  # a public host needs no set-up
     assert "would" not in cli("deploy", folder, "--plan")
     (tmp_path / "vault/secrets.yaml").unlink()
     said = cli("deploy", folder, code=None)

@@ -216,22 +216,23 @@ def test_option_20_calls_a_function_for_a_readable_socket():
 @pytest.mark.parametrize(
     ("call", "expected"),
     [
-        ("ussl.wrap_socket(s)", ("", b"", 0)),
-        ("ssl.wrap_socket(s, cert_reqs=2, cadata=b'root', server_hostname='db')", ("db", b"root", 1)),
-        ("ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(s, server_hostname='db')", ("db", b"", 0)),
+        ("ussl.wrap_socket(s)", ("db.example", b"", 1)),
+        ("ssl.wrap_socket(s, cadata=b'0root', server_hostname='db')", ("db", b"0root", 1)),
+        ("ssl.wrap_socket(s, cert_reqs=ssl.CERT_OPTIONAL)", ("db.example", b"", 1)),
+        ("ssl.wrap_socket(s, cert_reqs=ssl.CERT_NONE)", ("", b"", 0)),
+        ("ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(s, server_hostname='db')", ("db", b"", 1)),
         ("tls.SSLContext(tls.PROTOCOL_TLS_CLIENT).wrap_socket(s, server_hostname='db')", ("db", b"", 1)),
     ],
 )
-def test_tls_verifies_when_micropython_does_and_drops_earlier_text(call, expected):
+def test_tls_verifies_unless_it_gets_cert_none_and_drops_earlier_text(call, expected):
     source = f"import ssl, tls, ussl\ns = connected()\ns.readline()\nprint({call}.read(6))"
     pod = start(source, greeting=[b"start\nplain text", b"secret"]).run(300)
     assert (pod.log, pod.peers[0].tls) == (["b'secret'"], expected)
 
 
-@pytest.mark.parametrize(("error", "text"), [(-129, "ValueError: the server's"), (-95, "use requests")])
-def test_a_failed_handshake_closes_the_socket(error, text):
-    pod = start("import ssl\nssl.wrap_socket(connected())", k32_net_tls=lambda *_: error).run(300)
-    assert text in pod.log[-1]
+def test_a_node_without_tls_closes_the_socket():
+    pod = start("import ssl\nssl.wrap_socket(connected())", k32_net_tls=lambda *_: -95).run(300)
+    assert "use requests" in pod.log[-1]
     assert pod.peers[0].is_closed
 
 
@@ -246,7 +247,7 @@ def test_asyncio_opens_a_connection_with_tls():
     """
     pod = SocketPod(source, greeting=[b"po", b"ng"]).run(300)
     [peer] = pod.peers
-    assert (pod.log, peer.received, peer.tls) == (["b'pong'"], b"ping", ("db.example", b"", 0))
+    assert (pod.log, peer.received, peer.tls) == (["b'pong'"], b"ping", ("db.example", b"", 1))
 
 
 def test_the_old_name_has_all_members():
@@ -259,15 +260,12 @@ def test_ifconfig_has_the_address_of_the_node():
     assert start(source).log == ["127.0.0.1"]
 
 
-@pytest.mark.parametrize(
-    "setting", ["verify_callback = print", "check_hostname = True", "minimum_version = 772", "options = 1"]
-)
-@pytest.mark.parametrize("module", ["ssl", "tls"])
-def test_a_security_setting_that_the_node_cannot_apply_raises(module, setting):
+@pytest.mark.parametrize("setting", ["check_hostname = True", "minimum_version = 772", "options = 1"])
+def test_a_security_setting_that_the_node_cannot_apply_raises(setting):
     pod = start(f"""
-        import {module}
-        context = {module}.SSLContext({module}.PROTOCOL_TLS_CLIENT)
-        context.verify_mode = {module}.CERT_OPTIONAL
+        import ssl
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.verify_mode = ssl.CERT_NONE
         context.{setting}
         context.wrap_socket(connected()).write(b"secret")
     """).run(300)

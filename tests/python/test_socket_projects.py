@@ -272,7 +272,7 @@ import socket, ssl
 from kube32 import env
 s = socket.socket()
 s.connect((env("HOST", ""), 5432))  # warning: add "connect: [HOST:5432]" to devices.yaml
-ssl.wrap_socket(s)  # note: TLS does not verify the server
+ssl.wrap_socket(s)
 ssl.wrap_socket(s, server_side=True)  # note: TLS only as a client
 t = socket.socket()
 t.bind(("", int(env("PORT", ""))))  # warning: add "httpPort: PORT" to devices.yaml for a web server, or "listen

@@ -103,6 +103,16 @@ def test_no_data_passes_unless_the_callback_accepts(start, main, verdict, error)
     assert pod.peers[0].received == b""
 
 
+def test_a_callback_can_decide_alone(start):
+    settings = "context.verify_mode = tls.CERT_NONE\ncontext.verify_callback = lambda data, depth: 1 - depth"
+    pod = start(settings, BLOCKING)
+    assert (pod.log[0], pod.peers[0].tls, pod.peers[0].received) == (
+        "OSError 1",
+        ("db", b"", CERTIFICATES),
+        b"",
+    )
+
+
 def test_a_callback_without_a_chain_refuses_the_server(start):
     reports = REPORTS | {CERTIFICATES: []}
     pod = start("context.verify_callback = lambda *_: 0", BLOCKING, reports=reports)
@@ -137,19 +147,9 @@ def test_a_failed_handshake_has_its_cause(start, roots, error, cause, text):
     main = "context.load_verify_locations(b'0root')\n" * roots
     main += "context.wrap_socket(connected(), server_hostname='db')"
     options = {"error": error, "reports": {FAILURE: [struct.pack("<iI", *cause)]}}
-    assert text in "".join(start(main, **options).log)
-
-
-@pytest.mark.parametrize(
-    "main",
-    [
-        "context.get_ciphers()",
-        "context.wrap_socket(connected(), server_hostname='db').cipher()",
-        "context.wrap_socket(connected(), server_hostname='db').getpeercert(True)",
-    ],
-)
-def test_an_older_node_is_named(start, main):
-    assert start(main, reports=None).log[-1].endswith("update it to 0.8.0")
+    pod = start(main, **options)
+    assert text in "".join(pod.log)
+    assert pod.peers[0].is_closed
 
 
 def test_a_program_that_names_no_detail_asks_the_node_for_none(start):

@@ -81,25 +81,6 @@ open(n, "w")
     assert [each["line"] for each in findings(folder)] == [10, 11]
 
 
-@pytest.mark.parametrize(
-    ("code", "uses_https"),
-    [
-        ("__repo__ = 'https://a.example/lib.git'", False),
-        ("__repo__ = 'https://a.example/lib.git'\nrequests.get('http://b.example/')", False),
-        ("def unused():\n    requests.get('https://a.example/')", False),
-        ("requests.get('https://a.example/')", True),
-        ("requests.get('https://' + input())", True),
-        ("requests.get(env('URL'))", True),
-    ],
-)
-def test_only_a_request_needs_root_certificates(tmp_path, code, uses_https):
-    files = {
-        "main.py": f"import requests\nfrom kube32 import env\n{code}",
-        "secrets.yaml": "URL: https://c.example",
-    }
-    assert _folder.read(write(tmp_path / "app", files), "", PodFlags()).uses_https == uses_https
-
-
 def test_a_pin_that_no_chip_has_is_not_requested(tmp_path):
     code = """\
 from machine import Pin

@@ -1,7 +1,5 @@
-"""The URLs that a project's code may call, and the calls whose host or file is known only when it runs."""
+"""Whether a project's code may call outside hosts, and the calls whose host or file is known only when it runs."""
 
-import json
-import re
 from collections.abc import Iterator
 
 from kube32.cli import drivers
@@ -9,24 +7,6 @@ from kube32.cli.modules import needs_of
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import ABI
 from kube32.formats._findings import Note
-
-_URL = re.compile(r"https?://[\w.:-]*", re.ASCII)
-
-
-def urls_of(wanted: Wanted) -> dict[str, str]:
-    """Each URL up to its host, with the name of the secret that has it, or ""."""
-    requests = [each for _, code in wanted.python_programs for each in code.needs.requests]
-    texts = [each.url for each in requests]
-    texts += [text for _, code in wanted.python_programs for text in code.needs.url_literals]
-    secrets: dict[str, str] = {}
-    if _compiled_code_may_call(wanted) or not all(each.url for each in requests):
-        secrets = wanted.secrets or {}
-        settings = [(obj.get("spec"), obj.get("data"), obj.get("stringData")) for obj in wanted.objects]
-        texts += re.findall(r'"(https?://[^"]*)', json.dumps(settings, default=str))
-    if wanted.program and not wanted.program.script and _compiled_code_may_call(wanted):
-        texts.append(wanted.program.data.decode("latin-1"))
-    found = {url[0]: name for name, value in secrets.items() if (url := _URL.match(value))}
-    return found | {url: "" for text in texts for url in _URL.findall(text)}
 
 
 def may_call(wanted: Wanted) -> bool:

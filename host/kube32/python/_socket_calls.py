@@ -18,7 +18,7 @@ _CONTEXTS = ("ssl.SSLContext", "tls.SSLContext")
 _WRAPPERS = ("ssl.wrap_socket", "?.wrap_socket", *(f"{name}.wrap_socket" for name in _CONTEXTS))
 _SERVE, _OPEN = "asyncio.start_server", "asyncio.open_connection"
 _OWN_HOSTS = frozenset({"", "0.0.0.0", "::", None})
-_SOCK_DGRAM, _CERT_REQUIRED = 2, 2
+_SOCK_DGRAM = 2
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +77,7 @@ def use_of(flow: Flow) -> SocketUse:
     for name, call in calls:
         _note_addresses(use, flow, name, call)
         if call.is_possible:
-            _note_tls(use, flow, name, call)
+            _note_tls(use, name, call)
     use.bound = list(dict.fromkeys(use.bound))
     use.reached = list(dict.fromkeys(use.reached))
     return use
@@ -145,26 +145,14 @@ def _port(value: object) -> int:
     return number if type(number) is int and 0 < number <= LAST_PORT else 0
 
 
-def _note_tls(use: SocketUse, flow: Flow, name: str, call: Call) -> None:
-    if name == _SERVE and _is_certainly_set(call.get(4, "ssl")):
+def _note_tls(use: SocketUse, name: str, call: Call) -> None:
+    starts_server = name == _SERVE and _is_certainly_set(call.get(4, "ssl"))
+    wraps_as_server = name in _WRAPPERS and _is_certainly_set(call.get(1, "server_side"))
+    if starts_server or wraps_as_server:
         use.tls_servers.append(call.place)
-    elif name == _OPEN and any(contexts := call.get(2, "ssl")):
-        use.tls[call.place] = contexts != one(True) and _may_verify(flow)
-    elif name in _WRAPPERS and _is_certainly_set(call.get(1, "server_side")):
-        use.tls_servers.append(call.place)
-    elif name == "ssl.wrap_socket":
-        modes = call.get(4, "cert_reqs")
-        use.tls[call.place] = UNKNOWN in modes or _has_constant(modes, "CERT_REQUIRED", _CERT_REQUIRED)
-    elif name in _WRAPPERS:
-        use.tls[call.place] = _may_verify(flow)
+    elif name in _WRAPPERS or (name == _OPEN and any(call.get(2, "ssl"))):
+        use.has_tls = True
 
 
 def _is_certainly_set(values: Values) -> bool:
     return bool(values) and all(values) and UNKNOWN not in values
-
-
-def _may_verify(flow: Flow) -> bool:
-    """For a context. That of the module tls verifies by default."""
-    names = set(map(_canonical, flow.names))
-    has_strict_default = "tls.SSLContext" in names and "tls.CERT_NONE" not in names
-    return has_strict_default or not names.isdisjoint({"ssl.CERT_REQUIRED", "tls.CERT_REQUIRED"})

@@ -25,7 +25,7 @@ class SocketUse:
     bound: list[Address] = field(default_factory=list)
     reached: list[Address] = field(default_factory=list)
     """The destinations of connect, sendto and open_connection."""
-    tls: dict[str, bool] = field(default_factory=dict)
-    """The place of each call that starts TLS as a client, with whether it may verify the server."""
+    has_tls: bool = False
+    """Whether a call may start TLS as a client."""
     tls_servers: list[str] = field(default_factory=list)
     """The place of each call that starts TLS as a server."""

@@ -2,7 +2,6 @@
 
 import ast
 import re
-from collections.abc import Iterable
 from dataclasses import dataclass
 
 from kube32.python._values import Call
@@ -78,9 +77,3 @@ def assignments_in(tree: ast.Module) -> dict[str, ast.expr | None]:
             case ast.Name(name, ast.Store()) | ast.arg(name):
                 found[name] = None if name in found else values.get(node)
     return found
-
-
-def literals_in(trees: Iterable[ast.Module]) -> set[str]:
-    """The strings that start as a URL does."""
-    constants = (node.value for tree in trees for node in ast.walk(tree) if isinstance(node, ast.Constant))
-    return {text for text in constants if isinstance(text, str) and text.startswith(("http://", "https://"))}

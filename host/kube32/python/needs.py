@@ -75,8 +75,6 @@ class Needs:
     unknown_devices: list[tuple[str, str]] = field(default_factory=list)
     """The place and the text of each call of Device whose name is no constant."""
     requests: list[_urls.Request] = field(default_factory=list)
-    url_literals: set[str] = field(default_factory=set)
-    """Its strings that start as a URL does, if the host of one of its `requests` is computed."""
     dropped_pins: dict[tuple[str, int], None] = field(default_factory=dict)
     """The place and the number of each pin that no chip has, in the order of the calls."""
     pwm: tuple[int, frozenset[int]] = (0, frozenset())
@@ -139,8 +137,6 @@ def needs_of(
         if note and not call.file.is_relative_to(main.parent / "lib"):
             needs.failing_calls[note] = None
     hardware.finish()
-    if not all(request.url for request in needs.requests):
-        needs.url_literals = _urls.literals_in(trees.values())
     needs.sockets = _socket_calls.use_of(flow)
     if settings.has_own_broker:
         clients.add_brokers(needs.sockets, flow)

@@ -37,16 +37,15 @@ def of_code(code: int) -> OSError:
     return OSError(code, "TLS failed with this error of Mbed TLS")
 
 
-def of_handshake(status: int, cause: bytearray | None, has_roots: bool) -> Exception:
-    """`cause` is the node's report, in which 0 stands for unknown. A node before 0.8.0 has none."""
-    code, flags = struct.unpack("<iI", cause or bytes(8))
+def of_handshake(status: int, cause: bytearray, has_roots: bool) -> Exception:
+    """`cause` is the node's report, in which 0 stands for unknown."""
+    code, flags = struct.unpack("<iI", cause)
     is_untrusted = status == -_UNTRUSTED
-    lacks_issuer = flags & _NOT_TRUSTED or not code  # no handshake begins if the cluster has no roots
-    if cause and is_untrusted and lacks_issuer and not has_roots:
+    if flags & _NOT_TRUSTED and not has_roots:
         return of_code(_CA_CHAIN_REQUIRED)
     if code and code != _VERIFY_FAILED:
         return of_code(code)
     if not is_untrusted:
         return OSError(_EPROTO, "TLS failed: see the pod's log")
     faults = ["\nThe certificate " + text + "\n" for flag, text in _FAULTS if flags & flag]
-    return ValueError("".join(faults) or "the server's certificate is not trusted")
+    return ValueError("".join(faults) or "the server's certificate is not trusted: see the pod's log")

@@ -11,9 +11,7 @@ _FAILURE = const(0x200)
 _CERTIFICATES = const(0x400)
 _READY = const(5)  # readable and writable
 _EAGAIN = const(11)
-_EINVAL = const(22)
 _EPROTO = const(71)
-_EOPNOTSUPP = const(95)
 _ECONNABORTED = const(103)
 _UNTRUSTED = const(129)
 
@@ -49,8 +47,8 @@ class SecureLink:
             from _tls_errors import of_handshake
 
             cause = bytearray(8)
-            length = _net.net(_NET_ACCEPT, self.link.id, 0, _FAILURE, cause)
-            raise of_handshake(status, cause if length >= 0 else None, self.has_roots)
+            _net.net(_NET_ACCEPT, self.link.id, 0, _FAILURE, cause)
+            raise of_handshake(status, cause, self.has_roots)
         if status <= 0:
             return status or -_EAGAIN
         if _USES_CALLBACK:
@@ -74,8 +72,6 @@ class SecureLink:
             length = _net.net(_NET_ACCEPT, self.link.id, index, kind, bytearray())
             if length == -_EAGAIN:
                 return None
-            if length == -_EINVAL:
-                raise OSError(_EOPNOTSUPP, "this node does not report on TLS: update it to 0.8.0")
             if length < 0:
                 self.settle()
             data = bytearray(_net.check(length))

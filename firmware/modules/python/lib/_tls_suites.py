@@ -9,7 +9,6 @@ if False:  # for editors
 _NET_ACCEPT = const(1)  # as in port/sockets.c
 _SUITES = const(0x800)
 _REPORT_BYTES = const(80)
-_EINVAL = const(22)
 _EOPNOTSUPP = const(95)
 _BAD_CONFIG = const(-0x5E80)
 
@@ -19,8 +18,6 @@ def offered() -> Iterator[tuple[str, bytes]]:
     data = bytearray(_REPORT_BYTES)
     index = 0
     while length := _net.net(_NET_ACCEPT, 0, index, _SUITES, data):
-        if length == -_EINVAL:
-            raise OSError(_EOPNOTSUPP, "this node does not report its cipher suites: update it to 0.8.0")
         if length == -_EOPNOTSUPP:
             raise OSError(_EOPNOTSUPP, "this node has no TLS for sockets: use requests")
         yield str(data[2 : _net.check(length)], "ascii"), bytes(data[:2])

@@ -1,26 +1,19 @@
-"""MicroPython's ssl module, for clients. As there, the default is not to verify the server."""
+"""MicroPython's ssl module, for clients. Unlike there, it verifies the server by default."""
 
 import tls
-from micropython import const
 from tls import CERT_NONE as CERT_NONE
 from tls import CERT_OPTIONAL as CERT_OPTIONAL
 from tls import CERT_REQUIRED as CERT_REQUIRED
+from tls import MBEDTLS_VERSION as MBEDTLS_VERSION
 from tls import PROTOCOL_TLS_CLIENT as PROTOCOL_TLS_CLIENT
 from tls import PROTOCOL_TLS_SERVER as PROTOCOL_TLS_SERVER
 
 if False:  # for editors
     from socket import socket
 
-_USES_STREAM_ERRORS = const(0)
-
-if _USES_STREAM_ERRORS:
-    MBEDTLS_VERSION = tls.MBEDTLS_VERSION
-
 
 class SSLContext(tls.SSLContext):
-    """Set `verify_mode` to CERT_REQUIRED to verify the server."""
-
-    verify_mode = CERT_NONE
+    """It verifies the server unless `verify_mode` is CERT_NONE."""
 
     def load_verify_locations(
         self, cafile: bytes | str | None = None, cadata: bytes | str | None = None
@@ -37,7 +30,7 @@ def wrap_socket(
     server_side: bool = False,
     key: bytes | None = None,
     cert: bytes | None = None,
-    cert_reqs: int = 0,
+    cert_reqs: int = CERT_REQUIRED,
     cadata: bytes | str | None = None,
     server_hostname: str | None = None,
     do_handshake: bool = True,

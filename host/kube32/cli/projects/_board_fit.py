@@ -25,7 +25,6 @@ from kube32.formats import _board_limits
 from kube32.formats._capacity import fit, needs, resources
 from kube32.formats._capacity.offers import offers as offers_of
 from kube32.formats._capacity.resources import Need
-from kube32.formats._findings import Note
 from kube32.formats.boards import BoardError
 from kube32.formats.objects import Obj, annotation, name_of, node_of, spec_of, status_of
 from kube32.sdk.projects import MANIFEST
@@ -67,7 +66,6 @@ def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[O
 
         _python_memory.lower_for_board(plan, wanted, site_of(node))
     sites = list(map(site_of, nodes))
-    plan.warnings += certificate_notes(wanted, sites)
     verdict = judge(plan, wanted, sites)
     missing = dict.fromkeys(problem for site in sites for problem in _missing_hardware(site))
     return Verdict(
@@ -124,17 +122,6 @@ def _flash_bytes(plan: Plan, name: str) -> int:
         if board := _board_limits.of_node((plan.inventory.nodes or {})[name]):
             return offers_of(board).get(resources.FLASH, 0)
     return 0
-
-
-def certificate_notes(wanted: Wanted, sites: list[Site]) -> list[str]:
-    """For a board that is simulated or only checked. A real control plane is asked for its certificates."""
-    boards = [site.board for site in sites if site.board and site.board.is_control_plane]
-    if not (wanted.uses_https and boards):
-        return []
-    command = "kubectl -n kube-system create configmap kube32-egress --from-file=ca.crt=root.pem"
-    return [
-        Note(f"HTTPS calls fail on {boards[0].title} until it has the server's root certificate: {command}")
-    ]
 
 
 def _settled(site: Site) -> set[resources.Resource]:

@@ -6,7 +6,6 @@ from pathlib import Path
 
 from kube32.cli import (
     _delivery,
-    _destinations,
     _socket_settings,
     _unused_settings,
     device_file,
@@ -93,7 +92,6 @@ def read(
     if not _findings.error_count():  # a faulty part may use any file
         wanted.notes += _socket_findings.about(wanted, _socket_settings.read(source))
         wanted.notes += _left_out.notes(files, {source / file for file in used}.union(sources))
-    wanted.uses_https = any(url.startswith("https:") for url in _destinations.urls_of(wanted))
     return wanted
 
 

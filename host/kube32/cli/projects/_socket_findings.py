@@ -1,4 +1,4 @@
-"""Names each use of a socket that will fail or is unsafe, with the line of devices.yaml that helps."""
+"""Names each use of a socket that will fail, with the line of devices.yaml that helps."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -96,7 +96,8 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
         yield Note(
             f"{place}: a Service drops the header {header}; for clients that send it to the node, {remedy}"
         )
-    yield from _of_tls(use, grant)
+    for place in use.tls_servers:
+        yield Note(f"{place}: this call always fails, because a pod has TLS only as a client")
     if use.reached and grant.count <= len(grant.listen):
         yield f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}"
     elif use.reached and grant.settings.count is None and len(grant.connect) > grant.count:
@@ -159,14 +160,3 @@ def _of_destination(address: Address, grant: Grant) -> Iterator[str]:
         kind = Note if grant.connect else str  # the call may compute a granted destination
         remedy = _add_line(f"connect: [{_destination_text(address)}]")
         yield kind(f"{address.place}: cannot resolve the destination of {address.text}; {remedy}")
-
-
-def _of_tls(use: SocketUse, grant: Grant) -> Iterator[str]:
-    for place in use.tls_servers:
-        yield Note(f"{place}: this call always fails, because a pod has TLS only as a client")
-    for place, may_verify in use.tls.items():
-        if grant.tls_sessions and not may_verify:
-            yield Note(
-                f"{place}: TLS does not verify the server here, so another host can pose as it; "
-                "use an SSLContext whose verify_mode is ssl.CERT_REQUIRED"
-            )

@@ -75,7 +75,7 @@ def for_python(settings: SocketSettings, use: SocketUse, *, has_routes: bool) ->
         port = 0 if has_routes else _web_port(use, settings.listen or ())
     known = tuple(filter(None, map(target_of, use.reached)))
     calls = len({address.place for address in use.reached})
-    grant = _grant(settings, port, known, calls, has_tls=bool(use.tls))
+    grant = _grant(settings, port, known, calls, has_tls=use.has_tls)
     has_tcp_port = any(not each.is_udp for each in grant.listen)
     if has_tcp_port and settings.count is None:
         return replace(grant, count=max(grant.count, _SMALL_BOARD_SOCKETS))

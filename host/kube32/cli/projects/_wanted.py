@@ -35,7 +35,6 @@ class Wanted:
     program: Program | None = None
     secrets: dict[str, str] | None = field(default=None, repr=False)
     notes: list[str] = field(default_factory=list)
-    uses_https: bool = False
     has_unusable_secrets: bool = False
     secrets_error: str = ""
     unreadable: list[Path] = field(default_factory=list)

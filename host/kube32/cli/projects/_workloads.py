@@ -2,7 +2,6 @@
 
 import copy
 import sys
-from contextlib import suppress
 from http import HTTPStatus
 
 from kube32.cli import _delivery, earlier, manifests, memory
@@ -18,7 +17,7 @@ from kube32.cli.projects.plan import Options, Plan
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
 from kube32.formats._projects import WORKLOADS, owners_of
-from kube32.formats.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+from kube32.formats.objects import Obj, name_of, node_of, spec_of
 
 
 async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
@@ -37,8 +36,6 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         await _service_name.add(cluster, plan, wanted)
         _program.settle_memory(program, program.main)
         plan.warnings += program.script.warnings(program) if program.script else []
-    if wanted.uses_https:
-        await _check_roots(cluster, plan)
 
 
 def with_module(deployment: Obj, program: Program) -> Obj:
@@ -71,23 +68,6 @@ def _record_devices(program: Program) -> None:
         and (names := program.script.program.needs.devices)
     ):
         _objects.annotate(program.main, NAMES.ann_uses_devices, ",".join(sorted(names)))
-
-
-async def _check_roots(cluster: Cluster, plan: Plan) -> None:
-    for name, node in (plan.inventory.nodes or {}).items():
-        if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
-            with suppress(ApiError):
-                settings = await cluster.client.find("ConfigMap", "kube32-egress", "kube-system")
-                if "ca.crt" not in (settings or {}).get("data", {}):
-                    command = (
-                        "edit configmap kube32-egress"
-                        if settings
-                        else "create configmap kube32-egress --from-file=ca.crt=root.pem"
-                    )
-                    plan.warnings.append(
-                        f"HTTPS calls will fail, because board {name} has no root certificate. Add that of the "
-                        f"server, in PEM format, as ca.crt: kubectl -n kube-system {command}"
-                    )
 
 
 async def add_changes(cluster: Cluster, plan: Plan, program: Program, options: Options) -> bool:

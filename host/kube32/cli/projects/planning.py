@@ -115,7 +115,6 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
 
 async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) -> None:
     sites = await _board_fit.sites_of(cluster, plan, wanted)
-    plan.warnings += _board_fit.certificate_notes(wanted, sites)
     verdict = _board_fit.judge(plan, wanted, sites)
     problems, plan.capacity = verdict.problems, verdict.table
     if refused := [each for each in problems if options.strict or each in verdict.refused]:

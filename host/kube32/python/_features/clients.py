@@ -25,8 +25,7 @@ def add_brokers(use: SocketUse, flow: Flow) -> None:
         use.reached += [
             each for each in _socket_calls._reached(call, [pair], is_udp=False) if each not in use.reached
         ]
-        if True in has_tls:
-            use.tls[call.place] = _socket_calls._may_verify(flow)
+        use.has_tls |= True in has_tls
 
 
 def reads_responses(flow: Flow) -> bool:
@@ -48,5 +47,4 @@ def add_servers(use: SocketUse, requests: Iterable[_urls.Request]) -> None:
             if parts.hostname:
                 host, port = parts.hostname, parts.port or (443 if has_tls else 80)
         use.reached.append(Address(request.place, request.text, host, port, is_udp=False))
-        if has_tls:
-            use.tls[request.place] = True
+        use.has_tls |= has_tls

@@ -74,17 +74,15 @@ def variants(
     if _I2C in library and omits_stop:
         use("HELD_WRITES", _I2C, _TIME, _SELECT)
         added.append("_held_writes.py")
-    if "kube32.driver" not in needs.names:
-        use("STREAM_ERRORS", _TLS, "ssl.py")
-        if _TLS in library:
-            use("SECURE_LINK", "socket.py")
-            options[_TLS_LINK] = {}
-            added += [_TLS_LINK, "_tls_errors.py"]
-            names = uses.attribute_names(trees)
-            for option in (option for option, words in _TLS_OPTIONS.items() if words & names):
-                use(option, _TLS, _TLS_LINK)
-            if names & _TLS_OPTIONS["SUITES"]:
-                added.append("_tls_suites.py")
+    if _TLS in library:
+        use("SECURE_LINK", "socket.py")
+        options[_TLS_LINK] = {}
+        added += [_TLS_LINK, "_tls_errors.py"]
+        names = uses.attribute_names(trees)
+        for option in (option for option, words in _TLS_OPTIONS.items() if words & names):
+            use(option, _TLS, _TLS_LINK)
+        if names & _TLS_OPTIONS["SUITES"]:
+            added.append("_tls_suites.py")
     if needs.has_default_spi_pins:
         use("DEFAULT_PINS", "machine/_spi.py")
     if _I2C in library and uses.needs_soft_bus(trees):
