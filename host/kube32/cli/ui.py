@@ -1,16 +1,36 @@
 """The verb ui: serves a page that shows the cluster, and opens it in the browser."""
 
 import asyncio
+import html
 import signal
+import tempfile
 import webbrowser
+from contextlib import ExitStack
+from pathlib import Path
 
 import click
 
 from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
-from kube32.system import loop, shell, sockets
+from kube32.formats.disk import write_atomic
+from kube32.system import files, loop, shell, sockets
 
 _LARGEST_PORT = 65535
+_REDIRECT = """<!doctype html>
+<meta charset="utf-8">
+<title>Kube32</title>
+<meta http-equiv="refresh" content="0; url={url}">
+<p><a href="{url}">Open the cluster</a></p>
+"""
+
+
+def _redirect_to(url: str, cleanup: ExitStack) -> str:
+    """Returns the URL of an owner-only file that leads to `url`. Every user can read a browser's command line."""
+    folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="kube32-ui-")))
+    files.restrict_folder(folder)
+    page = folder / "open.html"
+    write_atomic(page, _REDIRECT.format(url=html.escape(url)).encode())
+    return page.as_uri()
 
 
 @click.command()
@@ -37,7 +57,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
             loop.on_signal(number, stop.set)
         about = {"name": cluster.context, "user": cluster.user, "server": cluster.server}
         server = UiServer(cluster.client)
-        with sock:
+        with sock, ExitStack() as cleanup:
             try:
                 await server.start(sock, about, cluster.namespace, everywhere=not context.obj.namespace)
                 print(
@@ -46,7 +66,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
                     flush=True,
                 )
                 if not no_browser and shell.has_screen():
-                    await asyncio.to_thread(webbrowser.open, server.address)
+                    await asyncio.to_thread(webbrowser.open, _redirect_to(server.address, cleanup))
                 await stop.wait()
             finally:
                 await server.close()

@@ -3,13 +3,14 @@
 import http.client
 import json
 import re
+import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
 
 from kube32.python import runtime
-from tests.conftest import SimCluster
+from tests.conftest import BIN, SimCluster
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import Desk
 from tests.e2e.support.ui import shown
@@ -95,6 +96,25 @@ def test_one_browser_is_let_in_and_nobody_else(cluster: SimCluster) -> None:
         # A pod that serves a port of this machine is sent the cookie too.
         visitor.headers.pop("X-Kube32-Key")
         assert visitor.ask("/api/feed")[0] == visitor.ask(button, "POST", Origin=f"http://{host}")[0] == 403
+
+
+def test_the_browser_gets_a_private_file_instead_of_the_token(cluster: SimCluster, tmp_path: Path) -> None:
+    script, arguments = tmp_path / "browser", tmp_path / "arguments"
+    script.write_text(f'#!/bin/sh\necho "$@" > {arguments}.new && mv {arguments}.new {arguments}\n')
+    script.chmod(0o700)
+    environment = {**cluster.environment, "BROWSER": str(script), "DISPLAY": ":9", "TMPDIR": str(tmp_path)}
+    command = [BIN / "kube32-cli", "ui"]
+    with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            address = process.stdout.readline().strip()
+            cluster.until("the browser starts", arguments.exists)
+            assert address.partition("token=")[2] not in arguments.read_text()
+            page = Path(arguments.read_text().strip().removeprefix("file://"))
+            assert f'content="0; url={address}"' in page.read_text()
+            assert page.stat().st_mode & 0o077 == page.parent.stat().st_mode & 0o077 == 0
+        finally:
+            process.terminate()
+    assert not page.parent.exists()
 
 
 @pytest.mark.simulator_only("namespaced roles")
