@@ -1,6 +1,7 @@
 """A killed run spoils no later one, and a later run leaves alone what is not a dead run's."""
 
 import asyncio
+import json
 import signal
 import subprocess
 
@@ -82,7 +83,7 @@ async def test_a_run_on_another_computer_is_dead_only_if_its_lease_stands_still(
     own_cluster.kubectl("create", "namespace", "conformance-00000a-1")
     settings = Settings("conformance-00000b", tmp_path, PATIENCE_S, False)
     async with connected("tested", own_cluster.kubeconfig) as side:
-        other = record.Record(side.client, "conformance-00000a", ())
+        other = record.Record(side.client, side.access, "conformance-00000a", ())
         await other.create()
         renewals = asyncio.create_task(other.keep_alive())
         assert not await recovery.recover(side, settings)
@@ -97,3 +98,83 @@ def test_leftovers_without_a_record_are_named_with_their_command_and_stay(own_cl
     output = own_cluster.cli("conformance", "--only=store/versions")
     assert "kubectl delete namespace/conformance-0a1b2c-7" in output
     assert "conformance-0a1b2c-7" in own_cluster.kubectl("get", "namespaces")
+
+
+RUN = "conformance-abcdef"
+USERS = "/apis/kube32.io/v1/users"
+UNCORDON = record.Undo("PATCH", "/api/v1/nodes/control", {"spec": {"unschedulable": None}})
+BINDING = {
+    "apiVersion": "rbac.authorization.k8s.io/v1",
+    "kind": "ClusterRoleBinding",
+    "metadata": {"name": "editor-admin"},
+    "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "cluster-admin"},
+    "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "User", "name": "editor"}],
+}
+
+
+@pytest.fixture
+def cordoned(own_cluster, monkeypatch):
+    monkeypatch.setattr(recovery, "_SILENCE_S", 0)
+    own_cluster.control_plane()
+    own_cluster.kubectl("cordon", "control")
+    return own_cluster
+
+
+async def recover(cluster, folder):
+    async with connected("tested", cluster.kubeconfig) as side:
+        assert await recovery.recover(side, Settings("conformance-00000b", folder, PATIENCE_S, False))
+    assert RUN not in cluster.kubectl("get", "configmaps", "-n=kube-system")
+
+
+def store(cluster, data, *options):
+    metadata = {"name": RUN, "namespace": "kube-system", "labels": {record.RECORD_LABEL: "true"}}
+    stored = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+    cluster.kubectl(*options, "create", "-f", "-", stdin=json.dumps(stored))
+
+
+@pytest.mark.simulator_only
+async def test_an_unsigned_record_removes_only_what_has_its_name_and_the_rest_is_listed(
+    cordoned, tmp_path, capsys
+):
+    editor = tmp_path / "editor.kubeconfig"
+    cordoned.cli("user", "add", "editor", "--role", "edit", "-o", str(editor))
+    for name in ("ada", f"{RUN}-1-guest"):
+        cordoned.cli("user", "add", name, "-o", "-")
+    cordoned.cli("push", "examples/counter/counter.wasm", "--name", "unused")
+    refused = [
+        record.Undo("POST", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", BINDING),
+        UNCORDON,
+        record.Undo("DELETE", f"{USERS}/ada"),
+        record.Undo("DELETE", f"{USERS}/{RUN}/../ada"),
+        record.Undo("DELETE", f"{USERS}/ada?{RUN}"),
+        record.Undo("PATCH", f"/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/{RUN}", BINDING),
+    ]
+    harmless = [record.Undo("DELETE", f"{USERS}/{RUN}-1-guest"), record.Undo("DELETE", "/\x1b[2J")]
+    undo = json.dumps([one.stored() for one in (*refused, *harmless)])
+    store(cordoned, {"undo": undo, "modules": "unused"}, "--kubeconfig", str(editor))
+
+    await recover(cordoned, tmp_path)
+    assert "editor-admin" not in cordoned.kubectl("get", "clusterrolebindings")
+    assert cordoned.get("node", "control")["spec"]["unschedulable"] and cordoned.get("module", "unused")
+    users = cordoned.cli("user", "list")
+    assert "ada" in users and "guest" not in users
+    said = capsys.readouterr().out
+    assert all(f"    {one.method} {one.path}" in said for one in refused)
+    assert "modules/unused" in said and "guest" not in said and "\x1b" not in said
+
+
+@pytest.mark.parametrize("change", ["none", "edited", "copied"])
+async def test_a_signed_record_is_undone_unless_somebody_has_changed_it(cordoned, tmp_path, change):
+    async with connected("tested", cordoned.kubeconfig) as side:
+        killed = record.Record(side.client, side.access, RUN, ())
+        await killed.create()
+        killed.undo.append(UNCORDON)
+        await killed.save()
+    if change == "edited":
+        cordoned.kubectl("patch", "configmap", RUN, "-n=kube-system", '--patch={"data":{"modules":"a"}}')
+    elif change == "copied":
+        data = cordoned.get("configmap", RUN, "-n=kube-system")["data"]
+        cordoned.kubectl("delete", "configmap", RUN, "-n=kube-system")
+        store(cordoned, data)
+    await recover(cordoned, tmp_path)
+    assert cordoned.get("node", "control")["spec"].get("unschedulable", False) == (change != "none")

@@ -5,7 +5,7 @@ import json
 import os
 import ssl
 import tempfile
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
@@ -46,6 +46,7 @@ class ClusterAccess:
     context: str = ""
     user: str = ""
     server_hostname: str | None = None
+    client_key: bytes = field(default=b"", repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -214,6 +215,7 @@ def load_kubeconfig(path: Path | str | None = None, *, context: str | None = Non
         context=name,
         user=user_name,
         server_hostname=cluster.text("tls-server-name") or None,
+        client_key=user.content("client-key") or b"",
     )
 
 
@@ -232,10 +234,10 @@ def _server(cluster: _Entry) -> str:
 
 
 def _token(user: _Entry) -> str | None:
-    for field in ("exec", "auth-provider", "username"):
-        if user.data.get(field):
+    for name in ("exec", "auth-provider", "username"):
+        if user.data.get(name):
             raise KubeconfigError(
-                f"{user.file}: user {user.name!r} has {field!r}, which is not supported; use a token or a "
+                f"{user.file}: user {user.name!r} has {name!r}, which is not supported; use a token or a "
                 "client certificate"
             )
     token = user.text("token")

@@ -336,7 +336,7 @@ async def _prepare(side: Side, settings: Settings, stack: AsyncExitStack, *, is_
         return
     if await recovery.recover(side, settings):
         await side.survey()
-    record = Record(side.client, settings.run, side.modules)
+    record = Record(side.client, side.access, settings.run, side.modules)
     side._record = record  # before it exists, so that an interruption deletes it
     try:
         await record.create()

@@ -1,9 +1,11 @@
 """Writes a run's record: a ConfigMap that says what to undo, and a Lease that shows that the run is alive.
 
 Both are in kube-system and have the run's name. The record also stands for every object whose name starts with it.
+Other users may be allowed to write there, so the ConfigMap is signed with the credential of the run.
 """
 
 import asyncio
+import hmac
 import time
 from collections.abc import Collection
 from contextlib import suppress
@@ -12,8 +14,9 @@ from typing import Any, NamedTuple
 import orjson
 
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.kubeconfig import ClusterAccess
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, is_deleting, uid_of
 
 NAMESPACE = "kube-system"
 RECORD_LABEL = "kube32.io/conformance-record"
@@ -40,13 +43,30 @@ class Undo(NamedTuple):
         return cls(str(stored["method"]), str(stored["path"]), body)
 
 
+def _signature(access: ClusterAccess, uid: str, data: Obj) -> str:
+    """It covers the uid, so that a copy of an earlier record is not valid."""
+    secret = (access.token or "").encode() + access.client_key
+    signed = orjson.dumps([RECORD_LABEL, uid, data.get("undo"), data.get("modules")])
+    return hmac.new(secret, signed, "sha256").hexdigest()
+
+
+def is_signed(access: ClusterAccess, stored: Obj) -> bool:
+    """Whether a run with this credential wrote the ConfigMap, and nobody has kept it beyond its deletion."""
+    data = stored.get("data") or {}
+    expected = _signature(access, uid_of(stored), data)
+    is_valid = hmac.compare_digest(str(data.get("signature")).encode(), expected.encode())
+    return is_valid and bool(access.token or access.client_key) and not is_deleting(stored)
+
+
 class Record:
     """`undo` are the requests for the current scenario, in the order of its changes.
 
     `modules` is the set in which the run keeps the names of the Modules that it has added.
     """
 
-    def __init__(self, client: ApiClient, run: str, modules: Collection[str]) -> None:
+    def __init__(self, client: ApiClient, access: ClusterAccess, run: str, modules: Collection[str]) -> None:
+        self._access = access
+        self._uid = ""
         self._client = client
         self._run = run
         self._modules = modules
@@ -59,13 +79,17 @@ class Record:
     async def create(self) -> None:
         """Raises one of FAILURES."""
         await self.renew()
-        await self._client.create("ConfigMap", self._object("ConfigMap", data=self._saved), NAMESPACE)
+        created = await self._client.create(
+            "ConfigMap", self._object("ConfigMap", data=self._saved), NAMESPACE
+        )
+        self._uid = uid_of(created)
 
     async def save(self) -> None:
         """Returns once the cluster has the current record. Raises one of FAILURES."""
         async with self._saving:
             if (data := self._data()) != self._saved:
-                await self._client.patch("ConfigMap", self._run, {"data": data}, NAMESPACE, type="merge")
+                signed = data | {"signature": _signature(self._access, self._uid, data)}
+                await self._client.patch("ConfigMap", self._run, {"data": signed}, NAMESPACE, type="merge")
                 self._saved = data
 
     async def renew(self) -> None:

@@ -11,11 +11,11 @@ from pathlib import Path
 
 import orjson
 
-from kube32.conformance._record.record import NAMESPACE, RECORD_LABEL, RENEW_S, RUN_LABEL, Undo
+from kube32.conformance._record.record import NAMESPACE, RECORD_LABEL, RENEW_S, RUN_LABEL, Undo, is_signed
 from kube32.conformance.errors import Unmet
 from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Side
-from kube32.contract import RESOURCES, resource_of
+from kube32.contract import NAMES, RESOURCES, resource_of
 from kube32.formats.objects import Obj, containers, is_true, name_of, node_of, spec_of
 from kube32.system import files
 
@@ -23,6 +23,8 @@ FOLDER_PREFIX = "kube32-conformance-"
 _RUN = re.compile("conformance-[0-9a-f]{6}")
 _SILENCE_S = 4 * RENEW_S
 _PRESSURE_S = 20
+_SHOWN_CHARS = 200
+_RELEASE = {"metadata": {"finalizers": None}}
 
 
 @contextmanager
@@ -129,8 +131,11 @@ async def _undo(s: Session, run: str) -> None:
         data = response.body["data"]
         requests = [Undo.read(stored) for stored in orjson.loads(data["undo"])]
         modules = data["modules"].split()
-    except (ValueError, LookupError, TypeError):
+    except (ValueError, LookupError, TypeError, AttributeError):
         raise Unmet(f"its record is damaged: kubectl delete -n {NAMESPACE} configmap/{run}") from None
+    if not is_signed(s.side.access, response.body):
+        _list_left(run, [one for one in requests if not _is_harmless(one, run)], modules)
+        requests, modules = [one for one in requests if _is_harmless(one, run)], []
     for method, path, body in reversed(requests):
         headers = {"Content-Type": "application/json-patch+json"} if isinstance(body, list) else None
         await s.send(method, path, body, headers)  # a change that was never made is refused
@@ -141,6 +146,31 @@ async def _undo(s: Session, run: str) -> None:
     await _delete_named(s, run)
     await _delete_unused_modules(s, modules)
     await forget(s, run)
+
+
+def _is_harmless(request: Undo, run: str) -> bool:
+    """Whether it only removes an object that has the run's name, or is in a namespace that has it."""
+    name = "[a-z0-9][a-z0-9.-]*"
+    own = f"{run}[a-z0-9.-]*"
+    places = (
+        f"namespaces/{own}/[a-z]+(/{name})?",
+        f"namespaces/{NAMES.lease_namespace}/leases/{own}",
+        f"[a-z]+/{own}",
+    )
+    path = rf"/(api|apis/{name})/v1/({'|'.join(places)})(\?gracePeriodSeconds=0)?"
+    is_removal = (request.method, request.body) in (("DELETE", None), ("PATCH", _RELEASE))
+    return is_removal and re.fullmatch(path, request.path) is not None
+
+
+def _list_left(run: str, requests: list[Undo], modules: list[str]) -> None:
+    requests = [*requests, *(Undo("DELETE", resource_of("Module").object_path("", name)) for name in modules)]
+    if requests:
+        print(
+            f"Note: the record of {run} is not signed with your credential, so these requests were not sent:"
+        )
+    for method, path, body in requests:
+        line = f"{method} {path} {'' if body is None else body}".rstrip()
+        print(f"    {line[:_SHOWN_CHARS].encode('unicode_escape').decode()}", flush=True)
 
 
 async def _delete_stranded_pods(s: Session, run: str) -> None:
