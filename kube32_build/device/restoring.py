@@ -85,6 +85,7 @@ def _prepare(loader: Loader, backup: Backup, name: str, choices: Choices) -> Pre
         plan.board_limits(loader.facts.psram_bytes or 0),
         journals.revision(before),
         images.saved_states(before),
+        images.credential_files(before),
     )
     # The board is in its loader now, so it does not count as a control plane that still runs.
     planned = plan.prepare(backup, target, choices)

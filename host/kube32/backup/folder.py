@@ -61,6 +61,22 @@ def saved_states(folder: Path) -> tuple[StateRecord, ...]:
     return (*filter(None, map(state_records.parse, files)), *images.saved_states(journal))
 
 
+def credential_files(folder: Path) -> dict[str, bytes]:
+    """The credentials of the cluster in a data directory, also after an interrupted restore. Raises BackupError."""
+    with _errors(folder):
+        places = [folder]
+        if (folder / NAMES.restore_marker).exists():
+            kept = sorted(folder.glob("before-restore-*"), key=lambda path: (len(path.name), path.name))
+            places = [folder / _REPLACED, folder] if (folder / _REPLACED).exists() else kept[-1:]
+        for place in places:
+            files = {f"pki/{file.name}": file.read_bytes() for file in place.glob("pki/*") if file.is_file()}
+            if not files and (place / _JOURNAL).exists():
+                files = images.credential_files((place / _JOURNAL).read_bytes())
+            if files:
+                return files
+    return {}
+
+
 def contents(plan: Plan) -> dict[str, bytes]:
     """The files to write, except a simulator's journal and modules. Raises BackupError if they do not fit."""
     if not plan.target.is_board:

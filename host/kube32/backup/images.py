@@ -19,7 +19,6 @@ MODULES_BYTES = k32l.MODULES_PARTITION_BYTES
 _SECTOR = K32L.sector_bytes
 _BLANK = bytes([K32L.blank])
 _CA_KEY = FILES_PREFIX + CA_FILE.encode()
-_STATE_KEYS = FILES_PREFIX + states.FOLDER.encode() + b"/"
 _UNFINISHED = k32l.FILE_CONTENT + b"a restore was interrupted"
 
 
@@ -87,16 +86,28 @@ def authority_sectors(journal: bytes) -> list[int]:
     return sorted({record.address // _SECTOR * _SECTOR % len(journal) for record in records})
 
 
+def _files_below(journal: bytes, folder: str) -> dict[str, bytes]:
+    """The files of a folder that a board keeps in its journal, by path."""
+    if not journal or len(journal) % _SECTOR or not (found := _scan(journal)).records:
+        return {}
+    prefix = FILES_PREFIX + folder.encode() + b"/"
+    return {
+        key.removeprefix(FILES_PREFIX).decode(errors="replace"): found.value(record).removeprefix(
+            k32l.FILE_CONTENT
+        )
+        for key, record in resolve(found).live.items()
+        if key.startswith(prefix)
+    }
+
+
 def saved_states(journal: bytes) -> tuple[StateRecord, ...]:
     """The saved state in a board's journal."""
-    if not journal or len(journal) % _SECTOR or not (found := _scan(journal)).records:
-        return ()
-    values = (
-        found.value(record) for key, record in resolve(found).live.items() if key.startswith(_STATE_KEYS)
-    )
-    return tuple(
-        filter(None, (state_records.parse(value.removeprefix(k32l.FILE_CONTENT)) for value in values))
-    )
+    return tuple(filter(None, map(state_records.parse, _files_below(journal, states.FOLDER).values())))
+
+
+def credential_files(journal: bytes) -> dict[str, bytes]:
+    """The credentials in the journal of a board that is a control plane."""
+    return _files_below(journal, "pki")
 
 
 def next_revision(journal: bytes) -> int:

@@ -26,7 +26,8 @@ def restore_options(command: F) -> F:
             "--revoke",
             multiple=True,
             metavar="node/NAME|user/NAME",
-            help="Leave out the credential of a node or user that was removed after the backup; repeatable.",
+            help="Leave out the credential of a node or user that was removed after the backup; repeatable. "
+            "--replace does this for those that the replaced cluster has revoked.",
         ),
         click.option(
             "--offline",

@@ -5,7 +5,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from secrets import token_urlsafe
 
-from kube32.backup import credentials, states, survivors
+from kube32.backup import credentials, revocations, states, survivors
 from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError, counted, is_driver, listed, shown
 from kube32.backup.options import Choices
 from kube32.backup.rebinding import rebind
@@ -28,13 +28,15 @@ _ON_BOARDS = tuple({r.prefix for r in RESOURCES if r.storage == STORED and PROFI
 class Target:
     """The new control plane. `own_nodes` are the nodes inside it.
 
-    `used_revision` and `kept_states` are the revision and the saved state of a cluster that it replaces.
+    `used_revision`, `kept_states` and `credential_files` are the revision, the saved state and the files below
+    pki/ of a cluster that it replaces.
     """
 
     own_nodes: tuple[str, ...]
     limits: Limits
     used_revision: int = 0
     kept_states: tuple[StateRecord, ...] = ()
+    credential_files: dict[str, bytes] = field(default_factory=dict)
 
     @property
     def is_board(self) -> bool:
@@ -65,7 +67,11 @@ def board_limits(psram_bytes: int) -> Limits:
 
 def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
     """Changes `backup` for the target. Raises BackupError if it does not fit, or if the cluster still runs."""
-    notes = _revoke(backup, choices.revoke)
+    revoked, notes = revocations.carry_over(backup, target.credential_files, target.used_revision)
+    for word in revoked:
+        _leave_out(backup, *word.split("/"))
+        notes.append(f"{word} stays revoked, because the replaced cluster no longer accepts its credential")
+    notes += _revoke(backup, [word for word in choices.revoke if word not in revoked])
     notes += _hand_over_own_nodes(backup, target)
     if target.is_board:
         notes += _reduce_for_board(backup)
@@ -97,7 +103,7 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
     return Plan(backup, target, writes, next_revision, files, notes + _valid_credentials(backup), saved)
 
 
-def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
+def _revoke(backup: Backup, names: list[str]) -> list[str]:
     secrets, notes = backup.credentials, []
     for word in dict.fromkeys(names):
         kind, _, name = word.partition("/")
@@ -107,18 +113,26 @@ def _revoke(backup: Backup, names: tuple[str, ...]) -> list[str]:
             raise BackupError(
                 f"--revoke {word}: the backup has no such credential; kube32-cli backup inspect lists them"
             )
-        record = secrets[f"{kind}s"].pop(name)
-        if kind == "user":
-            secrets["removed"].append(name)
-            _remove_bindings(backup, name)
-        else:
-            backup.objects.pop(resource_of("Node").object_key("", name), None)
-            if record["invitation"]:
-                secrets["revokedInvitations"][str(record["invitation"])] = name
-            elif not record["proof"]:  # as kube32-cli node remove does for a token that never expires
-                secrets["tokens"]["join"] = token_urlsafe(SIMULATOR_LIMITS.join_token_bytes)
+        record = _leave_out(backup, kind, name)
+        # As kube32-cli node remove does for a token that never expires.
+        if kind == "node" and not record["invitation"] and not record["proof"]:
+            secrets["tokens"]["join"] = token_urlsafe(SIMULATOR_LIMITS.join_token_bytes)
         notes.append(f"{word} is revoked")
     return notes
+
+
+def _leave_out(backup: Backup, kind: str, name: str) -> Obj:
+    """Removes the credential of a node or user, and returns it."""
+    secrets = backup.credentials
+    record: Obj = secrets[f"{kind}s"].pop(name)
+    if kind == "user":
+        secrets["removed"].append(name)
+        _remove_bindings(backup, name)
+    else:
+        backup.objects.pop(resource_of("Node").object_key("", name), None)
+        if record["invitation"]:
+            secrets["revokedInvitations"][str(record["invitation"])] = name
+    return record
 
 
 def _remove_bindings(backup: Backup, user: str) -> None:
@@ -131,7 +145,7 @@ def _remove_bindings(backup: Backup, user: str) -> None:
 
 def _valid_credentials(backup: Backup) -> list[str]:
     names = [f"{kind}/{name}" for kind in ("node", "user") for name in backup.credentials[f"{kind}s"]]
-    advice = "If any were revoked after the backup, run kube32-cli node remove or user remove again."
+    advice = "To revoke one, run kube32-cli node remove or user remove."
     return [f"The restored cluster accepts these credentials: {', '.join(names)}. {advice}"] if names else []
 
 

@@ -166,6 +166,7 @@ def restore(
                 plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS,
                 used,
                 folder.saved_states(data_dir),
+                folder.credential_files(data_dir),
             )
             planned = plan.prepare(found, target, Choices(replace, revoke, offline))
             kept = folder.install(data_dir, planned, folder.contents(planned))

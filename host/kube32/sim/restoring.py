@@ -50,11 +50,14 @@ def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Cho
             f"--restore cannot be combined with {other[0]}; for a board's limits, use --control-plane devkit"
         )
     used, kept = folder.check(cluster.path, replace=choices.replace), folder.saved_states(cluster.path)
+    known = folder.credential_files(cluster.path)
     if record.control_plane:
         psram_bytes = boards.read(record.control_plane, record.boards_folder).psram_bytes
-        target = plan.Target((cluster.name,), plan.board_limits(psram_bytes), used, kept)
+        target = plan.Target((cluster.name,), plan.board_limits(psram_bytes), used, kept, known)
     else:
-        target = plan.Target(startup.own_nodes(cluster.name, record.nodes), SIMULATOR_LIMITS, used, kept)
+        target = plan.Target(
+            startup.own_nodes(cluster.name, record.nodes), SIMULATOR_LIMITS, used, kept, known
+        )
     if backup.source.mdns_name and "--mdns" not in given:
         record.options = [*record.options, "--mdns", backup.source.mdns_name]
     planned = plan.prepare(backup, target, choices)

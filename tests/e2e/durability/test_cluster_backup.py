@@ -10,7 +10,7 @@ import pytest
 import wasmtime
 import yaml
 
-from kube32.contract import BACKUP_PATH, text
+from kube32.contract import BACKUP_PATH, NODE_CREDENTIALS_PATH, text
 from tests.conftest import BIN, node_program
 from tests.e2e.support.credentials import PODS, Issuer
 from tests.e2e.support.desk import HARDWARE, Desk
@@ -104,6 +104,27 @@ def test_workers_return_with_their_pods(own_cluster, target, tmp_path):
     cluster.worker("fresh")
     api.moved("moves", "fresh")
     assert (requests(api, "stays"), requests(api, "moves")) == (6, 6)
+
+
+@pytest.mark.both_control_planes
+def test_a_restore_keeps_the_revocations_of_the_cluster_that_it_replaces(own_cluster, tmp_path):
+    cluster, file, kind = own_cluster, tmp_path / "cluster.backup", own_cluster.control_plane_kind
+    api = Issuer(cluster, *(["--enable-flash"] if kind == "firmware" else []))
+    old_join_token = api.permanent_join_token
+    nodes = [api.node(name, old_join_token)[0] for name in ("stays", "lost")]
+    users = [user(api, name, "cluster-admin") for name in ("stays", "removed", "demoted")]
+    cluster.cli("backup", "create", str(file))
+    cluster.cli("user", "remove", "removed")
+    users += [user(api, "demoted"), user(api, "later")]
+    assert api.send(api.admin, "DELETE", NODE_CREDENTIALS_PATH.format(node="lost"))[0] == 200
+
+    for _ in range(2):
+        cluster.processes["control"].stop()
+        said = restore(cluster, file, kind, "--replace", "--offline")
+        assert all(f"{word} stays revoked" in said for word in ("node/lost", "user/removed", "user/demoted"))
+        assert [api.send(one, "GET", "/api")[0] for one in users] == [200, 401, 401, 401, 401]
+        assert [api.send(one, "GET", "/api")[0] for one in nodes] == [200, 401]
+        assert api.send(old_join_token, "GET", "/api")[0] == 401
 
 
 @pytest.mark.both_control_planes
