@@ -39,7 +39,16 @@ Call::Call(Cluster &in, Kind kind, std::string_view its_verb, std::string_view i
 }
 
 Call::~Call() {
+    std::erase(cluster.state().requests, this);
     cluster.state().request_bytes -= reserved_bytes_;
+}
+
+void Call::end_requests_of(std::string_view revoked) const {
+    for (const Call *other : cluster.state().requests) {
+        if (other != this && other->user.name == revoked) {
+            other->exchange->abort();
+        }
+    }
 }
 
 std::string_view Call::q(const char *parameter) const {

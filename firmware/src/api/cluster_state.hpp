@@ -29,6 +29,7 @@ struct Cluster::State final : Subscriber {
     size_t user_streams = 0;
     size_t node_streams = 0;
     std::vector<WatchStream *> node_watches; // the oldest first
+    std::vector<Call *> requests;            // those that are being answered
     size_t request_bytes = 0;
 };
 

@@ -186,6 +186,7 @@ async::Task<void> ApiServer::handle(net::Exchange &exchange) {
     Call call(cluster_);
     call.exchange = &exchange;
     call.is_plaintext = is_plaintext_;
+    cluster_.state().requests.push_back(&call);
     Route route;
     Answer result = accept_request(call, route);
     if (result.status == 0 && route.handler != nullptr && only_reads(call)) {

@@ -5,6 +5,7 @@
 
 #include "kube32/base/time.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_protections.hpp"
 #include "kube32/generated/names.hpp"
 #include "kube32/json/text.hpp"
 #include "kube32/net/head.hpp"
@@ -227,8 +228,8 @@ async::Task<Health::Outcome> Health::probe_once(JsonView probe) {
     }
     const JsonView connects = probe["tcpSocket"];
     const JsonView wanted = connects ? connects : probe["httpGet"];
-    if (!wanted) { // exec and grpc have no effect, as the API server has said
-        co_return Outcome{Outcome::Kind::good};
+    if (!wanted) {
+        co_return Outcome{Outcome::Kind::wrong, std::string(text::protections::probe.text)};
     }
     if (port_of(container_, wanted["port"]) == 0) {
         co_return Outcome{Outcome::Kind::wrong, words(text::probes::port, wanted["port"].text())};

@@ -170,7 +170,7 @@ void Exchange::body_in_pieces() {
 // A client that has the last byte may send its next request at once. That can cancel the handler before it
 // calls `end`, and must not close the connection.
 void Exchange::record_write(bool is_sent, size_t body_bytes) {
-    gone_ = !is_sent;
+    gone_ = gone_ || !is_sent;
     unsent_bytes_ -= body_bytes;
     ended_ = unsent_bytes_ == 0;
 }

@@ -15,7 +15,6 @@ from kube32.api.discovery import discovery, openapi
 from kube32.api.http import Request, Response, failure_response
 from kube32.api.metrics import devices as device_metrics
 from kube32.api.nodes.drains import note_listing
-from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.schema.bodies import with_number_as_sent
 from kube32.api.schema.catalog import Catalog
@@ -164,8 +163,8 @@ class ApiServer:
         if path in _HEALTH:
             return self._health(request)
         user = request.user = self.cluster.access.authenticate(request)
-        if request.remote and (node := node_of(user)):
-            self.cluster.access.node_requests.add_current(node)
+        if request.remote:
+            self.cluster.access.open_requests.add_current((request.impersonator or user).name)
         plain = request.method == "GET" and not request.query_string
         catalog = self.cluster.catalog
         if plain:

@@ -8,7 +8,6 @@ from kube32.cli.cluster import Cluster, run_in_cluster
 from kube32.cli.errors import CliError
 from kube32.cli.output import output_option, print_json, wants_json
 from kube32.cli.words import plain_name
-from kube32.contract import NAMES
 
 
 @click.command()
@@ -20,38 +19,41 @@ from kube32.contract import NAMES
     metavar="FILE.k32s|-|json",
     help="Write the snapshot to a file, a pipe or stdout (-), or print the Checkpoint as JSON.",
 )
-@click.option(
-    "--keep",
-    is_flag=True,
-    help="Keep the Checkpoint until you delete it (default: it expires after one hour).",
-)
 @click.pass_context
-def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> None:
+def checkpoint(context: click.Context, pod: str, output: str) -> None:
     """Save the state of a running pod.
 
-    The pod keeps running. POD may be a Deployment with one pod. To create a pod from the checkpoint, run
-    kube32-cli restore.
+    The pod keeps running. POD may be a Deployment with one pod. Unless it is written to a file, the
+    Checkpoint stays in the cluster until you delete it. To create a pod from it, run kube32-cli restore.
     """
     from kube32.cli import checkpoints
     from kube32.cli.pods import find_pod
     from kube32.cli.sinks import check, is_stdout
 
     async def verb(cluster: Cluster) -> int:
-        if output and output != "json":
+        is_for_file = output not in ("", "json")
+        if is_for_file:
             check(output)
         found = await find_pod(cluster, pod)
-        obj = checkpoints.manifest(found, "Save", keep=keep)
+        obj = checkpoints.manifest(found, "Save", keep=not is_for_file)
         result = await checkpoints.run_checkpoint(cluster, obj, lambda _: None)
         name, status = result["metadata"]["name"], result.get("status", {})
         # The snapshot may take stdout for itself.
         told = sys.stderr if output and is_stdout(output) else sys.stdout
-        if output not in ("", "json") and not keep and checkpoints.was_not_stored(status):
+        if is_for_file and checkpoints.was_not_stored(status):
             print(f"checkpoint/{name}: {status['message']}; streaming it from the node", file=sys.stderr)
             size, digest = await checkpoints.stream(cluster, found, output)
             print(f"{output}: {size} bytes, SHA-256 {digest}", file=told)
             return 0
         if status.get("phase") != "Saved":
-            raise CliError(checkpoints.failure(f"checkpoint/{name} failed", status), 1)
+            if not is_for_file:  # it is kept, so it would never expire
+                await cluster.client.delete("Checkpoint", name, cluster.namespace)
+            message = checkpoints.failure(f"checkpoint/{name} failed", status)
+            if checkpoints.was_not_stored(status):
+                message += (
+                    "; save the pod with -o FILE instead, or delete Checkpoints that you no longer need"
+                )
+            raise CliError(message, 1)
         if output == "json":
             print_json(result)
             return 0
@@ -66,10 +68,6 @@ def checkpoint(context: click.Context, pod: str, output: str, keep: bool) -> Non
                 "Warning: the Checkpoint's data is lost when the control plane restarts. Use -o FILE for a backup.",
                 file=sys.stderr,
             )
-        elif status.get("expiresAt"):
-            keep_it = f"kubectl annotate -n {cluster.namespace} checkpoint {name} {NAMES.ann_keep}=true"
-            sooner = "or sooner if the snapshot pool is full"
-            print(f"the Checkpoint will be deleted at {status['expiresAt']}, {sooner}. To keep it: {keep_it}")
         return 0
 
     run_in_cluster(context.obj, verb)

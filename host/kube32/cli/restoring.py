@@ -17,6 +17,7 @@ from kube32.cli.saved_states import SavedState, load
 from kube32.client.api import ApiError
 from kube32.client.polling import states_of
 from kube32.contract import K32S, LIMITS, NAMES, resource_of, text
+from kube32.contract.admission import LISTS
 from kube32.formats.images import module_of
 from kube32.formats.legacy import EMBEDDED_IMAGE, embedded_module
 from kube32.formats.objects import Obj, containers, status_of
@@ -86,6 +87,7 @@ def _pod(state: SavedState, name: str, node: str) -> Obj:
         annotations = {key: value for key, value in saved.annotations.items() if key not in _PLACEMENT}
         pod["metadata"] = {"name": name, "labels": labels, "annotations": annotations}
         pod["spec"] = {key: value for key, value in saved.spec.items() if key != "nodeName"}
+        _drop_unsupported_probes(pod)
     else:
         pod["metadata"]["annotations"] = {}
         if not K32S.page_bytes <= state.header.memory_bytes <= LIMITS.pod_memory_default_max_bytes:
@@ -93,6 +95,15 @@ def _pod(state: SavedState, name: str, node: str) -> Obj:
     if node:
         pod["spec"]["nodeName"] = node
     return pod
+
+
+def _drop_unsupported_probes(pod: Obj) -> None:
+    """The API server would refuse the pod, and nobody can edit the manifest inside a snapshot."""
+    for container in containers(pod):
+        for probe in LISTS["probes"]:
+            if (container.get(probe) or {}).keys() & LISTS["unsupported_probes"]:
+                del container[probe]
+                print(f"Warning: the saved {probe} is left out: {text.protections.probe()}", file=sys.stderr)
 
 
 async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | None:

@@ -34,6 +34,18 @@ lists:
   job_immutable: [selector, completionMode, podFailurePolicy, backoffLimitPerIndex, managedBy, successPolicy]
   ingress_path_parts: ["//", /./, /../, "%2f", "%2F"]
   ingress_path_ends: [/.., /.]
+  unsupported_probes: [exec, grpc]
+  # An annotation of an Ingress or a LoadBalancer Service restricts access if its key contains a word of
+  # `proxy_words`, and the part after the slash contains one of `guard_words` and none of `guard_exceptions`.
+  # With a value of `open_values` it asks for nothing. Case is ignored.
+  proxy_words: [ingress, load-balancer, loadbalancer, nginx, haproxy, traefik, konghq, contour, apisix, zalando, openshift,
+                gke.io, higress, ngrok, cilium, f5.com, citrix]
+  guard_words: [auth, oidc, jwt, api-key, apikey, satisfy,
+                allow, deny, block, whitelist, blacklist, source-range, cidr, firewall, internal, private, scheme, load-balancer-type, limit,
+                ssl, tls, https, hsts, cert, protocol, entrypoint, listen-ports, frontendconfig, redirect,
+                snippet, middleware, plugin, filter, predicate, polic, waf, security, protect]
+  guard_exceptions: [cors, proxy-redirect, proxy-protocol, health, aws-load-balancer-type, affinity]
+  open_values: ["false", "off", http, tcp, web, internet-facing, external, 0.0.0.0/0]
 
 # The keys that a Secret of each type must have.
 secret_keys:

@@ -226,6 +226,7 @@ events:
   NoListener:       {type: Warning, message: "No node listens for Ingress requests. Start one with --ingress HOST:PORT, or use the Service's NodePort"}
   PolicyNotEnforced: {type: Warning, message: "{cause}"}
   UnknownClass:     {type: Warning, message: "No controller serves the class \"{ingress_class}\": there is no such IngressClass. Omit ingressClassName, or set it to {known}"}
+  NotServed:        {type: Warning, message: "Closed to outside requests, because a protection cannot be enforced: {cause}"}
   ClaimInUse:       {message: "The PVC will be deleted when these pods have terminated: {pods}"}
   ClaimDataHeld:    {type: Warning, reason: FailedDelete, message: "The volume will be deleted when node {node} and its storage are available again. To abandon it: kubectl delete node {node}"}
   ExternalProvisioning: {message: "Waiting for a volume to be created by the external provisioner \"{provisioner}\""}
@@ -427,6 +428,7 @@ answers:
   node_stopping:     "node {node} has saved its pods and is shutting down"
   held_invalid:      "checkpoint and uid must be given together, and only with leave=frozen"
   snapshot_too_large: "the snapshot has {found} bytes, but the snapshot pool holds at most {limit}"
+  snapshot_kept:     "the snapshot has {found} bytes, but kept Checkpoints may use only {free} more, because half of the pool is left for periodic checkpoints"
   snapshot_no_room:  "the snapshot has {found} bytes, but the pool has {free} of {limit} free; the rest is used by migrations and periodic or retained checkpoints (kube32.io/keep)"
   checkpoint_no_data: "checkpoint {name} has no data"
   checkpoint_no_data_yet: "checkpoint {name} has no data yet"
@@ -926,7 +928,7 @@ store:
 warnings:
   annotation_deprecated: "annotation {name} is deprecated: use {successor}, which takes precedence"
   no_effect:  "{path} has no effect: {why}"
-  label:      "label {name} has no effect: pods are WebAssembly modules, which have no privileges"
+  label:      "label {name} has no effect: Kube32 reads only pod-security.kubernetes.io/enforce"
   annotation: "annotation {name} has no effect: Kube32 does not recognize it"
   no_shell:   "WebAssembly pods have no shell, so {shell} is not run; a WASI program only gets the command as argv"
   load_balancer: "spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"

@@ -89,6 +89,7 @@ EventName: TypeAlias = Literal[
     "NoListener",
     "PolicyNotEnforced",
     "UnknownClass",
+    "NotServed",
     "ClaimInUse",
     "ClaimDataHeld",
     "ExternalProvisioning",
@@ -744,6 +745,24 @@ class Mqtt:
 class Oci:
     def awaiting_pull(self, *, image: object) -> str:
         """waiting for the control plane to pull {image}; if the control plane is a board, use kube32-cli push or kube32-cli bridge"""
+
+class Protections:
+    def tls(self) -> str:
+        """Ingresses are served only over plain HTTP; remove this field, and end TLS in a reverse proxy"""
+    def annotation(self) -> str:
+        """Kube32 does not enforce this annotation; remove it, and restrict access in a reverse proxy or in the pod"""
+    def source_ranges(self) -> str:
+        """a NodePort accepts every address; remove this field, and restrict access with a firewall"""
+    def probe(self) -> str:
+        """WebAssembly pods have no commands or gRPC; use an httpGet or tcpSocket probe"""
+    def host_ip(self) -> str:
+        """a host port listens on the node's own address, and cannot be limited to hostIP; remove this field"""
+    def mountable_secrets(self) -> str:
+        """a pod can mount every Secret of its namespace; remove the annotation kubernetes.io/enforce-mountable-secrets from the ServiceAccount, and use separate namespaces"""
+    def pod_security(self, *, capability: object) -> str:
+        """the label pod-security.kubernetes.io/enforce of its namespace forbids the capability {capability}; remove the capability, or set the label to privileged"""
+    def single_pod(self, *, pod: object) -> str:
+        """a PVC that it mounts has the access mode ReadWriteOncePod, and pod {pod} already uses it"""
 
 class Requests:
     def path_forbidden(self, *, user: object, verb: object, path: object) -> str:
@@ -1722,6 +1741,8 @@ class Answers:
         """checkpoint and uid must be given together, and only with leave=frozen"""
     def snapshot_too_large(self, *, found: object, limit: object) -> str:
         """the snapshot has {found} bytes, but the snapshot pool holds at most {limit}"""
+    def snapshot_kept(self, *, found: object, free: object) -> str:
+        """the snapshot has {found} bytes, but kept Checkpoints may use only {free} more, because half of the pool is left for periodic checkpoints"""
     def snapshot_no_room(self, *, found: object, free: object, limit: object) -> str:
         """the snapshot has {found} bytes, but the pool has {free} of {limit} free; the rest is used by migrations and periodic or retained checkpoints (kube32.io/keep)"""
     def checkpoint_no_data(self, *, name: object) -> str:
@@ -2589,7 +2610,7 @@ class Warnings:
     def no_effect(self, *, path: object, why: object) -> str:
         """{path} has no effect: {why}"""
     def label(self, *, name: object) -> str:
-        """label {name} has no effect: pods are WebAssembly modules, which have no privileges"""
+        """label {name} has no effect: Kube32 reads only pod-security.kubernetes.io/enforce"""
     def annotation(self, *, name: object) -> str:
         """annotation {name} has no effect: Kube32 does not recognize it"""
     def no_shell(self, *, shell: object) -> str:
@@ -2753,6 +2774,7 @@ class Texts:
     migration: Migration
     mqtt: Mqtt
     oci: Oci
+    protections: Protections
     requests: Requests
     roles: Roles
     signing: Signing

@@ -40,7 +40,9 @@ def test_a_download_and_migrations_are_streamed_and_every_protected_pod_resumes(
     devkit.kubectl("wait", "--for=condition=Ready", "pods", "--all", PATIENCE)
     devkit.until("three periodic checkpoints", lambda: protected() == set(PROTECTED))
 
-    assert "periodic or retained checkpoints" in devkit.cli("checkpoint", "plain", code=1)
+    refusal = devkit.cli("checkpoint", "plain", code=1)
+    assert "periodic or retained checkpoints" in refusal and "-o FILE" in refusal
+    assert "plain-save" not in devkit.kubectl("get", "checkpoints")
     file = tmp_path / "plain.k32s"
     said = devkit.cli("checkpoint", "plain", "-o", str(file))
     assert f"{file.stat().st_size} bytes, SHA-256 {file.read_bytes()[-32:].hex()}" in said

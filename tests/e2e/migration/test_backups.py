@@ -45,12 +45,10 @@ def test_a_deleted_pod_comes_back_from_a_file_and_goes_on(cluster: SimCluster, t
     cluster.kubectl("delete", "pod", "saved", "twin")
 
 
-def test_a_checkpoint_restores_and_says_how_long_it_stays(cluster: SimCluster) -> None:
+def test_a_checkpoint_stays_unless_it_was_for_a_file(cluster: SimCluster, tmp_path: Path) -> None:
     counter(cluster, "hourly")
-    notice = cluster.cli("checkpoint", "hourly")
-    assert "the Checkpoint will be deleted at " in notice
-    assert "kubectl annotate -n default checkpoint " in notice
-    kept = json.loads(cluster.cli("checkpoint", "hourly", "--keep", "-o", "json"))["metadata"]["name"]
+    cluster.cli("checkpoint", "hourly", "-o", str(tmp_path / "hourly.k32s"))
+    kept = json.loads(cluster.cli("checkpoint", "hourly", "-o", "json"))["metadata"]["name"]
     table = cluster.kubectl("get", "checkpoints", "-o", "wide")
     rows = {row.split()[0]: row for row in table.splitlines() if row.startswith("hourly-save-")}
     assert rows.pop(kept).endswith("kept")

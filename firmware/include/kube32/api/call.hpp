@@ -72,6 +72,8 @@ struct Call {
     // Sets `user` from the request's credential. Called again after waiting for a body, so that a revoked
     // client cannot complete a request that it held open. 401.
     Failure authenticate();
+    // Ends the watches, streams and downloads of a user whose credential this call has revoked.
+    void end_requests_of(std::string_view revoked) const;
 
     // The store key of the object in the path.
     std::string key() const;

@@ -54,6 +54,11 @@ class Exchange final : public BodySource {
     bool is_awaited() { return !gone_ && (!reader_.body_is_read() || stream_.has_peer()); }
     // The connection ends after this answer.
     void close_after() { keeps_ = false; }
+    // Sends nothing more, and ends the connection as if the client had left.
+    void abort() {
+        gone_ = true;
+        stream_.hang_up();
+    }
     bool keeps() const { return keeps_ && ended_ && !gone_; }
 
   private:

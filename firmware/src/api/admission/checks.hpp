@@ -62,6 +62,12 @@ void check_downward_source(const Cursor &source, WordList field_paths);
 // of `old`, so that an object that is already stored can still be updated.
 void check_bus_settings(const Cursor &pod, const Value &old);
 
+inline constexpr std::string_view pod_security_label = "pod-security.kubernetes.io/enforce";
+// 422 for a protection that cannot be enforced. It accepts what `old` has, so that this can be repaired.
+Failure refuse_unenforced(const Resource &resource, const Value &old, const Value &object);
+// 403 if its Namespace, its ServiceAccount or one of its PVCs forbids the pod.
+Failure check_new_pod(const Cluster &cluster, const Value &pod);
+
 // An array of warnings about the sockets of a pod or a template.
 Value socket_warnings(const Value &pod);
 // Warns of fields and annotations without effect, except for those that `old` had.

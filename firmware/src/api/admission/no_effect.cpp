@@ -161,7 +161,7 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
     check_annotations(pod_template, false);
     if (resource.id == Kind::Namespace) {
         for (const Member &label : labels_of(object)) {
-            if (label.key().starts_with("pod-security.kubernetes.io/")) {
+            if (label.key().starts_with("pod-security.kubernetes.io/") && label.key() != pod_security_label) {
                 warn(text::warnings::label, label.key());
             }
         }

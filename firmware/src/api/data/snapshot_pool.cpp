@@ -206,10 +206,31 @@ Failure SnapshotPool::check_heap(std::string_view key, size_t size) const {
     return fits ? Failure() : Failure(413, say(text::capacity::snapshot_memory, size));
 }
 
+// Kept snapshots are never dropped, so together they may take only half of the pool.
+Failure SnapshotPool::check_kept(std::string_view key, size_t size) const {
+    if (!is_kept(cluster_.get(Kind::Checkpoint, key))) {
+        return {};
+    }
+    size_t free = limit / 2;
+    const auto subtract = [&](const Snapshot &other) {
+        if (other.key_ != key && is_kept(cluster_.get(Kind::Checkpoint, other.key_))) {
+            free -= std::min(free, other.announced_);
+        }
+    };
+    for (const Snapshot *other = incoming_; other != nullptr; other = other->next_incoming_) {
+        subtract(*other);
+    }
+    for (const Handle &other : stored_) {
+        subtract(*other);
+    }
+    return size <= free ? Failure() : Failure(413, say(text::answers::snapshot_kept, size, free));
+}
+
 Failure SnapshotPool::begin(std::string_view key, uint64_t size, Handle &into) {
     if (size > limit) {
         return Failure(413, say(text::answers::snapshot_too_large, size, limit));
     }
+    K32_TRY(check_kept(key, size_t(size)));
     const std::string slot = slot_of(key);
     Value taken;
     int64_t lasting = 0;

@@ -87,8 +87,14 @@ Value shown_user(std::string_view name, const Value &record,
 }
 
 Failure store_user(const Call &call, std::string_view name, const Value &record) {
-    const Error error = call.cluster.credentials->users.store(name, record);
-    return error ? internal(say(text::answers::user_failed, error.text())) : Failure();
+    const bool is_revocation = call.cluster.credentials->users.all().has(name);
+    if (const Error error = call.cluster.credentials->users.store(name, record)) {
+        return internal(say(text::answers::user_failed, error.text()));
+    }
+    if (is_revocation) {
+        call.end_requests_of(name);
+    }
+    return {};
 }
 
 Answer create_user(const Call &call, const Subject &user, const Certificate &certificate) {

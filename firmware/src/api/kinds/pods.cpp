@@ -14,6 +14,7 @@ Failure complete_pod(Call &call, Value &pod) {
         return forbidden_because(*call.resource, name_of(pod),
                                  say(text::answers::account_missing, call.ns, account));
     }
+    K32_TRY(check_new_pod(call.cluster, pod));
     pin_module(call.cluster, pod);
     mark_abi(call.cluster, pod);
     return {};

@@ -28,7 +28,9 @@ Failure validate_and_allocate(Call &call, const Value &old, Value &object) {
     const Strategy &strategy = strategy_of(resource);
     K32_TRY(validate_object(resource, old, object));
     Value idle;
-    if (!call.is_agent() && call.subresource.empty()) { // nodes and controllers do not read warnings
+    // Nodes and controllers read no warnings, and only copy what is already stored.
+    if (!call.is_agent() && call.subresource.empty()) {
+        K32_TRY(refuse_unenforced(resource, old, object));
         warn_of_no_effect(resource, old, object, idle);
     }
     Failure failure = strategy.allocate ? strategy.allocate(call, old, object) : Failure();

@@ -4,7 +4,9 @@
 #include "kube32/api/computed/facts.hpp"
 #include "kube32/api/egress.hpp"
 #include "kube32/api/formats/devices.hpp"
+#include "kube32/api/formats/protections.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
 #include "kube32/generated/messages_workloads.hpp"
@@ -39,8 +41,9 @@ Value port_route(const Cluster &cluster, std::string_view space, const Value &se
         }
     }
     const bool waits = has_held_up || (has_unlisted && !endpoints);
+    const Value &node_port = unenforced(Kind::Service, service) ? Value::none() : port["nodePort"];
     return make_json("{endpoints:$,name:$,nodePort:?,port:$,waits:?}", std::move(endpoints), port.str("name"),
-                     port["nodePort"], port["port"], waits);
+                     node_port, port["port"], waits);
 }
 
 bool selects_only_driver(const Cluster &cluster, const Value &device, const Value &wanted) {
@@ -78,10 +81,12 @@ class RouteWriter {
             const size_t before = text_.size();
             is_full_ = false;
             if (kind == Kind::Service) {
+                report_closed(kind, object);
                 write_service(object);
             } else if (kind == Kind::Device) {
                 write_device(object);
             } else if (is_ingress_served(cluster_, object)) {
+                report_closed(kind, object);
                 write_ingress(object);
             }
             if (is_full_) {
@@ -96,6 +101,13 @@ class RouteWriter {
     bool lacks_memory = false;
 
   private:
+    void report_closed(Kind kind, const Value &object) {
+        for (const Member &cause : unenforced(kind, object)) {
+            cluster_.event(object, names::event_component_routes, events::NotServed,
+                           cat(cause.key(), ": ", cause.str()));
+        }
+    }
+
     // `open_bytes` at the end are left out, so that items can follow.
     void write_item(const Value &item, size_t open_bytes = 0) {
         constexpr size_t closing_bytes = 48;
@@ -148,8 +160,10 @@ class RouteWriter {
             port_route(cluster_, namespace_of(device), wanted, wanted.at("spec.ports").item(0), driver)));
     }
 
-    // The port is 0 if the Service has none of that name.
-    void write_rule(const Value &ingress, const Value &rule, const Value &path, const Value &backend) {
+    // The port is 0 if the Service has none of that name. With an unenforced protection the rule leads
+    // nowhere: without it, a broader rule would serve its path.
+    void write_rule(const Value &ingress, const Value &rule, const Value &path, const Value &wanted) {
+        const Value &backend = unenforced(Kind::Ingress, ingress) ? Value::none() : wanted;
         const std::string_view name = backend.str("service.name");
         const Value service = cluster_.get(Kind::Service, namespace_of(ingress), name);
         const Value &named = service.at("spec.ports").find("name", backend.at("service.port.name"));

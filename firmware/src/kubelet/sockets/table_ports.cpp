@@ -6,6 +6,7 @@
 
 #include "kube32/formats/strings.hpp"
 #include "kube32/generated/messages_egress.hpp"
+#include "kube32/generated/messages_protections.hpp"
 #include "kube32/generated/messages_sockets.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -59,6 +60,9 @@ Obstacle SocketTable::open(const client::Object &pod, JsonView container, uint32
 }
 
 Obstacle SocketTable::open_host_port(JsonView row) {
+    if (const std::string address = row["hostIP"].text(); !address.empty() && address != "0.0.0.0") {
+        return config_obstacle(std::string(text::protections::host_ip.text));
+    }
     if (context_.used_sockets == share_.sockets) {
         const std::string line = words(text::sockets::none_left, share_.sockets);
         std::string_view message = line;

@@ -8,6 +8,7 @@ from functools import cache
 from typing import Any
 
 from kube32.api.admission import _sockets
+from kube32.api.admission.protections import POD_SECURITY_LABEL
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
@@ -83,7 +84,8 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
                 found.append(text.warnings.annotation(name=name))
     if resource.kind == "Namespace":
         labels = (obj.get("metadata") or {}).get("labels") or ()
-        found += [text.warnings.label(name=name) for name in labels if name.startswith(_POD_SECURITY)]
+        unread = (name for name in labels if name.startswith(_POD_SECURITY) and name != POD_SECURITY_LABEL)
+        found += [text.warnings.label(name=name) for name in unread]
     if resource.kind == "Device":
         found += _unused_settings(obj) + strapping_warnings(obj)
     is_device = resource.kind == "Device"

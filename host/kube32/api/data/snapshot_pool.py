@@ -151,7 +151,8 @@ class SnapshotPool:
 
     `protected` says which ones must not be dropped; `on_dropped` gets the key of each that was dropped for another.
     The `obsolete` ones are dropped first. `lasting` are the protected ones that are not worth waiting for.
-    `predecessor` gives the key of the snapshot that a new one supersedes, or "".
+    `predecessor` gives the key of the snapshot that a new one supersedes, or "". Those that are `kept`
+    may together take half of the pool, so that periodic checkpoints have space.
     """
 
     def __init__(
@@ -163,7 +164,9 @@ class SnapshotPool:
         obsolete: Callable[[str], bool] = lambda _: False,
         lasting: Callable[[str], bool] = lambda _: False,
         predecessor: Callable[[str], str] = lambda _: "",
+        kept: Callable[[str], bool] = lambda _: False,
     ) -> None:
+        self._kept = kept
         self.files = files
         self._lasting = lasting
         self._predecessor = predecessor
@@ -235,6 +238,8 @@ class SnapshotPool:
         """Raises SnapshotTooLarge if a snapshot of `size` bytes cannot be stored under `key`."""
         if size > self._limit:
             raise SnapshotTooLarge(text.answers.snapshot_too_large(found=size, limit=self._limit))
+        if self._kept(key):
+            self._check_kept(key, size)
         slot = self.slot_of(key)
         awaited = {i.slot: i.announced for i in self._incoming if i.slot != slot}
         if size <= self._limit - self._stored_bytes - sum(awaited.values()):
@@ -246,6 +251,14 @@ class SnapshotPool:
             refusal = self._no_room(size, self._limit - sum(awaited.values()))
             lasting = sum(self._size(other) for other in awaited if self._lasting(other))
             raise SnapshotTooLarge(str(refusal)) if size > self._limit - lasting else refusal
+
+    def _check_kept(self, key: str, size: int) -> None:
+        sizes = [(other, snapshot.size) for other, snapshot in self._stored.items()]
+        sizes += [(incoming.key, incoming.announced) for incoming in self._incoming]
+        taken = sum(count for other, count in sizes if other != key and self._kept(other))
+        free = max(self._limit // 2 - taken, 0)
+        if size > free:
+            raise SnapshotTooLarge(text.answers.snapshot_kept(found=size, free=free))
 
     def make_room(self, incoming: Incoming, more: int) -> None:
         """Drops the oldest other snapshots until `more` bytes fit. Raises SnapshotTooLarge if that is impossible."""
@@ -318,6 +331,7 @@ def make_pool(store: Store, limits: Limits, files: SnapshotFiles | None = None) 
         lambda key: _is_obsolete(store, key),
         lambda key: _is_lasting(store, key),
         lambda key: _predecessor(store, key),
+        lambda key: (entry := store.get(key)) is not None and is_kept(entry.obj),
     )
     if files is not None:
         _take_up(pool, store, limits, files)

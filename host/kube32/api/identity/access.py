@@ -13,7 +13,7 @@ from kube32.api.identity import impersonation, jwt
 from kube32.api.identity.account_secrets import AccountSecrets
 from kube32.api.identity.accounts import NODE_NAME
 from kube32.api.identity.credentials import Credentials
-from kube32.api.identity.node_requests import NodeRequests
+from kube32.api.identity.open_requests import OpenRequests
 from kube32.api.nodes.liveness import NodeLiveness
 from kube32.api.rbac import authorizer, escalation
 from kube32.api.rbac.index import Decision
@@ -49,7 +49,7 @@ class Access:
         self._limits = limits
         self._liveness = NodeLiveness(store, limits, clock)
         self.rbac = Rbac(store, limits)
-        self.node_requests = NodeRequests()
+        self.open_requests = OpenRequests()
         if limits.profile in resource_of("ServiceAccount").subresources["token"].profiles:
             AccountSecrets(store, credentials.accounts, credentials.ca_pem, limits)
 

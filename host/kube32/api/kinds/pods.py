@@ -16,6 +16,7 @@ from kube32.api.admission.modules import (
     pin_module,
 )
 from kube32.api.admission.problems import Problems
+from kube32.api.admission.protections import check_new_pod
 from kube32.api.admission.revisions import modules_of_owner
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because
@@ -350,6 +351,7 @@ class PodStrategy(Strategy):
 
     def complete(self, resource: Resource, obj: Obj) -> None:
         self._check_account(resource, obj)
+        check_new_pod(self.store, obj)
         pin_module(obj, self.modules, modules_of_owner(obj, self.store))
         self._mark_abi(obj)
 

@@ -3,6 +3,7 @@
 `limits` defaults to the profile sim.
 """
 
+from kube32.api.admission.protections import refuse_unenforced
 from kube32.api.kinds.kinds import Kinds
 from kube32.api.kinds.pods import qos_class
 from kube32.api.kinds.strategy import Strategy
@@ -32,9 +33,13 @@ def default(resource: Resource, obj: Obj, limits: Limits | None = None) -> None:
 
 def validate_create(resource: Resource, obj: Obj, limits: Limits | None = None) -> None:
     """Raises ApiFailure 422 if a new object is invalid. Call `default` first."""
-    _strategy(resource, limits).validate_create(resource, obj)
+    strategy = _strategy(resource, limits)
+    strategy.validate_create(resource, obj)
+    refuse_unenforced(resource, None, obj, strategy.limits)
 
 
 def validate_update(resource: Resource, old: Obj, new: Obj, limits: Limits | None = None) -> None:
     """Raises ApiFailure 422 if the changed object is invalid, or the change is not allowed."""
-    _strategy(resource, limits).validate_update(resource, old, new)
+    strategy = _strategy(resource, limits)
+    strategy.validate_update(resource, old, new)
+    refuse_unenforced(resource, old, new, strategy.limits)

@@ -138,7 +138,7 @@ async def _add_plain(cluster: Cluster, user: UserInfo, node: str) -> Response:
             raise ApiFailure(429, text.answers.join_full(limit=cluster.limits.join_nodes)) from None
         except OSError as error:
             raise internal(text.answers.join_failed(cause=error.strerror or str(error))) from error
-        cluster.access.node_requests.cancel(node)
+        cluster.access.open_requests.cancel(NAMES.user_node_prefix + node)
     return _answer(node, {"token": token, "plain": cluster.plain})
 
 
@@ -235,7 +235,7 @@ async def _issue(cluster: Cluster, request: Request, user: UserInfo, spec: JoinS
             invitation,
         )
         if not is_node:
-            cluster.access.node_requests.cancel(spec.node)
+            cluster.access.open_requests.cancel(NAMES.user_node_prefix + spec.node)
         if not token:
             cluster.access.hold(spec.node)
         return issued

@@ -7,7 +7,7 @@ from kube32.api.cluster import Cluster
 from kube32.api.http import Request, Response
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, dump, internal
-from kube32.contract import text
+from kube32.contract import NAMES, text
 
 
 async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:
@@ -38,5 +38,5 @@ async def _revoke(cluster: Cluster, node: str, dry_run: bool) -> str:
                 await asyncio.to_thread(credentials.revoke_node, node)
             except OSError as error:
                 raise internal(text.answers.join_failed(cause=error.strerror or str(error))) from error
-            cluster.access.node_requests.cancel(node)
+            cluster.access.open_requests.cancel(NAMES.user_node_prefix + node)
     return "Revoked" if is_invited else "None" if is_plain else "Rotated"

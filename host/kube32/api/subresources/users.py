@@ -7,8 +7,9 @@ user. Permissions come from roles and bindings.
 
 import asyncio
 import re
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypeVar
 
 import orjson
 
@@ -16,7 +17,7 @@ from kube32.api.admission.metadata import timestamp
 from kube32.api.cluster import Cluster
 from kube32.api.http import Request, Response, UserInfo
 from kube32.api.identity.pki import RequestRefused
-from kube32.api.identity.users import IssuedUser, TooManyUsers, UserRecord
+from kube32.api.identity.users import TooManyUsers, UserRecord
 from kube32.api.rbac.authorizer import refusal
 from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
@@ -31,6 +32,7 @@ from kube32.api.status import (
 )
 from kube32.contract import NAMES, Limits, text
 
+T = TypeVar("T")
 API_VERSION = "kube32.io/v1"
 RESOURCE = "users"
 _NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._@-]*[A-Za-z0-9])?")
@@ -57,9 +59,7 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     if info.verb == "create" and not info.name:
         return await _create(cluster, request)
     if info.verb == "delete" and info.name:
-        async with cluster.credentials.joining:
-            removed = await _written(asyncio.to_thread(users.remove, info.name))
-        if not removed:
+        if not await _change(cluster, info.name, lambda: users.remove(info.name)):
             raise _unknown(info.name)
         return Response(200, dump(success({"name": info.name, "group": "kube32.io", "kind": RESOURCE})))
     if info.verb not in ("get", "list"):
@@ -85,10 +85,9 @@ async def _create(cluster: Cluster, request: Request) -> Response:
     _check_may_be(cluster, user, spec)
     credentials = cluster.credentials
     try:
-        async with credentials.joining:
-            issued: IssuedUser = await _written(
-                asyncio.to_thread(credentials.users.issue, spec.name, spec.groups, spec.request)
-            )
+        issued = await _change(
+            cluster, spec.name, lambda: credentials.users.issue(spec.name, spec.groups, spec.request)
+        )
     except RequestRefused as refused:
         raise ApiFailure(422, text.answers.join_csr(cause=refused.cause)) from None
     except TooManyUsers:
@@ -105,10 +104,25 @@ async def _create(cluster: Cluster, request: Request) -> Response:
     return Response(201, dump(answer))
 
 
-async def _written(writing: Any) -> Any:
-    """Awaits a write to the file of users. Raises ApiFailure 500 if the file is not writable."""
+async def _change(cluster: Cluster, name: str, write: Callable[[], T]) -> T:
+    """Replaces or removes a user's credential, and ends the requests that were opened with the old one.
+
+    Raises ApiFailure 500 if the file of users is not writable.
+    """
+    requests = cluster.access.open_requests
+
+    async def change() -> T:
+        async with cluster.credentials.joining:
+            is_revocation = name in cluster.credentials.users.records
+            result = await asyncio.to_thread(write)
+            if is_revocation:
+                requests.cancel(name)
+            return result
+
+    requests.forget_current()
     try:
-        return await writing
+        # A client that disconnects must not leave the user revoked with its watches open.
+        return await asyncio.shield(change())
     except OSError as error:
         raise internal(text.answers.user_failed(cause=error.strerror or str(error))) from error
 

@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import orjson
 
-from kube32.api.admission import metadata, no_effect
+from kube32.api.admission import metadata, no_effect, protections
 from kube32.api.apply import managed
 from kube32.api.call import Call, is_dry_run, unstored
 from kube32.api.ingress_rules import check_enforceable
@@ -125,7 +125,7 @@ def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = Non
     managed.track_create(call, obj)
     strategy.complete(resource, obj)
     call.warnings.extend(strategy.validate_create(resource, obj))
-    _name_what_is_vain(call, None, obj)
+    _check_unsupported(call, None, obj)
     if server_annotations:
         obj["metadata"].setdefault("annotations", {}).update(server_annotations)
     strategy.allocate(obj)
@@ -140,9 +140,13 @@ def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = Non
     return write(resource, name, lambda: _put(call, key, obj, 0))
 
 
-def _name_what_is_vain(call: Call, old: Obj | None, new: Obj) -> None:
-    """Adds warnings for people about what this write brings. Nodes and controllers do not read them."""
+def _check_unsupported(call: Call, old: Obj | None, new: Obj) -> None:
+    """Refuses the unenforced protections that this write adds, and warns of its other fields without effect.
+
+    Nodes and controllers are exempt: they read no warnings, and only copy what is already stored.
+    """
     if call.resource.builtin and not call.agent and not call.info.subresource:
+        protections.refuse_unenforced(call.resource, old, new, call.limits)
         known = [] if old is None else no_effect.warnings(call.resource, old)
         call.warnings.extend(said for said in no_effect.warnings(call.resource, new) if said not in known)
 
@@ -170,7 +174,7 @@ def replace(call: Call, current: Entry, new: Obj) -> Entry:
     call.warnings.extend(strategy.keep(old, new))
     managed.track_update(call, old, new)
     call.warnings.extend(strategy.validate_update(resource, old, new))
-    _name_what_is_vain(call, old, new)
+    _check_unsupported(call, old, new)
     strategy.allocate(new, old)
     metadata.count_generation(resource, old, new)
     call.cluster.access.admit(call.user, call.info, old, new)

@@ -101,7 +101,7 @@ containers:
       readinessProbe: {httpGet: {port: "a b", scheme: FTP, httpHeaders: [{name: "a b", value: a}]}, tcpSocket: {port: 1}, terminationGracePeriodSeconds: 1, periodSeconds: -1},
       livenessProbe: {tcpSocket: {port: 0}, terminationGracePeriodSeconds: 0, successThreshold: 2}, startupProbe: {},
       lifecycle: {postStart: {}, preStop: {httpGet: {port: 70000}}}}}]
-  - [201, TRY, Pod, {container: {command: [/bin/sh], livenessProbe: {grpc: {port: 1}, terminationGracePeriodSeconds: 1}, readinessProbe: {successThreshold: 2},
+  - [201, TRY, Pod, {container: {command: [/bin/sh], livenessProbe: {tcpSocket: {port: 1}, terminationGracePeriodSeconds: 1}, readinessProbe: {successThreshold: 2},
       env: [{name: A, valueFrom: {fieldRef: {fieldPath: "metadata.labels['a']"}}}, {name: B, valueFrom: {resourceFieldRef: {resource: limits.cpu}}}],
       envFrom: [{secretRef: {name: a}}], resources: {requests: {cpu: 100m}}, stdin: true}, spec: {serviceAccount: default}}]
   - [201, TRY, Pod, {container: {command: [/bin/other], resources: null}, spec: {tolerations: [{operator: Exists}]}}]

@@ -106,9 +106,8 @@ async def readiness(s: Session) -> None:
 @scenario(on_node=True, pods=2)
 async def kinds_and_errors(s: Session) -> None:
     tcp = {"tcpSocket": {"port": 80}}
-    for name, action in (("tcp", tcp), ("exec", {"exec": {"command": ["false"]}})):
-        await pods.run_pod(s, name, container={"readinessProbe": _probe(action)})
-        await s.delete("Pod", name)
+    await pods.run_pod(s, "tcp", container={"readinessProbe": _probe(tcp)})
+    await s.delete("Pod", "tcp")
     slow = _probe(_get("/wait?x", port=8080, host="example"), timeoutSeconds=1)
     for name, module, probe, message in (
         ("tcp-closed", "endless", _probe(tcp), "probe failed: the pod does not export k32_handle"),

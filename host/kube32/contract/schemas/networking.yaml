@@ -15,7 +15,7 @@ types:
       defaultBackend: {type: IngressBackend, doc: Handles requests that match no rule.}
       ingressClassName: {type: string, doc: Name of the IngressClass; kube32 by default.}
       rules: {type: "[IngressRule]", list: atomic, doc: Hosts and paths.}
-      tls: {type: "[IngressTLS]", list: atomic, doc: Hosts to serve with TLS., idle: Ingresses are served over plain HTTP; put a proxy in front of them for TLS}
+      tls: {type: "[IngressTLS]", list: atomic, doc: "Refused: Ingresses are served only over plain HTTP."}
   IngressRule:
     doc: The paths of one host.
     fields:

@@ -206,9 +206,9 @@ types:
   Probe:
     doc: "A check of the container's health."
     fields:
-      exec: {type: ExecAction, doc: A command to run., idle: "modules have no commands; the probe counts as passed"}
+      exec: {type: ExecAction, doc: "Refused: modules have no commands."}
       failureThreshold: {type: int32, doc: "Consecutive failures after which the probe fails, 3 by default."}
-      grpc: {type: GRPCAction, doc: A gRPC request., idle: "only HTTP and TCP probes are run; this one counts as passed"}
+      grpc: {type: GRPCAction, doc: "Refused: only HTTP and TCP probes are run."}
       httpGet: {type: HTTPGetAction, doc: An HTTP request; 200 to 399 is success.}
       initialDelaySeconds: {type: int32, doc: Seconds after the start until the first check.}
       periodSeconds: {type: int32, doc: "Seconds between checks, 10 by default."}

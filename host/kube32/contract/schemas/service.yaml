@@ -24,7 +24,7 @@ types:
       ipFamilyPolicy: {type: string, enum: [SingleStack, PreferDualStack, RequireDualStack], doc: SingleStack.}
       loadBalancerClass: {type: string, doc: The implementation of the load balancer.}
       loadBalancerIP: {type: string, idle: "there is no load balancer"}
-      loadBalancerSourceRanges: {type: "[string]", list: atomic, idle: "there is no load balancer"}
+      loadBalancerSourceRanges: {type: "[string]", list: atomic, doc: "Refused unless it contains 0.0.0.0/0: a NodePort accepts every address."}
       ports: {type: "[ServicePort]", merge: port, keys: [port, protocol], doc: The ports.}
       publishNotReadyAddresses: {type: bool, doc: Whether pods that are not Ready are endpoints too.}
       selector: {type: "{string}", atomic: true, doc: Labels of the pods.}

@@ -3,7 +3,7 @@
 import asyncio
 import hashlib
 import logging
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Awaitable, Callable, Collection, Iterable
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -31,6 +31,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.protections import unenforced
 from kube32.formats.times import now_rfc3339
 
 _LOG = logging.getLogger(__name__)
@@ -179,6 +180,8 @@ class RoutesController:
         for sender in self._senders.values():
             sender.offer(self._digest)
         self._report_unprotected_ports()
+        self._report_closed("Ingress", served(self._ingresses.items.values(), self._classes.items.values()))
+        self._report_closed("Service", self._services.items.values())
 
     def _network_policies(self) -> Collection[Obj]:
         return () if self._policies is None else self._policies.items.values()
@@ -191,6 +194,11 @@ class RoutesController:
             if has_unprotected_ports(pod, node) and is_isolated(policies, pod):
                 cause = text.egress.old_node(pod=name_of(pod), node=node_of(pod))
                 self._events.event(pod, "PolicyNotEnforced", cause=cause)
+
+    def _report_closed(self, kind: str, objects: Iterable[Obj]) -> None:
+        for obj in objects:
+            for path, cause in unenforced(kind, obj).items():
+                self._events.event(obj, "NotServed", cause=f"{path}: {cause}")
 
     async def _tell_reach(self, name: str, cause: str) -> None:
         """Writes into a Node that it cannot be reached and why, or ("") that it can be again."""

@@ -20,6 +20,7 @@ from kube32.formats.objects import (
     namespace_of,
     spec_of,
 )
+from kube32.formats.protections import unenforced
 
 _SERVICE_LABEL = "kubernetes.io/service-name"
 _CLASS_ANNOTATION = "kubernetes.io/ingress.class"
@@ -59,7 +60,7 @@ def make(cluster: Cluster) -> bytes:
         "localEvents": True,
         "services": routes,
         "ingresses": [
-            {"namespace": namespace_of(i), "name": name_of(i), "rules": list(_rules(i, known))}
+            {"namespace": namespace_of(i), "name": name_of(i), "rules": _guarded_rules(i, known)}
             for i in served(cluster.ingresses, cluster.classes)
         ],
     }
@@ -158,7 +159,7 @@ def _service(service: Obj, slices: list[Obj], late: _Late) -> Obj:
                 key=lambda e: (e["pod"], e["node"]),
             ),
         }
-        if port.get("nodePort"):
+        if port.get("nodePort") and not unenforced("Service", service):
             made["nodePort"] = port["nodePort"]
         if waits or (not ready and any(_selects(service, pod) for pod in late.unlisted)):
             made["waits"] = True
@@ -184,6 +185,12 @@ def _selects(service: Obj, pod: Obj) -> bool:
     if not selector or namespace_of(service) != namespace_of(pod):
         return False
     return all(labels.get(name) == value for name, value in selector.items())
+
+
+def _guarded_rules(ingress: Obj, services: dict[Key, Obj]) -> list[Obj]:
+    """With an unenforced protection the rules lead nowhere. Without them, a broader rule would serve their paths."""
+    closed = {"service": "", "port": 0} if unenforced("Ingress", ingress) else {}
+    return [rule | closed for rule in _rules(ingress, services)]
 
 
 def _rules(ingress: Obj, services: dict[Key, Obj]) -> Iterator[Obj]:

@@ -10,6 +10,7 @@ from kube32.formats._sockets import HostPort, host_ports, http_port, requested
 from kube32.formats.call_rules import rules_of
 from kube32.formats.footprint import pool_overhead
 from kube32.formats.objects import Obj, key_of
+from kube32.formats.protections import is_limited_to_address
 from kube32.kubelet._sockets.host_ports import Admits, TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Gateway, Reviews
 from kube32.kubelet._sockets.requests import RequestPort
@@ -49,6 +50,8 @@ class SocketPool:
     def open(self, current_pod: Callable[[], Obj], container: Obj, log: Callable[[str], None]) -> SocketTable:
         """Raises NoMemory or ConfigError, and then has reserved nothing."""
         pod = current_pod()
+        if host_ports(container) and any(map(is_limited_to_address, container["ports"])):
+            raise ConfigError(text.protections.host_ip())
         allowance = self._allowance(container)
         reviews = Reviews(self._gateway, "/".join(key_of(pod)))
         table = SocketTable(allowance, reviews, self._limits, log)

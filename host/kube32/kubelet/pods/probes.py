@@ -139,7 +139,7 @@ class Prober:
             return Outcome(None)
         wanted = probe.get("httpGet") or probe.get("tcpSocket")
         if wanted is None:
-            return Outcome(True)  # exec and grpc have no effect, as the API server has said
+            return Outcome(None, text.protections.probe(), errored=True)
         port = port_of(self._container, wanted.get("port"))
         if port is None:
             return Outcome(None, text.probes.port(port=wanted.get("port")), errored=True)

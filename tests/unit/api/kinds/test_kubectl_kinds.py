@@ -49,7 +49,7 @@ CREATES: list[tuple[str, str, dict[str, Any]]] = [
         },
     ),
     (
-        "ingress web --rule=web.example/a*=web:80,tls=s --default-backend=web:http --annotation=a=b",
+        "ingress web --rule=web.example/a*=web:80 --default-backend=web:http --annotation=a=b",
         "ingress.networking.k8s.io/web",
         {
             "metadata.annotations": {"a": "b"},
@@ -58,7 +58,6 @@ CREATES: list[tuple[str, str, dict[str, Any]]] = [
             "spec.rules.0.host": "web.example",
             "spec.rules.0.http.paths.0.pathType": "Prefix",
             "spec.rules.0.http.paths.0.path": "/a",
-            "spec.tls": [{"hosts": ["web.example"], "secretName": "s"}],
         },
     ),
     (

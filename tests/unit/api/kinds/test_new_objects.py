@@ -55,8 +55,8 @@ async def test_what_a_tutorial_wants_of_a_load_balancer_and_of_nginx_is_answered
 async def test_tls_of_an_ingress_and_a_name_outside_the_cluster_are_not_ignored_silently(api: Api) -> None:
     tls = ingress("shop", spec={"tls": [{"hosts": ["shop.example"], "secretName": "shop"}]})
     answer = await api.send("POST", "/apis/networking.k8s.io/v1/namespaces/default/ingresses", tls)
-    assert answer.status == 201
-    assert "spec.tls has no effect: Ingresses are served over plain HTTP" in answer.headers["Warning"]
+    assert answer.status == 422
+    assert "spec.tls: Forbidden: Ingresses are served only over plain HTTP" in answer.json["message"]
     outside = {
         "apiVersion": "v1",
         "kind": "Service",
@@ -205,7 +205,7 @@ async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
         "command": ["sh"],
         "tty": True,
         "stdin": False,
-        "livenessProbe": {"exec": {"command": ["ls"]}},
+        "lifecycle": {"preStop": {"exec": {"command": ["ls"]}}},
         "readinessProbe": {"httpGet": {"port": 80, "scheme": "HTTPS"}},
         "startupProbe": {"httpGet": {"port": 80, "scheme": "HTTP"}},
     }
@@ -219,7 +219,7 @@ async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
         "spec.hostNetwork has no effect: use a Service, or a hostPort with the capability SOCKETS",
         "spec.containers[0].command has no effect: WebAssembly pods have no shell",
         "spec.containers[0].tty has no effect",
-        "spec.containers[0].livenessProbe.exec has no effect",
+        "spec.containers[0].lifecycle.preStop.exec has no effect",
         "spec.containers[0].readinessProbe.httpGet.scheme has no effect",
         "annotation kube32.io/topic has no effect: Kube32 does not recognize it",
     ):

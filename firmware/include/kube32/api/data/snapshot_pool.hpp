@@ -68,6 +68,7 @@ class SnapshotPool final : public Component {
   private:
     async::Task<void> keep_heap_free();
     Failure check_heap(std::string_view key, size_t size) const;
+    Failure check_kept(std::string_view key, size_t size) const;
     Failure evict_for(const Snapshot &incoming, size_t more);
     Failure no_space(size_t size, int64_t free, bool may_pass) const;
     std::string slot_of(std::string_view key) const;

@@ -1,0 +1,73 @@
+// Refuses protections that Kube32 cannot enforce, and new pods that break those of other objects.
+#include "checks.hpp"
+
+#include "kube32/api/formats/protections.hpp"
+#include "kube32/generated/abi.hpp"
+#include "kube32/generated/messages_protections.hpp"
+#include "kube32/wasm/grants.hpp"
+
+namespace kube32::api {
+namespace {
+
+// The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either.
+std::string refusal_by_namespace(const Cluster &cluster, const Value &pod) {
+    const Value space = cluster.get(Kind::Namespace, namespace_of(pod));
+    const Value &level = labels_of(space)[pod_security_label];
+    if (!level || level == "privileged") {
+        return {};
+    }
+    for (const Value &container : all_containers(pod)) {
+        for (const Value &capability : container.at("securityContext.capabilities.add")) {
+            if (wasm::grant_for(abi::GrantSource::capabilities, capability.str()) != abi::Grant::none) {
+                return say(text::protections::pod_security, capability);
+            }
+        }
+    }
+    return {};
+}
+
+std::string refusal_by_claims(const Cluster &cluster, const Value &pod) {
+    const char *const claim_name = "persistentVolumeClaim.claimName";
+    for (const Value &volume : pod.at("spec.volumes")) {
+        const Value claim =
+            cluster.get(Kind::PersistentVolumeClaim, namespace_of(pod), volume.str(claim_name));
+        if (!claim.at("spec.accessModes").contains("ReadWriteOncePod")) {
+            continue;
+        }
+        for (const Value &other : cluster.list(Kind::Pod, namespace_of(pod))) {
+            for (const Value &mounted : other.at("spec.volumes")) {
+                if (mounted.is(claim_name, name_of(claim)) && !is_finished(other) &&
+                    name_of(other) != name_of(pod)) {
+                    return say(text::protections::single_pod, name_of(other));
+                }
+            }
+        }
+    }
+    return {};
+}
+
+} // namespace
+
+Failure refuse_unenforced(const Resource &resource, const Value &old, const Value &object) {
+    const Value known = unenforced(resource.id, old);
+    Problems problems;
+    for (const Member &cause : unenforced(resource.id, object)) {
+        if (!known.has(cause.key())) {
+            problems.add(cause.key(), "Forbidden", say(text::admission::forbidden, cause.str()));
+        }
+    }
+    return problems.failure(resource, name_of(object));
+}
+
+Failure check_new_pod(const Cluster &cluster, const Value &pod) {
+    const Value account =
+        cluster.get(Kind::ServiceAccount, namespace_of(pod), pod.str("spec.serviceAccountName"));
+    std::string cause = refusal_by_namespace(cluster, pod);
+    if (cause.empty()) {
+        cause = unenforced(Kind::ServiceAccount, account) ? say(text::protections::mountable_secrets)
+                                                          : refusal_by_claims(cluster, pod);
+    }
+    return cause.empty() ? Failure() : forbidden_because(resource_of(Kind::Pod), name_of(pod), cause);
+}
+
+} // namespace kube32::api

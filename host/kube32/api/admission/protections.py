@@ -1,0 +1,68 @@
+"""Refuses protections that Kube32 cannot enforce, and new pods that break those of other objects."""
+
+from kube32.api.admission.problems import Problems
+from kube32.api.status import forbidden_because
+from kube32.contract import ABI, Limits, Resource, resource_of, text
+from kube32.formats.objects import Obj, containers, is_finished, labels_of, name_of, namespace_of, spec_of
+from kube32.formats.protections import unenforced
+from kube32.store import Store
+
+POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce"
+
+
+def refuse_unenforced(resource: Resource, old: Obj | None, new: Obj, limits: Limits) -> None:
+    """Raises ApiFailure 422. It accepts what `old` already has, so that a stored object can be repaired."""
+    known = unenforced(resource.builtin, old or {})
+    problems = Problems(limits)
+    for path, cause in unenforced(resource.builtin, new).items():
+        if path not in known:
+            problems.forbidden(path, cause)
+    problems.refuse(resource, new)
+
+
+def check_new_pod(store: Store, pod: Obj) -> None:
+    """Raises ApiFailure 403 if its Namespace, its ServiceAccount or one of its PVCs forbids the pod."""
+    cause = _by_namespace(store, pod) or _by_account(store, pod) or _by_claims(store, pod)
+    if cause:
+        raise forbidden_because(resource_of("Pod"), name_of(pod), cause)
+
+
+def _stored(store: Store, kind: str, namespace: str, name: str) -> Obj:
+    entry = store.get(resource_of(kind).object_key(namespace, name))
+    return {} if entry is None else entry.obj
+
+
+def _by_namespace(store: Store, pod: Obj) -> str:
+    """The levels baseline and restricted allow none of Kube32's capabilities, and so no host port either."""
+    namespace = _stored(store, "Namespace", "", namespace_of(pod))
+    if labels_of(namespace).get(POD_SECURITY_LABEL, "") in ("", "privileged"):
+        return ""
+    for container in containers(pod, init=True):
+        capabilities = (container.get("securityContext") or {}).get("capabilities") or {}
+        for capability in capabilities.get("add") or ():
+            if any(grant.asked(set(), {capability}) for grant in ABI.grants.values()):
+                return text.protections.pod_security(capability=capability)
+    return ""
+
+
+def _by_account(store: Store, pod: Obj) -> str:
+    account = _stored(store, "ServiceAccount", namespace_of(pod), spec_of(pod).get("serviceAccountName", ""))
+    return next(iter(unenforced("ServiceAccount", account).values()), "")
+
+
+def _by_claims(store: Store, pod: Obj) -> str:
+    namespace = namespace_of(pod)
+    for name in _claims_of(pod):
+        claim = _stored(store, "PersistentVolumeClaim", namespace, name)
+        if "ReadWriteOncePod" not in (spec_of(claim).get("accessModes") or ()):
+            continue
+        for entry in store.scan(resource_of("Pod").object_key(namespace, ""))[0]:
+            other = entry.obj
+            if name in _claims_of(other) and not is_finished(other) and name_of(other) != name_of(pod):
+                return text.protections.single_pod(pod=name_of(other))
+    return ""
+
+
+def _claims_of(pod: Obj) -> list[str]:
+    sources = (volume.get("persistentVolumeClaim") or {} for volume in spec_of(pod).get("volumes") or ())
+    return [source["claimName"] for source in sources if source.get("claimName")]
