@@ -7,7 +7,7 @@ import orjson
 
 from kube32.api.admission import no_effect
 from kube32.contract import NAMES, admission, devices, mqtt
-from kube32.formats import events, legacy
+from kube32.formats import events
 from kube32_build import delta
 from kube32_build.api_tables import word_list
 
@@ -21,7 +21,6 @@ def context() -> dict[str, Any]:
         "driver_tree": lambda: delta.encode_as_tree(
             {name: devices.driver_module(name) for name in devices.DRIVERS}
         ),
-        "deprecated": legacy,
         "devices": devices,
         "events": events,
         "mqtt": mqtt,

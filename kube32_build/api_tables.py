@@ -9,9 +9,7 @@ from kube32.api.schema import protobuf, scalars
 from kube32.api.schema.schemas import Field, Type, shapes
 from kube32.contract import ABI, limits_for
 from kube32.contract.data import load
-from kube32.formats.footprint import ANY_NODE, OLDER_FILES_BYTES, ceilings, profiles_by_pods
-from kube32.formats.legacy import with_legacy_events
-from kube32.formats.wasm_module import legacy_abi
+from kube32.formats.footprint import ANY_NODE, ceilings, profiles_by_pods
 from kube32_build import documents
 from kube32_build.boards import Board
 
@@ -69,19 +67,14 @@ def context(board: Board) -> dict[str, Any]:
         "protobuf_types": load("protobuf.yaml")["types"],
         "workload_conditions": load("messages.yaml")["workload_conditions"],
         "namespace_conditions": load("messages.yaml")["namespace_conditions"],
-        "legacy_imports": legacy_abi.IMPORTS,
+        "new_functions": {name: function.since for name, function in ABI.functions.items() if function.since},
         "grants": documents.grants_by_group(),
         "abi": ABI,
-        "any_node": with_legacy_events(ANY_NODE),
+        "any_node": ANY_NODE,
         "small_board": limits_for("board"),
         "large_board": limits_for("board-psram"),
         "firmware_profiles": [
-            {
-                "pods": pods,
-                "limits": ceilings(limits_for(name)),
-                "olderFilesBytes": OLDER_FILES_BYTES[name],
-            }
-            for pods, name in profiles_by_pods().items()
+            {"pods": pods, "limits": ceilings(limits_for(name))} for pods, name in profiles_by_pods().items()
         ],
         "pool": StringPool(),
         "word_list": word_list,

@@ -101,7 +101,7 @@ def update_node(
         await update(cluster, node, image, lambda line: print(line, flush=True), restarted.get(node.node, ()))
         return 0
 
-    run_in_cluster(Target(kubeconfig, cluster_name, ""), verb, program="kube32-build")
+    run_in_cluster(Target(kubeconfig, cluster_name, ""), verb, program="kube32-build", any_release=True)
 
 
 def _given(source: str | Path | None, sha256: str) -> FirmwareImage | None:

@@ -45,10 +45,7 @@ ErrorCause cause_of(const Answer &refusal) {
             return ErrorCause::plaintext_refused;
         }
     }
-    // Released control planes send no cause, and both of their wordings have this phrase.
-    return refusal.is(403) && contains(refusal.why, "added with kube32-cli node add")
-               ? ErrorCause::plaintext_refused
-               : ErrorCause::none;
+    return ErrorCause::none;
 }
 
 } // namespace

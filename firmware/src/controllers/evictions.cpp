@@ -28,8 +28,8 @@ bool is_withdrawn(const Value &checkpoint, const Value &node) {
     return is_marked(checkpoint, names::ann_drained) && !is_cordoned(node);
 }
 
-// Whether only a missing object or the limits of its node keep the pod from moving. Older firmware lets pods
-// hold more than it saves, and cannot send a saved pod that waits for memory.
+// Whether only a missing object or the limits of its node keep the pod from moving. A node cannot
+// send a saved pod that waits for memory.
 bool is_held_by_limits(const Value &pod, const Value &checkpoint) {
     return checkpoint.at("status.blockers") && (has_fixable_blockers(checkpoint) || memory_missing(pod));
 }

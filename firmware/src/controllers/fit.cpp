@@ -4,7 +4,6 @@
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/sockets.hpp"
 #include "kube32/controllers/node_match.hpp"
-#include "kube32/generated/abi.hpp"
 #include "kube32/generated/api_migration.hpp"
 #include "kube32/generated/messages_fit.hpp"
 
@@ -91,10 +90,7 @@ int64_t held_by(const Value &pod, const Value &capacity) {
 
 Value obstacles(const Value &pod, const Value &footprint, const Value &capacity, const Value &incoming) {
     Value found = make_json("[?]", memory_obstacle(pod, footprint, capacity, incoming));
-    Value most = capacity["limits"];
-    if (uses_legacy_abi(pod) && most.is("eventBytes", abi::message_bytes)) {
-        most.set("eventBytes", contract::any_node.payload_bytes);
-    }
+    const Value &most = capacity["limits"];
     for (const auto &[name, unit] : footprint_fields) {
         if (footprint[name].integer() > most[name].integer(INT64_MAX)) {
             found.push(say(text::fit::limit, footprint[name], unit, most[name]));

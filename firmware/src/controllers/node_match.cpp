@@ -134,43 +134,9 @@ bool runs_firmware(const Value &node) {
     return node.is("status.nodeInfo.kernelVersion", "k32node");
 }
 
-bool uses_legacy_abi(const Value &pod) {
-    return !annotation(pod, "kube32.io/legacy-abi").is_null();
-}
-
-bool lacks_abi(const Value &node, const Value &pod) {
-    return uses_legacy_abi(pod) && runs_firmware(node);
-}
-
 std::string_view stored_program(const Value &pod) {
     const std::string_view value = annotation(pod, names::ann_python_code).str();
     return value.starts_with(names::program_reference_prefix) ? value : "";
-}
-
-bool lacks_stored_programs(const Value &node, const Value &pod) {
-    return !stored_program(pod).empty() &&
-           annotation(node, names::ann_stored_programs).str() != node.str("status.nodeInfo.kubeletVersion");
-}
-
-bool lacks_constant_segments(const Value &node, const Value &pod) {
-    const std::string_view version = node.str("status.nodeInfo.kubeletVersion");
-    if (annotation(pod, names::ann_python_code).is_null() ||
-        annotation(node, names::ann_constant_segments).str() == version) {
-        return false;
-    }
-    const std::string prefix = cat(names::image_prefix, names::constants_runtime_prefix);
-    for (const Value &container : pod.at("spec.containers")) {
-        if (container.str("image").starts_with(prefix)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool lacks_sockets(const Value &node, const Value &pod) {
-    const Value &declared = annotation(node, names::ann_sockets);
-    const bool has_functions = declared && node.is("status.nodeInfo.kubeletVersion", declared);
-    return !has_functions && sockets::is_granted_to_any(pod);
 }
 
 // Only a node with a pod budget charges for them. A simulated board keeps a part of its capacity back.
@@ -192,7 +158,7 @@ Value with_socket_charge(const Value &requested, const Value &node) {
 
 bool offer_changed(const Value &old, const Value &now) {
     for (const char *path : {"metadata.uid", "metadata.labels", "metadata.annotations", "spec",
-                             "status.allocatable", "status.capacity"}) {
+                             "status.allocatable", "status.capacity", "status.nodeInfo.kubeletVersion"}) {
         if (!old.is(path, now.at(path))) {
             return true;
         }

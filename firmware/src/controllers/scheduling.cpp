@@ -2,6 +2,7 @@
 
 #include "kube32/api/formats/needs.hpp"
 #include "kube32/api/formats/policies.hpp"
+#include "kube32/api/formats/releases.hpp"
 #include "kube32/api/template_hash.hpp"
 #include "kube32/controllers/hardware_match.hpp"
 #include "kube32/controllers/node_match.hpp"
@@ -106,17 +107,19 @@ void Choice::check_rules(const Value &candidate, Refusals &found) const {
             break;
         }
     }
-    if (lacks_abi(candidate, pod)) {
-        found.add(K32_REASON(legacy_abi));
-    }
-    if (lacks_stored_programs(candidate, pod) || lacks_constant_segments(candidate, pod)) {
-        found.add(K32_REASON(stored_program));
+    // A Device's pod is replaced on its node whatever that runs, because nothing else can drive its hardware.
+    if (!controller_of(pod).is("kind", "Device") ||
+        pod.at("spec.nodeSelector")["kubernetes.io/hostname"] != name_of(candidate)) {
+        const std::string_view version = candidate.str("status.nodeInfo.kubeletVersion");
+        const std::string_view needed = annotation(pod, names::ann_min_release).str();
+        if (is_outside_window(version)) {
+            found.add(K32_REASON(outside_window));
+        } else if (is_before(version, needed)) {
+            found.add(K32_REASON(lacks_imports), needed);
+        }
     }
     if (lacks_storage(candidate, pod)) {
         found.add(K32_REASON(storage));
-    }
-    if (lacks_sockets(candidate, pod)) {
-        found.add(K32_REASON(no_sockets));
     }
     if (load_.ports_taken_on.contains(name_of(candidate))) {
         found.add(K32_REASON(host_ports));

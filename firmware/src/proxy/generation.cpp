@@ -18,7 +18,7 @@ uint64_t generation_in(std::string_view header) {
 } // namespace
 
 bool admits(uint64_t &least, std::optional<std::string_view> header) {
-    if (!header) { // from an earlier release
+    if (!header) { // a request that no proxy orders
         return true;
     }
     const uint64_t generation = generation_in(*header);

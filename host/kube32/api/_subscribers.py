@@ -5,14 +5,13 @@ from threading import Lock
 
 from kube32.contract import NAMES, resource_of
 from kube32.formats.grants import grants_of
-from kube32.formats.legacy import ABI_MARK
-from kube32.formats.objects import Obj, annotation, controller_of, namespace_of
+from kube32.formats.objects import Obj, controller_of, namespace_of
 from kube32.formats.topics import topics_of
 from kube32.store import Store
 
-_ANY_TOPIC, _LEGACY = 0, 1
+_ANY_TOPIC = 0
 _Group = tuple[str, str | int]
-"""A namespace, with a topic or one of these marks."""
+"""A namespace, with a topic or that mark."""
 
 
 class Subscribers:
@@ -29,10 +28,6 @@ class Subscribers:
         """The pods that subscribe to the topic or may have opened the channel of that name, by name."""
         pods = self._members((namespace, topic)) | self._members((namespace, _ANY_TOPIC))
         return [pods[key] for key in sorted(pods)]
-
-    def has_legacy_pods(self, namespace: str) -> bool:
-        """Whether a pod of the namespace has the legacy ABI."""
-        return bool(self._members((namespace, _LEGACY)))
 
     def close(self) -> None:
         """Stops following the store."""
@@ -65,8 +60,6 @@ def _groups_of(pod: Obj) -> set[_Group]:
     marks: list[str | int] = [*topics_of(pod["metadata"].get("annotations") or {})]
     if _may_open_channels(pod):
         marks.append(_ANY_TOPIC)
-    if annotation(pod, ABI_MARK):
-        marks.append(_LEGACY)
     return {(namespace_of(pod), mark) for mark in marks}
 
 

@@ -12,7 +12,7 @@ from kube32.api._subscribers import Subscribers
 from kube32.api.computed import Views
 from kube32.api.counts import MoveCounts, RequestCounts
 from kube32.api.custom.controller import CustomKinds
-from kube32.api.data import legacy_pods
+from kube32.api.data import migrations
 from kube32.api.data.module_store import ModuleStore
 from kube32.api.data.snapshot_files import SnapshotFiles
 from kube32.api.data.snapshot_pool import SnapshotPool, make_pool
@@ -147,7 +147,7 @@ class Cluster:
     async def start(self) -> None:
         """Creates the objects that every cluster has, and starts to keep computed kinds up to date."""
         self._end_own_service = first_objects.make(self.store, self.kinds)
-        legacy_pods.adopt(self.store, self.modules, self.limits)
+        migrations.migrate(self.store, self.modules)
         self.modules.note_missing()
         self.custom_kinds.start()
         self.access.rbac.bootstrap()

@@ -30,7 +30,6 @@ from kube32.oci.reference import OciError
 
 T = TypeVar("T")
 # The constant parts of the site's refusal at its limit, and of its warning about another, finished pod.
-_FULL = text.capacity.exceeded(limit="|", what="").partition("|")[0]
 _COLLECTED = text.capacity.pod_collected(pod="|").partition("|")[2]
 _WARNING = re.compile(r'299 - "((?:[^"\\]|\\.)*)"')
 
@@ -92,7 +91,7 @@ class Copies:
                 await self._site.patch("Pod", name_of(copy), patch, namespace_of(copy), type="strategic")
 
     async def _with_capacity(self, create: Callable[[], Awaitable[T]]) -> T:
-        """While a full site refuses, deletes the copies of finished pods, oldest first. Older sites keep them."""
+        """While a full site refuses, deletes the copies of finished pods, oldest first."""
         spent = None
         while True:
             try:
@@ -100,8 +99,7 @@ class Copies:
             except ApiError as error:
                 if spent is None:
                     spent = sorted(self._reported_copies(), key=version_of)
-                # A released site sends no cause, so its message tells.
-                is_full = error.has_cause(text.causes.capacity_exceeded()) or _FULL in str(error)
+                is_full = error.has_cause(text.causes.capacity_exceeded())
                 if error.code != 403 or not is_full or not spent:
                     raise
             copy = spent.pop(0)

@@ -1,6 +1,5 @@
 """Reads and mirrors a folder in a node's storage. The functions raise ApiError or OSError."""
 
-import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
@@ -19,19 +18,17 @@ from kube32.formats import _fat_names
 
 REPLACED = "replaced"
 _UNNAMED = " with a space or special character"
-_PLAIN_PATH = re.compile(r"[A-Za-z0-9._/-]+")
 _PLACEHOLDER = ".k32copy"
 
 
 @dataclass(slots=True)
 class NodeFolder:
-    """A node of 0.6.0 or earlier has only plain names in its storage API. `sizes` finds out the node's rules."""
+    """`sizes` finds out whether the folder is on a FAT file system, which refuses some names."""
 
     cluster: Cluster
     node: str
     path: str
-    has_any_names: bool | None = None
-    is_fat: bool = False
+    is_fat: bool | None = None
 
     def url(self, name: str = "") -> str:
         below = quote(f"{self.path}/{name}".strip("/"))
@@ -39,8 +36,6 @@ class NodeFolder:
 
     def can_address(self, name: str) -> bool:
         path = f"{self.path}/{name}".strip("/")
-        if not self.has_any_names:
-            return len(path) <= ABI.limits["file_path_bytes"] and bool(_PLAIN_PATH.fullmatch(path))
         is_refused = self.is_fat and not all(map(_fat_names.is_valid, path.split("/")))
         fits = len(path.encode()) <= ABI.limits["storage_path_bytes"]
         return fits and not is_refused and not name.endswith(_UNNAMED)
@@ -58,9 +53,8 @@ class NodeFolder:
 
         Those that the node only counts get a description instead.
         """
-        if self.has_any_names is None:
-            self.has_any_names = await self._accepts("a b")
-            self.is_fat = self.has_any_names and not await self._accepts("a:b")
+        if self.is_fat is None:
+            self.is_fat = not await self._accepts("a:b")
         try:
             listing = orjson.loads(await self.request("GET", prefix))
         except ApiError as error:
@@ -141,7 +135,7 @@ async def mirror(old: NodeFolder, new: NodeFolder, on_set_aside: Callable[[str, 
 
 
 async def _remove_folders(folder: NodeFolder, stale: Collection[str], kept: Collection[str]) -> None:
-    """One of them could have the name of a file of the copy, or hide the flat names of 0.6.0."""
+    """One of them could have the name of a file of the copy."""
 
     def folders(paths: Collection[str]) -> set[str]:
         return folders_of(path + _PLACEHOLDER if path.endswith("/") else path for path in paths)

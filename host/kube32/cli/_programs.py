@@ -16,7 +16,7 @@ from kube32.cli.saved_states import WIDEST_LIMITS, SavedState, parse
 from kube32.contract import K32S, NAMES, resource_of
 from kube32.formats._programs import REFERENCE, as_reference, as_upload, plain_of
 from kube32.formats.k32s import Reader
-from kube32.formats.legacy import with_legacy_events
+from kube32.formats.migrations import for_stored_snapshots
 
 
 async def plain_program(cluster: Cluster, program: str) -> str | None:
@@ -62,7 +62,7 @@ def _program_in(state: SavedState) -> str:
 
 def _with_program(state: SavedState, program: str) -> bytes:
     assert state.pod is not None
-    reader = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False)
+    reader = Reader(limits=for_stored_snapshots(WIDEST_LIMITS), keep_memory=False)
     reader.feed(state.data)
     section = next(found for found in reader.sections if found.type == K32S.own_sections["POD"])
     pod = replace(state.pod, annotations=state.pod.annotations | {NAMES.ann_python_code: program})

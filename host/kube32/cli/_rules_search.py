@@ -62,7 +62,4 @@ def cause_of(error: ApiError | OSError) -> str:
     """Why the pod of the rules has not started or stopped a sequence."""
     if isinstance(error, ApiError) and error.code == HTTPStatus.NOT_FOUND:
         return "it is not a sequence, which needs a 'wait' or a time limit, and no 'until' or 'while'"
-    # A released module refuses with the status that also stands for a missing permission.
-    if isinstance(error, ApiError) and "rules apply" in str(error):
-        return "its pod runs the module of an earlier release; apply the file again"
     return str(error).strip() or "its node is not responding"

@@ -29,7 +29,7 @@ def facts_of(path: Path) -> Obj:
     finally:
         engine.close()
     takes = [name for name in ("k32_handle", "k32_event") if name in info.exports]
-    if takes and "k32_alloc" not in info.exports and not info.legacy:
+    if takes and "k32_alloc" not in info.exports:
         raise CliError(
             f"{path}: exports {takes[0]} without k32_alloc, which the node calls to allocate input buffers",
             1,
@@ -53,8 +53,7 @@ def facts_of(path: Path) -> Obj:
         "resources": [grant.resources[0] for grant in needs.grants if grant.resources],
         "capabilities": [grant.capabilities[0] for grant in needs.grants if not grant.resources],
         "files": needs.files,
-        "trapping": [] if info.legacy else missing,
-        "legacyAbi": info.legacy,
+        "trapping": missing,
         "growsMemory": grows_memory(data, info),
         "constructor": info.constructor,
         "wasi": [function.name for function in known if not function.error],
@@ -73,7 +72,7 @@ def _unavailable(info: ModuleInfo) -> list[str]:
 
 def _warnings(data: bytes, info: ModuleInfo) -> list[str]:
     """What will surprise the module's author, and how to avoid it."""
-    found = [] if info.legacy else _unavailable(info)
+    found = _unavailable(info)
     if repeats_constructors(data, info):
         found.append(
             "constructors run before every call: link with --export=__wasm_call_ctors or -mexec-model=reactor"
@@ -114,7 +113,6 @@ def show(facts: Obj) -> None:
     lines = {
         "kind": f"{facts['kind']} pod: {', '.join(facts['exports'])}",
         "size": f"{facts['sizeBytes']} bytes, SHA-256 {facts['sha256']}",
-        "ABI": "legacy: runs on kube32-sim only, not on boards" if facts.get("legacyAbi") else "",
         "memory": pages,
         "min. memory": facts.get("minimumMemoryBytes")
         and f"{facts['minimumMemoryBytes'] // 1024} KiB ({facts['minimumMemoryBasis']})",

@@ -11,7 +11,6 @@ from kube32.cli.sinks import opened
 from kube32.client.polling import states_of
 from kube32.contract import K32S, KUBELET, NAMES, resource_of, text
 from kube32.formats.k32s import Reader, SnapshotRefused
-from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import Obj, containers, node_of
 
 FINAL_PHASES = ("Saved", "Completed", "Failed")
@@ -77,10 +76,7 @@ async def export(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
 
 def was_not_stored(status: Obj) -> bool:
     """Whether a Checkpoint has failed although its node sent the snapshot, as it does when the pool is full."""
-    if reason := status.get("reason"):
-        return bool(reason == text.causes.not_stored())
-    # A released control plane gives no reason, so its message tells.
-    return str(status.get("message", "")).startswith(text.failures.store(cause=""))
+    return bool(status.get("reason") == text.causes.not_stored())
 
 
 async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
@@ -90,7 +86,7 @@ async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
     path = resource_of("Node").object_path("", node_of(pod), "proxy")
     path += endpoint.path(cluster.namespace, name, str(containers(pod)[0].get("name")))
     query = endpoint.query(leave="running", timeoutMs=WIDEST_LIMITS.pod_freeze_timeout_ms)
-    reader, chunks = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False), []
+    reader, chunks = Reader(limits=WIDEST_LIMITS, keep_memory=False), []
     async with (
         opened(target) as file,
         await cluster.client.raw("POST", path, query=query, timeout_s=None) as response,

@@ -3,12 +3,13 @@
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from http import HTTPStatus
 from pathlib import Path
 from typing import TypeVar
 from urllib.parse import urlsplit
 
+from kube32.cli import window
 from kube32.cli.errors import CliError
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
@@ -35,11 +36,17 @@ class Cluster:
     server: str
     context: str
     user: str
+    version: str = ""
+    """Kube32's version on the control plane, once `checked` has read it."""
 
     @property
     def namespace_option(self) -> str:
         """The option, with a leading space, that a suggested command needs for this namespace."""
         return "" if self.namespace == "default" else f" -n {self.namespace}"
+
+    async def checked(self) -> "Cluster":
+        """The cluster with its version. Raises CliError if the control plane is outside the version window."""
+        return replace(self, version=await window.check_control_plane(self.client))
 
     async def found(self, kind: str, name: str) -> Obj | None:
         """The object, None if there is none."""
@@ -109,10 +116,21 @@ def _if_stopped(access: ClusterAccess) -> str:
 
 
 def run_in_cluster(
-    target: Target, verb: Callable[[Cluster], Awaitable[int]], program: str = "kube32-cli"
+    target: Target,
+    verb: Callable[[Cluster], Awaitable[int]],
+    program: str = "kube32-cli",
+    *,
+    any_release: bool = False,
 ) -> None:
-    """Runs `verb` with the cluster, then exits with the code that it returns. `program`: as the user has called it."""
-    run_verb(lambda: asyncio.run(connected(target, verb)), program)
+    """Runs `verb` with the cluster, then exits with the code that it returns. `program`: as the user has called it.
+
+    Only backups and updates work with a control plane of `any_release`.
+    """
+
+    async def in_window(cluster: Cluster) -> int:
+        return await verb(await cluster.checked())
+
+    run_verb(lambda: asyncio.run(connected(target, verb if any_release else in_window)), program)
 
 
 def run_verb(verb: Callable[[], int], program: str = "kube32-cli") -> None:

@@ -61,7 +61,7 @@ def create(context: click.Context, file: str) -> None:
             try:
                 return await saved_states.read(cluster.client, node)
             except (ApiError, OSError) as error:
-                if isinstance(error, ApiError) and error.is_not_found:  # a control plane before 0.4.0
+                if isinstance(error, ApiError) and error.is_not_found:  # outside the version window
                     return None
                 raise BackupError(f"the saved state of node {node} cannot be read: {error}") from None
 
@@ -82,7 +82,7 @@ def create(context: click.Context, file: str) -> None:
         print(line, file=sys.stderr if is_stdout(file) else sys.stdout)
         return 0
 
-    run_in_cluster(context.obj, verb)
+    run_in_cluster(context.obj, verb, any_release=True)
 
 
 @backup.command()

@@ -48,7 +48,7 @@ def status(context: click.Context, nodes: Sequence[str], selector: str, output: 
             print("   ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip())
         return 0
 
-    run_in_cluster(context.obj, verb)
+    run_in_cluster(context.obj, verb, any_release=True)
 
 
 @firmware.command("rollout")
@@ -83,8 +83,8 @@ def rollout(
 ) -> None:
     """Roll out an OTA update, one node at a time.
 
-    Updates the named or selected nodes, or all of them, and the control plane last.
-    Each must be Ready with the new firmware for 30 s
+    Updates the named or selected nodes, or all of them, and the control plane last. A control plane that is
+    more than one minor release behind its image goes first. Each must be Ready with the new firmware for 30 s
     before the next starts, and a rollback stops the rollout. Before a node reboots, its pods migrate or are
     saved on the node.
     """
@@ -107,4 +107,4 @@ def rollout(
             print(f"{count} of {len(steps)} nodes updated")
         return 0
 
-    run_in_cluster(context.obj, verb)
+    run_in_cluster(context.obj, verb, any_release=True)

@@ -28,8 +28,6 @@ class Needs:
 
 def needs_of(info: ModuleInfo) -> Needs:
     """Reads it from the names of the imports."""
-    if info.legacy:  # that ABI has no grants, and its paths are absolute
-        return Needs((), files=False)
     functions = [ABI.functions[name] for name in info.imported(ABI.module) if name in ABI.functions]
     names = sorted({function.grant for function in functions} - {""})
     return Needs(tuple(ABI.grants[name] for name in names), any(f.group == "files" for f in functions))

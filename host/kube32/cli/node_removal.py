@@ -105,9 +105,7 @@ async def _revoke(cluster: Cluster, name: str, *, dry_run: bool) -> str | None:
         if not error.is_not_found:
             raise
         if (error.body.get("details") or {}).get("name") != name:
-            raise CliError(
-                f"{cluster.server} cannot revoke node credentials: it is an older release, or not Kube32", 1
-            ) from None
+            raise CliError(f"{cluster.server} cannot revoke node credentials: it is not Kube32", 1) from None
         return None
     return str(answer["status"]["joinToken"])
 

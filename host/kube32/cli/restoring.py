@@ -1,6 +1,8 @@
 """The verb restore: makes a pod that goes on from a saved state. What can be known to fail is refused before that."""
 
 import asyncio
+import base64
+import hashlib
 import sys
 from contextlib import aclosing, suppress
 from http import HTTPStatus
@@ -19,7 +21,6 @@ from kube32.client.polling import states_of
 from kube32.contract import K32S, LIMITS, NAMES, resource_of, text
 from kube32.contract.admission import LISTS
 from kube32.formats.images import module_of
-from kube32.formats.legacy import EMBEDDED_IMAGE, embedded_module
 from kube32.formats.objects import Obj, containers, status_of
 from kube32.formats.pins import pin_of
 
@@ -51,7 +52,7 @@ async def restore(cluster: Cluster, source: str, name: str, node: str) -> Obj:
     if node:
         await cluster.check_node(node)
     if module := await _set_module(cluster, state, pod):
-        await check_resumable(cluster, state, module, node)
+        check_resumable(state, module)
     checkpoint = state.checkpoint or await _upload(cluster, state, pod)
     pod["metadata"]["annotations"][NAMES.ann_restore_from] = checkpoint
     try:
@@ -114,8 +115,7 @@ async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | 
     container, annotations = _container(state, pod), pod["metadata"]["annotations"]
     image = str(container.get("image", ""))
     module = module_of(image) or pod["metadata"]["name"]
-    embedded = embedded_module(pod) if image == EMBEDDED_IMAGE else None
-    data = embedded or await _download(cluster, module, state.image)
+    data = _carried_module(state, annotations) or await _download(cluster, module, state.image)
     if not image or data is None:
         modules = (await cluster.client.list("Module")).items
         stored = {m["metadata"]["name"]: status_of(m).get("sha256") for m in modules}
@@ -127,6 +127,15 @@ async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | 
             raise _missing(state, module, stored.get(module))
     annotations[pin_of(pod, container)] = state.image
     return data
+
+
+def _carried_module(state: SavedState, annotations: dict[str, str]) -> bytes | None:
+    """The module of the state, if the pod's manifest has it in full instead of by its digest."""
+    with suppress(ValueError):
+        module = base64.b64decode(annotations.get(NAMES.ann_wasm_base64, ""))
+        if hashlib.sha256(module).hexdigest() == state.image:
+            return module
+    return None
 
 
 def _missing(state: SavedState, module: str, other: str | None) -> CliError:

@@ -12,7 +12,7 @@ from kube32.client.api import ApiError
 from kube32.contract import limits_for, resource_of
 from kube32.formats.k32s import Header, Reader, SnapshotRefused
 from kube32.formats.k32s.records import SnapshotTruncated
-from kube32.formats.legacy import with_legacy_events
+from kube32.formats.migrations import for_stored_snapshots
 from kube32.formats.objects import status_of
 from kube32.formats.saved_pod import SavedPod, read
 
@@ -55,7 +55,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
     """Raises CliError, with the cause, if `data` is not a whole snapshot."""
     if not data:
         raise CliError(f"{shown} is empty")
-    reader = Reader(limits=with_legacy_events(WIDEST_LIMITS), keep_memory=False)
+    reader = Reader(limits=for_stored_snapshots(WIDEST_LIMITS), keep_memory=False)
     try:
         reader.feed(data)
         reader.finish()

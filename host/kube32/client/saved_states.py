@@ -13,7 +13,7 @@ def _path(node: str) -> str:
 
 
 async def read(client: ApiClient, node: str) -> list[StateRecord]:
-    """The state of all workloads. A node before 0.4.0 responds with 404."""
+    """The state of all workloads."""
     async with await client.raw("GET", _path(node), timeout_s=_TIMEOUT_S) as response:
         await client.check(response)
         try:

@@ -29,7 +29,8 @@ class AbiFunction:
     """A host function. `group` is what answers it, `grant` what the pod must have; `params` are names and C types.
 
     `unsigned` is said of the result, for C. `waits`: a call may take long, and the node does something else meanwhile.
-    `extension`: the public Kube32 does not have it.
+    `extension`: the public Kube32 does not have it. `since`: the release that added it, or "" if every node
+    in the version window has it.
     """
 
     name: str
@@ -41,6 +42,7 @@ class AbiFunction:
     waits: bool
     extension: bool
     doc: str
+    since: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -168,6 +170,7 @@ ABI: Abi = Abi(
             f.get("waits", False),
             f.get("extension", False),
             f["doc"],
+            f.get("since", ""),
         )
         for n, f in _DATA["functions"].items()
     },

@@ -254,6 +254,7 @@ exports:
 # kernel: traps when it is called. params are for C: i int32_t, u uint32_t, f float; pointers: s text, c text that is written,
 # b bytes, o bytes that are written, w uint32_t, I int32_t, F and G floats that are written or read. waits: a call may take
 # long, and the node does something else meanwhile. extension: only this Kube32 has it; elsewhere a call to it traps.
+# since: the release that added it, as "MAJOR.MINOR". Give it to every new function, so that pods avoid nodes that lack it.
 functions:
   k32_resp_begin: {type: v(iii), group: http, params: "status:i type:s type_len:u",
     doc: "Starts the response; later calls are ignored. The content type defaults to application/json."}

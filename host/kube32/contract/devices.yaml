@@ -358,32 +358,28 @@ calibration: {name_bytes: 24, unit_bytes: 15}
 retry_first_s: 60
 retry_max_s: 600
 
-# The first digits of the SHA-256 of released driver modules that have changed since. The control plane upgrades
-# such a Module when it creates a driver pod. It never overwrites any other.
-released_digests: ["957396bc9b0b56a7", "7ef66a77cc45e6cb", "343c3a4a5031fa0a",
-                   "484f4f5a3bc73c20", "f78699c37383294d", "4e033cac17e2092f",
-                   "5ed6bc00beee2834", "283c15474ec2c800", "f6bd48ffacd82459", "2dc3f1fef3465b81", "96b1bfc38e728b0f",
-                   "08adbb9e4d588f11", "a59149c94dfdd964", "d9935c80014f9324", "7365a340508d0cfc", "904646a85fe4c826",
-                   "6c29e7243392e645", "cb984c47ea943800", "d352a18fb8c9e810", "5bcd94162cd91601", "8f74f3a584ca5c96",
-                   "4f2d9e937f22af91", "8050f6deeca661ed",
-                   "09b072142ed96be9", "0e1f671cfbea0643", "2900fa3469d97d10", "460b98022ff96ddb", "4b214406272f00b2",
-                   "5e7f9a778785ea07", "6d6a94fff47495d6", "7b0f2d699c844ae2", "80ae231967941335", "826c95c6fb5f5dc0",
-                   "96c2f282283bfac1", "a231444f1306fdb6", "a9a5f00bd9bf3dbf", "c1b195b0b030329e", "c2cb5d730972050d",
-                   "c6582263e9458695", "e223ff43a0edbb8f", "f0801b19e271b8bd", "f9787a8126c57829", "fb4d5d2a786e34ff",
-                   "fe1568e2c4b54c1f", "73bef6136798bc5e",
-                   "03e40510bd2de722", "510e418d1e36add2", "5d7a2e8c071b5490", "5f608c06a3c48040", "63f1bb35c70607fe",
-                   "710d750d12264593", "97ac8a35e4daf4d9", "9e69ac8be17b9842", "a5bc487a5c31abed", "cadaf444a02aeb28",
-                   "d15364addf432b80", "d4506739cc4ec9d1", "db562e71fafe5c59", "ea4c4972f96e3f20", "fa2ac6d39578bd0e",
-                   "516a32f5987ebe28", "609a26566e9bf4e8", "24982e59dc5dd8b1", "75d20c596ac0b4b3", "917fcf5650bb9065",
-                   "2e0eec15a1ed3fc4", "2d6e102f9572fc37", "c48ff108d3de9c26", "4b0b4e156cc624d8", "ed0fe2a334befc09",
-                   "dd774b56a7ff77c5", "4cf304a794bf31d8", "a6bf133ebce86a71", "cd3efdd43ed0acf2",
-                   "8322e96c22c2c99d", "ca831e408ebccb57", "f62b8db55e848c6c", "42361cafdb696861", "1303ce848b7a137a",
-                   "9d0ca01ef9260d98", "f23270c4b0f0e2c8", "fd3ce71d9996f7b2", "0b7e35cdc1c642b0", "4ed9e19f50e22a44",
-                   "5dface28fc2ec994", "4d50108115a34098", "bcaf81a6db4b4286", "1b241e84df786114", "55e34a0f6dc96f44",
-                   "d8874de2f97927dc", "d9496d36e8fa48c6", "2b8ff6cb875450f7", "61b65d9b5b925a52", "a535cb22c7e78501",
-                   "2b8ff6cb875450f7", "0643c051f442ef69",
-                   "73284b4f003e3443", "d764560100f4175b", "04e8d196510f298b", "3f93f53a479fc51f",
-                   "e9bab3a5d7819383", "0d6c8bc5b57efe15"]
+# The digits of a driver's SHA-256 that its Module's label kube32.io/built-in has.
+built_in_digits: 11
+# The built-in drivers up to 0.8.0, whose Modules lack that label. A migration adds it. This list never changes.
+unlabeled_digests: [
+  "957396bc9b0", "7ef66a77cc4", "343c3a4a503", "484f4f5a3bc", "f78699c3738", "4e033cac17e", "5ed6bc00bee",
+  "283c15474ec", "f6bd48ffacd", "2dc3f1fef34", "96b1bfc38e7", "08adbb9e4d5", "a59149c94df", "d9935c80014",
+  "7365a340508", "904646a85fe", "6c29e724339", "cb984c47ea9", "d352a18fb8c", "5bcd94162cd", "8f74f3a584c",
+  "4f2d9e937f2", "8050f6deeca", "09b072142ed", "0e1f671cfbe", "2900fa3469d", "460b98022ff", "4b214406272",
+  "5e7f9a77878", "6d6a94fff47", "7b0f2d699c8", "80ae2319679", "826c95c6fb5", "96c2f282283", "a231444f130",
+  "a9a5f00bd9b", "c1b195b0b03", "c2cb5d73097", "c6582263e94", "e223ff43a0e", "f0801b19e27", "f9787a8126c",
+  "fb4d5d2a786", "fe1568e2c4b", "73bef613679", "03e40510bd2", "510e418d1e3", "5d7a2e8c071", "5f608c06a3c",
+  "63f1bb35c70", "710d750d122", "97ac8a35e4d", "9e69ac8be17", "a5bc487a5c3", "cadaf444a02", "d15364addf4",
+  "d4506739cc4", "db562e71faf", "ea4c4972f96", "fa2ac6d3957", "516a32f5987", "609a26566e9", "24982e59dc5",
+  "75d20c596ac", "917fcf5650b", "2e0eec15a1e", "2d6e102f957", "c48ff108d3d", "4b0b4e156cc", "ed0fe2a334b",
+  "dd774b56a7f", "4cf304a794b", "a6bf133ebce", "cd3efdd43ed", "8322e96c22c", "ca831e408eb", "f62b8db55e8",
+  "42361cafdb6", "1303ce848b7", "9d0ca01ef92", "f23270c4b0f", "fd3ce71d999", "0b7e35cdc1c", "4ed9e19f50e",
+  "5dface28fc2", "4d50108115a", "bcaf81a6db4", "1b241e84df7", "55e34a0f6dc", "d8874de2f97", "d9496d36e8f",
+  "2b8ff6cb875", "61b65d9b5b9", "a535cb22c7e", "0643c051f44", "73284b4f003", "d764560100f", "04e8d196510",
+  "3f93f53a479", "cc8a0cca1d2", "6f84c136e7a", "d4771ab8e46", "e73798327df", "9d400284968", "0b6b00e2807",
+  "596f27fdcdb", "9dbf9e1b4d5", "71e4f932359", "2618fbff90a", "15248f62e92", "199a7f5075e", "d354f990b87",
+  "45ce06b56a8", "8c21293bb9a", "d223db6ba2d", "0d6c8bc5b57", "e9bab3a5d78", "33769b3045d", "63812a8ed7b",
+  "0162fbf4323", "167007819b5", "e1636859085", "ddf3525ab44", "68632421622", "c8c2b5a672b"]
 
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:

@@ -1,7 +1,6 @@
 # Every text that both sides print. {fields} are filled in by name. Texts taken from the specification are its own.
 # Python prints one with text.section.name(field=...), C++ with text::section::name and the arguments that
 # kube32_build/message_arguments.yaml lists. After a change here, run `make format` to update that list and texts.pyi.
-# Controllers recognize a few texts that released nodes send; tests/unit/contract/test_released_messages.py pins those.
 
 checkpoint_phases: [Pending, Saving, Saved, Moving, Completed, Failed]
 checkpoint_actions: [Save, Move]
@@ -85,11 +84,11 @@ module_refusals:
   feature:           "uses {feature}, which Kube32 does not support; turn it off in the compiler"
   import_module:     "imports {module}.{name}; only functions of env and WASI preview 1 can be imported: build for wasm32-wasip1, without JavaScript bindings"
   import_kind:       "imports {kind} {module}.{name}; only functions of env and WASI preview 1 can be imported: link statically, without --import-memory or threads"
-  import_type:       "imports env.{name} as {found}, but the pod ABI expects {expected}"
+  import_type:       "imports env.{name} as {found}, but the pod ABI expects {expected}; rebuild the module with the current SDK"
   wasi_type:         "imports WASI's {name} as {found}; declare it as {expected}"
   memory_none:       "defines no memory"
   memory_many:       "defines {count} memories, but must define one"
-  export_type:       "export {name} has type {found}, but the pod ABI expects {expected}"
+  export_type:       "export {name} has type {found}, but the pod ABI expects {expected}; rebuild the module with the current SDK"
   export_kind:       "export {name} is a {found}, but the pod ABI expects a function"
   no_export:         "exports none of {names}; export k32_handle, or build a program with main for wasm32-wasip1"
   tables:            "defines {count} tables; the limit is {limit}"
@@ -569,9 +568,8 @@ scheduling:
   pod_repelled:      "{count} node(s) didn't satisfy existing pods anti-affinity rules"
   capability:        "{count} node(s) didn't have capability {name}"
   storage:           "{count} node(s) had no node storage"
-  legacy_abi:        "{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"
-  stored_program:    "{count} node(s) needed an update to run this Python program"
-  no_sockets:        "{count} node(s) needed an update to run a pod with sockets"
+  outside_window:    "{count} node(s) differed from the control plane by more than one minor release"
+  lacks_imports:     "{count} node(s) needed an update to {release} for the module's imports"
   host_ports:        "{count} node(s) didn't have free ports for the requested pod ports"
   hardware:          "{count} node(s) could not allocate the hardware ({cause})"
   cannot_restore:    "{count} node(s) could not restore the pod ({cause})"
@@ -587,9 +585,8 @@ scheduling:
 
 # The same reasons about one node, for a Checkpoint with the action Check.
 node_refusals:
-  legacy_abi:        "a board cannot run a module built for the legacy pod ABI"
-  stored_program:    "it needs an update to run this Python program"
-  no_sockets:        "it needs an update to run a pod with sockets"
+  outside_window:    "it differs from the control plane by more than one minor release; update the older of the two"
+  lacks_imports:     "it needs an update to {release} for the module's imports"
   host_ports:        "another pod there has the same host port"
   hardware:          "{cause}"
   cannot_restore:    "{cause}"
@@ -818,6 +815,8 @@ validation:
   no_ephemeral:       "Kube32 pods do not support ephemeral containers"
   note_chars:         "can have at most {limit} characters"
   module_fixed:       "may change only together with the pod's image"
+  release_form:       "must be a release, as MAJOR.MINOR"
+  annotation_renamed: "rename it to {name}"
   digest_form:        "must be a SHA-256 in lower-case hex"
   duration_least:     "must be {least} or more"
   size_between:       "must be from {least} to {most} bytes"
@@ -926,7 +925,6 @@ store:
 
 # Sent with an answer when an object was accepted that asks for more than it gets; kubectl prints them.
 warnings:
-  annotation_deprecated: "annotation {name} is deprecated: use {successor}, which takes precedence"
   no_effect:  "{path} has no effect: {why}"
   label:      "label {name} has no effect: Kube32 reads only pod-security.kubernetes.io/enforce"
   annotation: "annotation {name} has no effect: Kube32 does not recognize it"

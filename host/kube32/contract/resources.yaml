@@ -776,16 +776,19 @@ names:
   program_upload_prefix: AGFzbQEAAAAADg1rdWJlMzIucHl0aG9u  # of a Python program that the API server is to store
   program_reference_prefix: "python-sha256:"     # with a digest, what the API server leaves in its place
   program_module: python-program                 # the Module name under which nodes download it
-  ann_stored_programs: kube32.io/stored-programs # of a Node that resolves such references: its kubeletVersion
   need_directories: directories # for k32_need: the node has k32_fs_stat and the functions after it
-  ann_constant_segments: kube32.io/constant-segments # of a Node that runs modules with one: its kubeletVersion
   constants_section: kube32.constants            # the custom section that marks a constant segment
   constants_runtime_prefix: python-v2-           # of the Module name of a Python runtime that has one
-  ann_sockets: kube32.io/sockets                 # of a Node that has the socket functions: its kubeletVersion
   ann_connect: kube32.io/connect                 # a pod's destinations: HOST:PORT[/udp], separated by commas
   ann_http_socket: kube32.io/http-socket         # the port at which a pod accepts its HTTP requests as connections
   resource_sockets: kube32.io/sockets            # network sockets that a container has open at once, with its host ports
   resource_tls_sessions: kube32.io/tls-sessions
+  ann_min_release: kube32.io/min-release         # of a pod: the oldest release that has its modules' imports, as MAJOR.MINOR
+  # Of a Node, each with its kubeletVersion. Only control planes and tools of 0.8.0 read them, and would otherwise give the
+  # node no Python program and no sockets. They can go when that release leaves the version window.
+  ann_stored_programs: kube32.io/stored-programs
+  ann_constant_segments: kube32.io/constant-segments
+  ann_sockets: kube32.io/sockets
   ann_python_repl: kube32.io/python-repl         # the input that kube32-cli repl last gave it
   ann_tick_interval: kube32.io/tick-interval
   ann_execution_budget: kube32.io/execution-budget
@@ -825,6 +828,7 @@ names:
   flash_storage_foreign: foreign                 # the partition holds other data, so it is not used
   label_device: kube32.io/device                 # of a Device's pod and Service
   label_driver: kube32.io/driver
+  label_built_in: kube32.io/built-in             # of a driver's Module: the first digits of the digest that the control plane installed
   label_component: app.kubernetes.io/component
   component_page: project-page                   # its value on the objects of a project's page
   component_rules: rules-engine                  # and on a pod that runs rules
@@ -928,6 +932,10 @@ names:
     node.kubernetes.io/memory-pressure: NoSchedule
     node.kubernetes.io/pid-pressure: NoSchedule
     node.kubernetes.io/unschedulable: NoSchedule
+  renamed_annotations:                 # of pods: a migration renames the stored ones, and admission names the successor
+    kube32.io/topics: kube32.io/event-topics
+    kube32.io/call-timeout: kube32.io/execution-budget
+    kube32.io/wasm: kube32.io/wasm-base64
   condition_taints:                    # NoSchedule while a Node's condition is True
     MemoryPressure: node.kubernetes.io/memory-pressure
     DiskPressure: node.kubernetes.io/disk-pressure

@@ -193,8 +193,6 @@ class Admission:
         """namespace {name} is being terminated"""
     def namespace_protected(self) -> str:
         """this namespace may not be deleted"""
-    def embedded_form(self) -> str:
-        """must be a module in base64"""
     def node_port_limit(self, *, limit: object) -> str:
         """this control plane is limited to {limit} NodePorts (cluster_node_ports); delete one, or use an Ingress"""
     def row_succeeded(self) -> str:
@@ -480,7 +478,7 @@ class Hardware:
     def no_device(self, *, device: object) -> str:
         """the node has no {device}"""
     def no_family(self, *, resource: object) -> str:
-        """the node lacks {resource}, which needs a board with firmware newer than 0.4.0"""
+        """the node lacks {resource}"""
     def no_pin(self, *, pin: object) -> str:
         """GPIO {pin} is not available on this board"""
     def reserved(self, *, pin: object, use: object) -> str:
@@ -1276,7 +1274,7 @@ class ModuleRefusals:
     def import_kind(self, *, kind: object, module: object, name: object) -> str:
         """imports {kind} {module}.{name}; only functions of env and WASI preview 1 can be imported: link statically, without --import-memory or threads"""
     def import_type(self, *, name: object, found: object, expected: object) -> str:
-        """imports env.{name} as {found}, but the pod ABI expects {expected}"""
+        """imports env.{name} as {found}, but the pod ABI expects {expected}; rebuild the module with the current SDK"""
     def wasi_type(self, *, name: object, found: object, expected: object) -> str:
         """imports WASI's {name} as {found}; declare it as {expected}"""
     def memory_none(self) -> str:
@@ -1284,7 +1282,7 @@ class ModuleRefusals:
     def memory_many(self, *, count: object) -> str:
         """defines {count} memories, but must define one"""
     def export_type(self, *, name: object, found: object, expected: object) -> str:
-        """export {name} has type {found}, but the pod ABI expects {expected}"""
+        """export {name} has type {found}, but the pod ABI expects {expected}; rebuild the module with the current SDK"""
     def export_kind(self, *, name: object, found: object) -> str:
         """export {name} is a {found}, but the pod ABI expects a function"""
     def no_export(self, *, names: object) -> str:
@@ -2015,12 +2013,10 @@ class Scheduling:
         """{count} node(s) didn't have capability {name}"""
     def storage(self, *, count: object) -> str:
         """{count} node(s) had no node storage"""
-    def legacy_abi(self, *, count: object) -> str:
-        """{count} node(s) were boards, which cannot run a module built for the legacy pod ABI"""
-    def stored_program(self, *, count: object) -> str:
-        """{count} node(s) needed an update to run this Python program"""
-    def no_sockets(self, *, count: object) -> str:
-        """{count} node(s) needed an update to run a pod with sockets"""
+    def outside_window(self, *, count: object) -> str:
+        """{count} node(s) differed from the control plane by more than one minor release"""
+    def lacks_imports(self, *, count: object, release: object) -> str:
+        """{count} node(s) needed an update to {release} for the module's imports"""
     def host_ports(self, *, count: object) -> str:
         """{count} node(s) didn't have free ports for the requested pod ports"""
     def hardware(self, *, count: object, cause: object) -> str:
@@ -2047,12 +2043,10 @@ class Scheduling:
         """Scheduling is blocked due to non-empty scheduling gates"""
 
 class NodeRefusals:
-    def legacy_abi(self) -> str:
-        """a board cannot run a module built for the legacy pod ABI"""
-    def stored_program(self) -> str:
-        """it needs an update to run this Python program"""
-    def no_sockets(self) -> str:
-        """it needs an update to run a pod with sockets"""
+    def outside_window(self) -> str:
+        """it differs from the control plane by more than one minor release; update the older of the two"""
+    def lacks_imports(self, *, release: object) -> str:
+        """it needs an update to {release} for the module's imports"""
     def host_ports(self) -> str:
         """another pod there has the same host port"""
     def hardware(self, *, cause: object) -> str:
@@ -2403,6 +2397,10 @@ class Validation:
         """can have at most {limit} characters"""
     def module_fixed(self) -> str:
         """may change only together with the pod's image"""
+    def release_form(self) -> str:
+        """must be a release, as MAJOR.MINOR"""
+    def annotation_renamed(self, *, name: object) -> str:
+        """rename it to {name}"""
     def digest_form(self) -> str:
         """must be a SHA-256 in lower-case hex"""
     def duration_least(self, *, least: object) -> str:
@@ -2605,8 +2603,6 @@ class Store:
         """the journal's objects do not fit in memory; the store is read-only until it restarts with more memory"""
 
 class Warnings:
-    def annotation_deprecated(self, *, name: object, successor: object) -> str:
-        """annotation {name} is deprecated: use {successor}, which takes precedence"""
     def no_effect(self, *, path: object, why: object) -> str:
         """{path} has no effect: {why}"""
     def label(self, *, name: object) -> str:

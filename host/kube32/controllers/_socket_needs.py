@@ -1,20 +1,11 @@
-"""What a pod's sockets need of a node: the functions, and on a board their memory."""
+"""What a pod's sockets take of a board's memory."""
 
 from kube32.contract import NAMES, Limits, limits_for
 from kube32.controllers.resources import allocatable
-from kube32.formats._programs import _declares
-from kube32.formats._sockets import has_sockets
-from kube32.formats.needs import Amounts, amounts
-from kube32.formats.objects import Obj, annotation, containers, status_of
+from kube32.formats.needs import Amounts, amounts, runs_firmware
+from kube32.formats.objects import Obj, status_of
 
 _SMALL_BOARD, _LARGE_BOARD = limits_for("board"), limits_for("board-psram")
-
-
-def lacks_sockets(node: Obj, pod: Obj) -> bool:
-    """Whether the pod has the capability SOCKETS, and the node's release has no socket functions."""
-    if not any(map(has_sockets, containers(pod, init=True))):
-        return False
-    return not (annotation(node, NAMES.ann_sockets) and _declares(node, NAMES.ann_sockets))
 
 
 def charge(requested: Amounts, socket_bytes: int, session_bytes: int) -> int:
@@ -37,7 +28,7 @@ def with_charge(requested: Amounts, node: Obj) -> Amounts:
 def _board_of(node: Obj) -> Limits | None:
     """None for a node without a pod budget. A simulated board keeps a part of its capacity back."""
     status, offered = status_of(node), allocatable(node)
-    is_firmware = (status.get("nodeInfo") or {}).get("kernelVersion") == "k32node"
+    is_firmware = runs_firmware(node)
     keeps_memory_back = amounts(status.get("capacity")).get("memory", 0) > offered.get("memory", 0)
     if not is_firmware and not keeps_memory_back:
         return None

@@ -167,7 +167,7 @@ class Evictions:
 def _is_held_by_limits(pod: Obj, checkpoint: Obj) -> bool:
     """Whether the pod has state that its node cannot hand over for its size, for lack of memory or of an object.
 
-    Older firmware lets pods hold more than it saves, and cannot send a saved pod that waits for memory.
+    A node cannot send a saved pod that waits for memory.
     """
     is_blocked = bool(status_of(checkpoint).get("blockers"))
     return is_blocked and (has_fixable_blockers(checkpoint) or memory_missing(pod) is not None)

@@ -11,8 +11,7 @@ from kube32.controllers import _socket_needs
 from kube32.controllers.resources import requests
 from kube32.formats.blockers import pinned_digest
 from kube32.formats.footprint import Footprint, memory_limit, reserved_bytes
-from kube32.formats.legacy import ABI_MARK, payload_limit
-from kube32.formats.objects import Obj, annotation, containers, key_of
+from kube32.formats.objects import Obj, containers, key_of
 
 _UNITS = {
     "moduleBytes": text.fit.module_bytes(),
@@ -52,8 +51,6 @@ def obstacles(
     found = [*_memory(pod, footprint, capacity, incoming)]
     for name, unit in _UNITS.items():
         limit = capacity.limits.get(name)
-        if limit and name == "eventBytes" and annotation(pod, ABI_MARK):
-            limit = payload_limit(limit)
         if limit is not None and footprint.get(name, 0) > limit:
             found.append(text.fit.limit(found=footprint[name], what=unit, limit=limit))
     assets = footprint.get("assets")

@@ -1,12 +1,7 @@
-"""Asks kubelets for their capacity and for the footprints of their pods.
-
-Older kubelets serve neither. Their memory use comes from /stats, and the limits of such a board from its profile.
-"""
+"""Asks kubelets for their capacity and for the footprints of their pods."""
 
 import asyncio
 from contextlib import suppress
-from dataclasses import replace
-from http import HTTPStatus
 from urllib.parse import quote
 
 import orjson
@@ -15,8 +10,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, limits_for, resource_of
 from kube32.controllers.fit import Capacity
 from kube32.controllers.resources import allocatable
-from kube32.formats.footprint import OLDER_FILES_BYTES, Footprint, ceilings, profiles_by_pods
-from kube32.formats.objects import Obj, key_of, name_of, node_of, status_of
+from kube32.formats.footprint import Footprint, ceilings, profiles_by_pods
+from kube32.formats.needs import runs_firmware
+from kube32.formats.objects import Obj, key_of, name_of, node_of
 
 _TIMEOUT_S = 3.0
 _NO_ANSWER = (OSError, ApiError, ValueError, KeyError, TypeError, AttributeError)
@@ -34,34 +30,18 @@ class NodeQueries:
         """What a container of the pod holds now."""
         with suppress(*_NO_ANSWER):
             found = await self._get(node_of(pod), KUBELET["footprint"].path(*key_of(pod), container))
-            if found is None:
-                return {"memoryBytes": (await self._memory(node_of(pod)))["/".join(key_of(pod))]}
             return {name: str(value) if name == "assets" else int(value) for name, value in found.items()}
         return {}
 
     async def capacity(self, node: Obj) -> Capacity:
-        """What the node can restore now."""
+        """What the node can restore now. The limits of a board that does not respond are those of its profile."""
         profile = _firmware_profile(node)
         known = Capacity(ceilings(limits_for(profile)), assets=frozenset()) if profile else Capacity()
         with suppress(*_NO_ANSWER):
-            found = await self._get(name_of(node), "/capacity")
-            if found is not None:
-                return _parse(found)
-            if profile:
-                known = replace(known, limits={**known.limits, "filesBytes": OLDER_FILES_BYTES[profile]})
-            pods = await self._memory(name_of(node))
-            return replace(known, free_bytes=allocatable(node)["memory"] - sum(pods.values()), pods=pods)
+            return _parse(await self._get(name_of(node), "/capacity"))
         return known
 
-    async def _memory(self, node: str) -> dict[str, int]:
-        stats = await self._get(node, "/stats") or {}
-        return {
-            f"{pod['namespace']}/{pod['name']}": sum(int(c["memoryBytes"]) for c in pod["containers"])
-            for pod in stats["pods"]
-        }
-
-    async def _get(self, node: str, path: str) -> Obj | None:
-        """The response body, None for 404."""
+    async def _get(self, node: str, path: str) -> Obj:
         now = asyncio.get_running_loop().time()
         self._silent = {name: until for name, until in self._silent.items() if until > now}
         if node in self._silent:
@@ -69,8 +49,6 @@ class NodeQueries:
         proxy = resource_of("Node").object_path("", quote(node, safe=""), "proxy")
         try:
             async with asyncio.timeout(_TIMEOUT_S), await self._client.raw("GET", proxy + path) as response:
-                if response.status == HTTPStatus.NOT_FOUND:
-                    return None
                 await self._client.check(response)
                 return dict(orjson.loads(await response.read()))
         except TimeoutError:
@@ -90,11 +68,6 @@ def _parse(found: Obj) -> Capacity:
         socket_bytes=int(found.get("socketBytes", 0)),
         tls_session_bytes=int(found.get("tlsSessionBytes", 0)),
     )
-
-
-def runs_firmware(node: Obj) -> bool:
-    """Whether the node is a board or k32node."""
-    return (status_of(node).get("nodeInfo") or {}).get("kernelVersion") == "k32node"
 
 
 def _firmware_profile(node: Obj) -> str:

@@ -32,6 +32,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
+from kube32.formats.releases import node_version
 from kube32.formats.rule_sets import is_rules_pod
 from kube32.formats.times import now_rfc3339
 
@@ -56,7 +57,8 @@ def _offer(node: Obj) -> tuple[object, ...]:
     """Returns what a choice depends on. Heartbeats change none of it."""
     meta, status = node["metadata"], status_of(node)
     offered = status.get("allocatable") or status.get("capacity")
-    return meta.get("labels"), meta.get("annotations"), spec_of(node), offered, is_true(node, "Ready")
+    is_ready = is_true(node, "Ready")
+    return meta.get("labels"), meta.get("annotations"), spec_of(node), offered, is_ready, node_version(node)
 
 
 class Scheduler:

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from kube32 import __version__
 from kube32.contract import NAMES, text
 from kube32.controllers import _memory_floor, _socket_needs
 from kube32.controllers.hardware_match import scan_label
@@ -24,13 +25,12 @@ from kube32.controllers.node_match import (
 )
 from kube32.controllers.resources import allocatable, requests
 from kube32.formats import _flash_storage
-from kube32.formats._programs import needs_update_for
 from kube32.formats.hardware import allocation
 from kube32.formats.hardware.requests import Request, is_pin_resource, request_of
-from kube32.formats.legacy import lacks_abi
 from kube32.formats.needs import Amounts, volume_claims
-from kube32.formats.objects import Obj, is_true, name_of, spec_of
+from kube32.formats.objects import Obj, annotation, controller_of, is_true, name_of, spec_of
 from kube32.formats.policies import mops_of, wants_fastest
+from kube32.formats.releases import is_before, is_outside_window, node_version
 from kube32.formats.workloads import state_generation, workload_of
 
 # A text of the contract, and its fields but the count.
@@ -217,19 +217,26 @@ def _all_refusals(node: Obj, pod: Obj, limits: _Limits) -> Iterator[Refusal]:
         yield words.capability, (("name", capability),)
     if any(name != name_of(node) for name in limits.volumes_on):
         yield words.volume_node, ()
-    if lacks_abi(node, pod):
-        yield words.legacy_abi, ()
-    if needs_update_for(node, pod):
-        yield words.stored_program, ()
+    yield from _release_refusals(node, pod)
     if lacks_storage(node, pod):
         yield words.storage, ()
-    if _socket_needs.lacks_sockets(node, pod):
-        yield words.no_sockets, ()
     if name_of(node) in limits.ports_taken_on:
         yield words.host_ports, ()
     refused = limits.neighbours.refusal(node) if limits.neighbours is not None else None
     if refused is not None:
         yield refused, ()
+
+
+def _release_refusals(node: Obj, pod: Obj) -> Iterator[Refusal]:
+    """A Device's pod is replaced on its node whatever that runs, because nothing else can drive its hardware."""
+    is_driver = (controller_of(pod) or {}).get("kind") == "Device"
+    if is_driver and (spec_of(pod).get("nodeSelector") or {}).get("kubernetes.io/hostname") == name_of(node):
+        return
+    version, needed = node_version(node), annotation(pod, NAMES.ann_min_release) or ""
+    if is_outside_window(version, __version__):
+        yield text.scheduling.outside_window, ()
+    elif is_before(version, needed):
+        yield text.scheduling.lacks_imports, (("release", needed),)
 
 
 CORDON_TAINT: Obj = {"key": NAMES.taint_unschedulable, "effect": "NoSchedule"}

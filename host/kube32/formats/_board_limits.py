@@ -6,7 +6,7 @@ from kube32.contract import CONSTANTS, NAMES, Limits, hardware, limits_for
 from kube32.formats import boards
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.hardware.layout import Layout
-from kube32.formats.legacy import runs_legacy_abi
+from kube32.formats.needs import runs_firmware
 from kube32.formats.objects import Obj, labels_of
 
 
@@ -60,7 +60,7 @@ def named(name: str, *, is_worker: bool) -> BoardLimits | None:
 
 def is_simulated(node: Obj) -> bool:
     """Whether the Node is a simulated board. The firmware on Linux applies its own limits, and is none."""
-    return labels_of(node).get(hardware.NAMES.label_simulator) == "true" and runs_legacy_abi(node)
+    return labels_of(node).get(hardware.NAMES.label_simulator) == "true" and not runs_firmware(node)
 
 
 def of_node(node: Obj) -> BoardLimits | None:

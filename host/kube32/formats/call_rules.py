@@ -3,7 +3,6 @@
 from dataclasses import dataclass
 
 from kube32.contract import ABI, NAMES, Limits, text
-from kube32.formats import legacy
 from kube32.formats.duration import parse_ms
 from kube32.formats.objects import Obj, annotation
 from kube32.formats.quantity import to_int
@@ -27,8 +26,6 @@ def rules_of(pod: Obj, limits: Limits) -> CallRules:
     try:
         if budget := annotation(pod, NAMES.ann_execution_budget):
             timeout_ms = budget_ms(budget, limits)
-        elif timeout := annotation(pod, legacy.CALL_TIMEOUT):
-            timeout_ms = parse_ms(timeout) or timeout_ms
         if size := annotation(pod, NAMES.ann_request_bytes):
             request_bytes = size_between(size, request_bytes, limits.pod_request_body_bytes)
     except ValueError:

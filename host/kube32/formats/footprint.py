@@ -11,10 +11,7 @@ from kube32.formats.objects import Obj
 Footprint = Obj
 # For reading snapshots in the control plane: a small one also stores those of larger nodes.
 ANY_NODE = limits_for("laptop")
-# k32s_files_bytes of firmware that does not serve /capacity, by profile.
-OLDER_FILES_BYTES = {"board": 16384, "board-psram": 65536, "sim": 4194304}
-# The pod limit of released firmware whose profile now has another.
-OLDER_NODE_PODS = {"board": 4, "board-psram": 8}
+_FIRMWARE_PROFILES = ("board", "board-psram", "sim")
 
 
 def ceilings(limits: Limits) -> dict[str, int]:
@@ -34,8 +31,7 @@ def ceilings(limits: Limits) -> dict[str, int]:
 
 def profiles_by_pods() -> dict[int, str]:
     """The firmware's profiles, by the number of pods that a node with each reports."""
-    older = {pods: name for name, pods in OLDER_NODE_PODS.items()}
-    return older | {limits_for(name).node_pods: name for name in OLDER_FILES_BYTES}
+    return {limits_for(name).node_pods: name for name in _FIRMWARE_PROFILES}
 
 
 def of_snapshot(reader: Reader) -> Footprint:

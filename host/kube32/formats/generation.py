@@ -22,7 +22,7 @@ class Receiver:
 
     def admits(self, header: str | None) -> bool:
         """Whether a request with this header may run now. Nothing may be awaited until it is queued."""
-        if header is None:  # from an earlier release
+        if header is None:  # a request that no proxy orders
             return True
         generation = _generation_in(header)
         self.least = max(self.least, generation or self.least + self._step)

@@ -16,7 +16,7 @@ import construct
 from kube32.contract import K32S, LIMITS, Limits
 from kube32.formats.k32s import Global, Reader, SnapshotRefused, Table
 from kube32.formats.k32s.own_sections import entry_sizes
-from kube32.formats.legacy import with_legacy_events
+from kube32.formats.migrations import for_stored_snapshots
 
 _CHUNK_BYTES = 262144
 _HEADER = construct.Struct(
@@ -48,7 +48,7 @@ def describe(path: Path, limits: Limits = LIMITS) -> dict[str, Any]:
     problem.
     OSError when the file cannot be read.
     """
-    reader = Reader(limits=with_legacy_events(limits), keep_memory=False)
+    reader = Reader(limits=for_stored_snapshots(limits), keep_memory=False)
     problem: str | None = None
     with path.open("rb") as file:
         size = file.seek(0, 2)

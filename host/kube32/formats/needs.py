@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Mapping
 from decimal import ROUND_CEILING, Decimal
 
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, containers, name_of, spec_of
+from kube32.formats.objects import Obj, containers, name_of, spec_of, status_of
 from kube32.formats.quantity import parse
 
 Amounts = dict[str, int]
@@ -69,3 +69,8 @@ def config_names(pod: Obj, kind: str) -> Iterator[str]:
     if kind == "Secret":
         for row in spec.get("imagePullSecrets") or []:
             yield row.get("name", "")
+
+
+def runs_firmware(node: Obj) -> bool:
+    """Whether the node is a board or k32node."""
+    return (status_of(node).get("nodeInfo") or {}).get("kernelVersion") == "k32node"

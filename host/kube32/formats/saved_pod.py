@@ -7,6 +7,7 @@ import orjson
 
 from kube32.contract import K32S
 from kube32.formats.k32s import SectionSeen
+from kube32.formats.migrations import current_annotations
 from kube32.formats.objects import Obj
 
 _KIND = K32S.own_sections["POD"]
@@ -54,7 +55,7 @@ def _parsed(saved: Obj) -> SavedPod:
         str(saved["container"]),
         str(saved["name"]),
         dict(saved["labels"]),
-        dict(saved["annotations"]),
+        current_annotations(dict(saved["annotations"])),
         dict(saved["spec"]),
     )
     if not all(isinstance(c, dict) and c.get("name") for c in found.spec["containers"]):

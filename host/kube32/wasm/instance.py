@@ -18,9 +18,8 @@ from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.footprint import reserved_bytes
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
-from kube32.formats.legacy import with_legacy_events
 from kube32.formats.luggage import SECTIONS
-from kube32.wasm.abi import Interrupted, LegacyAbi, NotOffered, PodAbi, callback
+from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
 from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule
 from kube32.wasm.heap import NoMemory
@@ -266,12 +265,12 @@ class Instance:
         return self._state.capture(self.services, unix_ms, events)
 
     def accepts(self, event: HeldEvent) -> bool:
-        """Whether the module handles events of this size. The largest that a node takes are for legacy pods only."""
+        """Whether the module handles events of this size."""
         fits = (
             len(event.payload) <= self._limits.pod_payload_bytes
             and len(event.topic.encode()) <= self._limits.pod_topic_bytes
         )
-        return self.takes.events and (fits or self.module.info.legacy)
+        return self.takes.events and fits
 
     def expectation(self) -> Expectation:
         """What a snapshot must be to be restored here."""
@@ -280,7 +279,7 @@ class Instance:
     def restorer(self) -> Reader:
         """A reader that writes memory into this instance while it is fed. After a refusal, close the instance."""
         return Reader(
-            limits=with_legacy_events(self._limits) if self.module.info.legacy else self._limits,
+            limits=self._limits,
             expect=self._state.expectation(),
             memory_sink=self._state.write_memory,
             on_header=self._state.begin_memory,
@@ -304,7 +303,7 @@ class Instance:
         self._share.close()
 
     def _make_abi(self, memory: PodMemory) -> PodAbi:
-        return (LegacyAbi if self.module.info.legacy else PodAbi)(
+        return PodAbi(
             self.module.info,
             self.services,
             memory,

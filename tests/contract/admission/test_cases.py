@@ -1,16 +1,14 @@
 """What the generator does not reach: documents, malformed bodies, and rules that involve other objects."""
 
-import base64
 import hashlib
 import itertools
 
 from kube32_build import documents
 
 from kube32.api.schema import protobuf
-from kube32.contract import CONSTANTS, resource_of, text
+from kube32.contract import CONSTANTS, resource_of
 from tests.contract.admission.generator import VALUES, merged, sample, to_protobuf
-from tests.contract.admission.servers import TABLE, example
-from tests.unit.api.legacy_pods import pod as legacy_pod
+from tests.contract.admission.servers import TABLE
 
 CORE = "/api/v1/namespaces/default"
 MERGE = {"Content_Type": "application/merge-patch+json"}
@@ -138,17 +136,6 @@ async def test_a_pod_runs_the_module_that_its_workload_recorded(servers):
         assert pod["metadata"]["annotations"] == {"kube32.io/wasm-sha256": digest}
 
 
-async def test_a_module_in_the_deprecated_annotation_is_pinned(servers):
-    module = example("echo")
-    spec = {"containers": [{"name": "main", "image": "wasm://embedded"}]}
-    broken = {"metadata": {"annotations": {"kube32.io/wasm": "?"}}, "spec": spec}
-    await create(servers, "Pod", broken, status=422)
-    metadata = {"annotations": {"kube32.io/wasm": base64.encodebytes(module).decode()}}
-    path, pod = await create(servers, "Pod", {"metadata": metadata, "spec": spec})
-    assert pod["metadata"]["annotations"]["kube32.io/wasm-sha256"] == hashlib.sha256(module).hexdigest()
-    assert (await servers.compare("PATCH", path, broken, **MERGE)).status == 422
-
-
 async def test_a_move_stays_open_while_its_pod_awaits_the_state(servers):
     move, _ = await create(servers, "Checkpoint", {"spec": {"action": "Move"}})
     pod, _ = await create(servers, "Pod", {"metadata": {"annotations": {"kube32.io/restore-from": "sample"}}})
@@ -193,13 +180,6 @@ async def test_a_changed_image_is_pinned_again_and_the_others_are_not(servers):
         assert reply.status == 422 or first in reply.json["metadata"]["annotations"].values()
     repinned = {"metadata": {"annotations": {"sha256.kube32.io/a": "0" * 64}}}
     assert (await servers.compare("PATCH", path, repinned, **MERGE)).status == 422
-
-
-async def test_a_pod_of_the_first_release_is_marked_and_explained_on_a_board(servers):
-    await create(servers, "Node", {"status": {"nodeInfo": {"kernelVersion": "k32node"}}})
-    path, _ = await create(servers, "Pod", merged(legacy_pod(), {"spec": {"nodeName": "sample"}}), "a")
-    reply = await servers.compare("PATCH", f"{path}/status", {"status": {"phase": "Failed"}}, **MERGE)
-    assert reply.json["status"]["message"] == text.node_refusals.legacy_abi()
 
 
 async def test_a_deleted_checkpoint_stays_while_a_pod_awaits_its_data(servers):

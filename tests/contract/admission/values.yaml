@@ -42,7 +42,7 @@ keys:
   annotations: [kube32.io/tick-interval, kube32.io/checkpoint-interval, kube32.io/execution-budget, kube32.io/call-timeout, kube32.io/wasm-stack,
                 kube32.io/request-bytes, kube32.io/migration, kube32.io/placement, kube32.io/empty-dir, kube32.io/event-topics, kube32.io/topics,
                 kube32.io/wasm-sha256, sha256.kube32.io/init, kube32.io/restore-from, kube32.io/keep, kube32.io/may-wait, kube32.io/made-for,
-                kube32.io/unknown, kube32.io/core, kube32.io/legacy-abi, kube32.io/i2c-bus-0, kubernetes.io/ingress.class,
+                kube32.io/unknown, kube32.io/core, kube32.io/min-release, kube32.io/i2c-bus-0, kubernetes.io/ingress.class,
                 nginx.ingress.kubernetes.io/rewrite-target, kubernetes.io/service-account.name]
   "labels|matchLabels": [app, job-name, batch.kubernetes.io/job-name, kube32.io/trigger, node-role.kubernetes.io/a, kubernetes.io/role,
                          pod-security.kubernetes.io/enforce]

@@ -2,13 +2,16 @@
 
 import random
 
+import pytest
+
+from kube32 import __version__
 from kube32.contract import NAMES, limits_for
 from kube32.controllers.checkpoint.whereabouts import Whereabouts, whereabouts
 from kube32.controllers.fit import obstacles
 from kube32.controllers.node_queries import _parse
 from kube32.controllers.scheduling import choose
 from kube32.formats.footprint import ceilings
-from kube32.formats.legacy import ABI_MARK
+from kube32.formats.releases import release_of
 from tests.unit.controllers.scheduling_objects import node, pod
 
 NOT_REPLACED, IN_TRANSIT, STARTED, GONE = Whereabouts
@@ -69,7 +72,7 @@ def holder(chance, name, limits):
     """A pod and its footprint, near the limits."""
     memory = {"memory": chance.choice(["1001", "64Ki", "200Ki"]), NAMES.resource_psram: "128Ki"}
     found = pod(name, container={"resources": {"limits": some(chance, 0.5, memory)}})
-    found["metadata"]["annotations"] = some(chance, 0.5, {ABI_MARK: "true", NAMES.ann_wasm_sha256: "AB"})
+    found["metadata"]["annotations"] = some(chance, 0.5, {NAMES.ann_wasm_sha256: "AB"})
     sizes = {field: limit + chance.choice([0, 0, 1]) for field, limit in limits.items()}
     return found, {"memoryBytes": 1000, **some(chance, 0.3, {**sizes, "memoryMaxPages": 2, "assets": "site"})}
 
@@ -173,6 +176,33 @@ async def test_an_uncordoned_node_takes_pods_before_its_taint_is_removed(cell):
     nodes = [node("a", taints=[{"key": NAMES.taint_unschedulable, "effect": "NoSchedule"}])]
     in_firmware = cell.server.command("choose", pod=pod(), nodes=nodes, pods=[], allow_cordoned=False)[0]
     assert (choose(pod(), nodes, [], allow_cordoned=False).node, in_firmware) == ("a", "a")
+
+
+@pytest.mark.parametrize(
+    ("behind", "needs", "owner", "selector", "reason"),
+    [
+        (1, None, "Job", {}, ""),
+        (-1, 0, "Job", {}, ""),
+        (1, 0, "Job", {}, "needed an update"),
+        (2, None, "Job", {"kubernetes.io/hostname": "a"}, "more than one minor release"),
+        (-2, None, "Job", {}, "more than one minor release"),
+        (2, None, "Device", {}, "more than one minor release"),
+        (2, 0, "Device", {"kubernetes.io/hostname": "a"}, ""),
+    ],
+)
+async def test_the_version_window(cell, behind, needs, owner, selector, reason):
+    major, minor = release_of(__version__)
+    candidate, subject = node("a", labels={"kubernetes.io/hostname": "a"}), pod(nodeSelector=selector)
+    candidate["status"]["nodeInfo"] = {"kubeletVersion": f"v{major}.{minor - behind}.3"}
+    subject["metadata"]["ownerReferences"] = [{"kind": owner, "name": "o", "uid": "1", "controller": True}]
+    if needs is not None:
+        subject["metadata"]["annotations"] = {NAMES.ann_min_release: f"{major}.{minor}"}
+    found = choose(subject, [candidate], [])
+    assert (found.node, reason in found.reason) == (None if reason else "a", True)
+    assert cell.server.command("choose", pod=subject, nodes=[candidate], pods=[]) == [
+        found.node or "",
+        found.reason,
+    ]
 
 
 async def test_choose(cell):

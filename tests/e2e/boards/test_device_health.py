@@ -93,6 +93,7 @@ def test_a_released_driver_works_and_is_upgraded_with_the_next_pod(desk):
         return container["resources"]["limits"]["memory"]
 
     desk.cluster.cli("push", str(RELEASED_SCALE), "--name", "driver-miniscale")
+    desk.cluster.kubectl("label", "module", "driver-miniscale", f"kube32.io/built-in={digest()[:11]}")
     old = desk.create("old", driver="miniscale", image="wasm://embedded/driver-miniscale", intervalMs=50)
     assert desk.send("GET", f"{old}metrics")[0] == 404
     desk.has_health("old", "Healthy")

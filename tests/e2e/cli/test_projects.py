@@ -156,13 +156,13 @@ def test_a_project_moves_with_its_values(house):
         house.act("setpoint", action="set", value=29)
 
 
-def test_values_are_set_after_a_move_from_an_older_board(house, monkeypatch):
-    async def unknown_path(client, node):
-        raise ApiError(404, "NotFound", "no such path")
+def test_values_are_set_after_a_move_without_access_to_the_nodes(house, monkeypatch):
+    async def forbidden(client, node):
+        raise ApiError(403, "Forbidden", "nodes/proxy is forbidden")
 
     folder = heat(house, meter=METER)
     house.act("meter", action="reset", total=12345)
-    monkeypatch.setattr(saved_states, "read", unknown_path)
+    monkeypatch.setattr(saved_states, "read", forbidden)
     words = ["--kubeconfig", str(house.cluster.kubeconfig), "deploy", folder, "--node", "control"]
     done = CliRunner().invoke(app, words)
     assert done.exit_code == 0 and "device/meter gets its total 12345 only once it runs" in done.output

@@ -1,4 +1,4 @@
-"""Data folders and snapshots of released commits open whole, and their pods run.
+"""Data folders and snapshots of released commits open whole, and their pods run unless they have the first pod ABI.
 
 Each COMMIT.tar.gz in releases/ was written by that commit's `kube32-sim --enable-flash --name control`: push and apply
 its examples, create a ConfigMap and a Deployment `web` with an embedded counter, count to 3, save counter.k32s, stop.
@@ -19,10 +19,9 @@ from kube32.api.identity.pki import Authority
 from kube32.contract import LIMITS
 from kube32.formats.k32s import HeldEvent, decode, encode
 from tests.conftest import SimCluster
-from tests.patience import PATIENCE
 
 PODS = "/api/v1/namespaces/default/pods"
-REASON = "cannot run a module built for the legacy pod ABI"
+REASON = "rebuild the module with the current SDK"
 
 
 @contextmanager
@@ -44,7 +43,7 @@ def upgraded(commit, folder, *arguments):
 
 @pytest.fixture(scope="module")
 def first(tmp_path_factory):
-    with upgraded("a57265f", tmp_path_factory.mktemp("first"), "--nodes", "2") as cluster:
+    with upgraded("a57265f", tmp_path_factory.mktemp("first")) as cluster:
         yield cluster
 
 
@@ -75,85 +74,44 @@ def test_saved_pods_and_checkpoints_resume(commit, tmp_path):
         assert state(cluster, web_pod(cluster))["restored"] == 1
 
 
-def test_the_examples_of_a57265f_run(first):
-    body = b"x" * 100_000
-    echoed = ask(first, "echo", "a?b=c", body)
-    assert echoed.startswith(b"greeting: hello from a pod\nmethod: POST\npath: /a\nquery: b=c\nHost: ")
-    assert echoed.endswith(b"\n\n" + body)
-    assert json.loads(ask(first, "events", "publish?topic=news", b"hi")) == {"receivers_here": 1}
-    events = first.until("the event", lambda: json.loads(ask(first, "events"))["events"])
-    assert events == [{"topic": "news", "payload": "hi"}]
-    for pod in ("counter", web_pod(first)):
-        first.until("the other counter's message", lambda pod=pod: state(first, pod)["heard"])
-    first.until("two beats", lambda: b"beat 2" in first.http("GET", f"{PODS}/entry/log")[2])
-    first.kubectl("apply", "-f", str(first.folder / "job.yaml"))
-    first.kubectl("wait", "--for=condition=Complete", "job/hello", PATIENCE)
-    assert "hello from hello-" in first.kubectl("logs", "job/hello")
+def test_the_modules_of_a57265f_are_kept_and_their_pods_say_to_rebuild(first):
+    modules = first.get("modules")["items"]
+    assert {"counter", "echo"} <= {module["metadata"]["name"] for module in modules}
+    for module in modules:
+        data = first.http("GET", f"/apis/kube32.io/v1/modules/{module['metadata']['name']}/data")[2]
+        assert hashlib.sha256(data).hexdigest() == module["status"]["sha256"]
+    for pod in ("counter", "echo", "entry"):
+        first.until(
+            f"the refusal of {pod}", lambda pod=pod: REASON in json.dumps(first.get("pod", pod)["status"])
+        )
+    assert REASON in first.cli("check", str(first.folder / "counter.wasm"), code=1)
 
 
-def test_a_snapshot_of_a57265f_resumes_and_migrates(first):
-    first.cli("restore", str(first.folder / "counter.k32s"), "--name", "twin")
-    first.cli("move", "twin")
-    expected = {"count": 3, "global": 3, "mix": 3668339987, "channel": 1, "restored": 2}
-    assert expected.items() <= state(first, "twin").items()
+def test_the_annotations_of_a57265f_are_renamed(first):
+    annotations = first.get("pod/events")["metadata"]["annotations"]
+    assert "kube32.io/event-topics" in annotations and "kube32.io/topics" not in annotations
+    template = first.get("deploy/web")["spec"]["template"]["metadata"]["annotations"]
+    module = (first.folder / "counter.wasm").read_bytes()
+    digest = hashlib.sha256(module).hexdigest()
+    assert (template["kube32.io/wasm-base64"], template.get("kube32.io/wasm")) == (f"sha256:{digest}", None)
+    assert first.http("GET", f"/apis/kube32.io/v1/modules/embedded/data?digest={digest}")[2] == module
 
 
-def test_events_as_large_as_a57265f_allowed_are_restored_and_delivered(first, tmp_path):
-    def received():
-        return json.loads(ask(first, "large"))["received"]
-
-    before, file = json.loads(ask(first, "events"))["received"], tmp_path / "large.k32s"
-    first.cli("checkpoint", "events", "-o", str(file))
-    held = [HeldEvent("t" * 128, b"x" * 65536)] * 8
-    file.write_bytes(bytes(encode(replace(decode(file.read_bytes(), limits=LIMITS), events=held, own={}))))
-    first.cli("inspect", str(file))
-    first.cli("restore", str(file), "--name", "large")
-    first.until("the held events", lambda: received() == before + 8)
-    topic = "t" * 120
-    first.kubectl(
-        "annotate", "--overwrite", "pod/large", f"kube32.io/topics={topic}", "kube32.io/event-topics-"
+def test_a_snapshot_of_a57265f_is_readable_and_its_restore_says_to_rebuild(first, tmp_path):
+    snapshot, file = (
+        decode((first.folder / "counter.k32s").read_bytes(), limits=LIMITS),
+        tmp_path / "large.k32s",
     )
-    path = f"/apis/kube32.io/v1/namespaces/default/topics/{topic}"
-    first.until("a delivery", lambda: json.loads(first.http("POST", path, b"x" * 65536)[2])["delivered"])
-    assert first.http("POST", path, b"x" * 65537)[0] == 413
-    ask(first, "events", f"publish?topic={topic}", b"hi")
-    first.until("both events", lambda: received() == before + 10)
-    first.kubectl("delete", "pod/large")
+    file.write_bytes(bytes(encode(replace(snapshot, events=[HeldEvent("t" * 128, b"x" * 65536)] * 8))))
+    assert snapshot.header.image_sha256.hex() in first.cli("inspect", str(file))
+    assert REASON in first.cli("restore", str(file), "--name", "twin", code=1)
+    assert first.http("GET", f"{PODS}/twin")[0] == 404
 
 
-def test_restore_refuses_a_state_that_does_not_fit_its_module_before_creating_a_pod(first, tmp_path):
-    snapshot = decode((first.folder / "counter.k32s").read_bytes(), limits=LIMITS)
-    (tmp_path / "unfit.k32s").write_bytes(bytes(encode(replace(snapshot, globals=[]))))
-    assert re.search(
-        "cannot be restored: .*global", first.cli("restore", str(tmp_path / "unfit.k32s"), code=1)
-    )
-    assert first.http("GET", f"{PODS}/unfit")[0] == 404
-
-
-def test_legacy_pods_stay_off_boards(first):
-    first.board("board")
-    assert "not on boards" in first.cli("check", str(first.folder / "counter.wasm"))
-    for pod in ("counter", web_pod(first)):
-        state(first, pod)
-        assert REASON in first.cli("move", pod, "--to", "board", code=1)
-    snapshot = str(first.folder / "counter.k32s")
-    assert REASON in first.cli("restore", snapshot, "--name", "never", "--node", "board", code=1)
-    pod = {
-        "metadata": {"name": "waiting", "annotations": {"kube32.io/topics": "a"}},
-        "spec": {
-            "containers": [{"name": "a", "image": "wasm://echo"}],
-            "nodeSelector": {"kubernetes.io/hostname": "board"},
-        },
-    }
-    _, headers, _ = first.http("POST", PODS, json.dumps(pod).encode(), {"Content-Type": "application/json"})
-    assert "kube32.io/topics is deprecated: use kube32.io/event-topics" in headers["Warning"]
-    first.until("the scheduler's reason", lambda: REASON in first.http("GET", f"{PODS}/waiting")[2].decode())
-
-
-def test_a_pod_with_an_embedded_module_is_saved_and_restored(first, tmp_path):
-    count = json.loads(ask(first, web_pod(first)))["count"]
-    first.cli("checkpoint", web_pod(first), "-o", str(tmp_path / "web.k32s"))
-    first.kubectl("create", "namespace", "other")
-    first.cli("-n", "other", "restore", str(tmp_path / "web.k32s"), "--name", "copy")
-    restored = first.kubectl("get", "--raw", "/api/v1/namespaces/other/pods/copy/proxy/state")
-    assert json.loads(restored)["count"] == count
+def test_restore_refuses_a_state_that_does_not_fit_its_module_before_creating_a_pod(tmp_path):
+    with upgraded("be556544", tmp_path) as cluster:
+        snapshot = decode((tmp_path / "counter.k32s").read_bytes(), limits=LIMITS)
+        (tmp_path / "unfit.k32s").write_bytes(bytes(encode(replace(snapshot, globals=[]))))
+        said = cluster.cli("restore", str(tmp_path / "unfit.k32s"), "--name", "unfit", code=1)
+        assert re.search("cannot be restored: .*global", said)
+        assert cluster.http("GET", f"{PODS}/unfit")[0] == 404

@@ -13,7 +13,6 @@ import pytest
 import wasmtime
 
 from kube32.contract import LIMITS, text
-from kube32.formats import legacy
 from kube32.formats.objects import condition
 from tests.conftest import SimCluster
 from tests.e2e.support.world import HAS_PROC, RESTORE_FROM, World, forget_peak, peak_memory
@@ -80,7 +79,7 @@ LIES: dict[str, tuple[Callable[[], bytes], str]] = {
             name="EVENTS",
             found=6_000_000,
             unit="bytes",
-            limit=LIMITS.pod_held_events * (6 + legacy.TOPIC_BYTES + legacy.PAYLOAD_BYTES),
+            limit=LIMITS.pod_held_events * (6 + LIMITS.pod_topic_bytes + LIMITS.pod_payload_bytes),
         ),
     ),
 }

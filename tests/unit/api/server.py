@@ -144,6 +144,9 @@ class Modules:
     def digest_of(self, name: str) -> str | None:
         return self.digests.get(name)
 
+    def min_release(self, digest: str) -> str:
+        return ""
+
 
 def strategy_of(kind: str | Resource, profile: str = "sim") -> Strategy:
     """A kind's rules, in a cluster that is empty."""

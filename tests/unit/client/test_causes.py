@@ -24,16 +24,8 @@ def test_a_cause_is_in_a_status_or_in_the_refusal_of_a_kubelet(body, expected):
     assert ApiError.from_status(409, body).has_cause("NoListener") is expected
 
 
-@pytest.mark.parametrize(
-    "body",
-    [
-        {"message": "reworded", "details": {"causes": [{"reason": "PlaintextRefused"}]}},
-        {"message": "the plaintext listener accepts only nodes added with kube32-cli node add"},
-        {"message": "this port is for nodes that were added with kube32-cli node add: what is said here"},
-    ],
-    ids=["cause", "be556544", "15019590"],
-)
-def test_a_node_explains_a_refusal_of_the_plaintext_listener(body):
+def test_a_node_explains_a_refusal_of_the_plaintext_listener():
+    body = {"message": "reworded", "details": {"causes": [{"reason": "PlaintextRefused"}]}}
     assert _cause_of(ApiError.from_status(403, body)) == text.backup.revoked()
 
 

@@ -7,18 +7,12 @@ import wasmtime
 from tests.support.releases import release
 
 from kube32.contract import LIMITS
-from kube32.contract.devices import DRIVERS, RELEASED_DIGESTS, driver_module
+from kube32.contract.devices import DRIVERS, UNLABELED_DIGESTS, driver_module
 from kube32.formats.wasm_module import parse_module
 from kube32.wasm.code import bodies, instructions, leb, locals_of
 
 CALL, CALL_INDIRECT, GLOBAL_GET, I32_CONST, I32_SUB = 0x10, 0x11, 0x23, 0x41, 0x6B
 GLOBAL_SECTION, CODE_SECTION = 6, 10
-
-
-def test_no_current_driver_counts_as_outdated():
-    """The controller would upload it forever."""
-    for name in DRIVERS:
-        assert not hashlib.sha256(driver_module(name)).hexdigest().startswith(RELEASED_DIGESTS), name
 
 
 @pytest.mark.parametrize("driver", DRIVERS)
@@ -90,12 +84,10 @@ def test_a_switch_without_restore_runs_on_a_node_that_cannot_save():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a"])
-def test_a_driver_of_a_release_is_current_or_counts_as_outdated(commit):
-    """Otherwise an upgraded cluster would keep it."""
-    folder = release(commit, with_firmware=False).tree / "host/kube32/contract/drivers"
-    released = {file.stem: file.read_bytes() for file in folder.glob("*.wasm")}
-    changed = {name: wasm for name, wasm in released.items() if wasm != driver_module(name)}
-    assert changed
-    for name, wasm in changed.items():
-        assert hashlib.sha256(wasm).hexdigest().startswith(RELEASED_DIGESTS), name
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", "fd5d9d42"])
+def test_the_drivers_of_a_release_without_the_label_are_known(commit):
+    """Otherwise an upgraded cluster would keep them."""
+    files = list((release(commit, with_firmware=False).tree / "host/kube32/contract/drivers").glob("*.wasm"))
+    assert files
+    for file in files:
+        assert hashlib.sha256(file.read_bytes()).hexdigest().startswith(UNLABELED_DIGESTS), file.name

@@ -101,14 +101,15 @@ def running(pod: Obj, **changes: Any) -> Obj:
     return {"phase": "Running", "containerStatuses": statuses, "conditions": ready, **changes}
 
 
-def restore_error(pod: Obj, cause: str = "no") -> Obj:
+def restore_error(pod: Obj, cause: str = "no", reason: str = "InvalidSnapshot") -> Obj:
     """The status of a pod that could not be restored."""
     terminated = {
         "reason": "RestoreError",
         "exitCode": 128,
         "message": f"cannot restore the snapshot: {cause}",
     }
-    status = running(pod, phase="Failed", conditions=[])
+    condition = {"type": "PodReadyToStartContainers", "status": "False", "reason": reason}
+    status = running(pod, phase="Failed", conditions=[condition])
     status["containerStatuses"][0]["state"] = {"terminated": terminated}
     del status["containerStatuses"][0]["containerID"]
     return status

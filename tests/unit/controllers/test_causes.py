@@ -110,4 +110,3 @@ async def test_a_snapshot_that_cannot_be_stored_has_a_reason(cell):
     status = (await cell.finish())["status"]
     assert status["reason"] == "NotStored"
     assert was_not_stored(status | {"message": "reworded"})
-    assert was_not_stored({"message": status["message"]}), "as a released control plane reports it"

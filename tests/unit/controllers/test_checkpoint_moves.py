@@ -42,7 +42,7 @@ async def test_a_move_replaces_the_pod_on_its_target_in_the_documented_phases(ce
 async def test_a_target_translates_the_module_before_the_pod_is_frozen(
     cell: Cell, kernel: str, status: int
 ) -> None:
-    """An older node responds with 404. After a refusal, the restore reports the cause."""
+    """After a refusal, the restore reports the cause."""
     await cell.start()
     await cell.add_pod()
     info = {"status": {"nodeInfo": {"kernelVersion": kernel}}}

@@ -24,17 +24,6 @@ from kube32.formats.objects import has_started, node_of, uid_of
 BOARD = ceilings(limits_for("board"))
 POD = {"metadata": {"namespace": "default", "name": "echo"}, "spec": {"containers": [{}]}}
 FULL = {"limits": {}, "freeBytes": 100, "pods": {}}
-# Spelled out: boards with older firmware send these, whatever the contract says later.
-LIMIT_REFUSALS = (
-    "the pod's memory limit allows 65536 bytes, the snapshot holds 131072",
-    "section FILES has 20013 bytes, the limit is 16384",
-    "the snapshot has 70000 bytes for volume a, which has room for 65536",
-)
-SIZE_BLOCKERS = (
-    "emptyDir volume a has 20013 bytes, a snapshot has room for 16384 "
-    "(annotation kube32.io/empty-dir: Discard moves the pod without them)",
-    "what the pod got from ConfigMaps and Secrets has 10010 bytes, a snapshot has room for 8192",
-)
 
 
 def visited(cell: Cell) -> set[str]:
@@ -76,12 +65,12 @@ async def test_after_a_node_loss_the_pod_waits_until_a_node_can_restore_it(cell:
     assert visited(cell) == {"a", "c"}
 
 
-@pytest.mark.parametrize("cause", LIMIT_REFUSALS)
+@pytest.mark.parametrize("cause", ["MemoryLimitExceeded", "NodeLimitExceeded"])
 async def test_a_checkpoint_outlasts_the_refusals_of_all_nodes(cell: Cell, cause: str) -> None:
     await saved(cell)
     for node in "bc":
         cell.kubelets.nodes[node].on_pod = lambda p: (
-            restore_error(p, cause) if restore_from(p) else running(p)
+            restore_error(p, reason=cause) if restore_from(p) else running(p)
         )
     cell.silent.add("a")
     await asyncio.sleep(60)
@@ -90,9 +79,7 @@ async def test_a_checkpoint_outlasts_the_refusals_of_all_nodes(cell: Cell, cause
     await restored_on(cell, "d", "kept")
 
 
-@pytest.mark.parametrize(
-    "status", [no_memory, lambda pod: restore_error(pod, "k32_restored failed: unreachable")]
-)
+@pytest.mark.parametrize("status", [no_memory, lambda pod: restore_error(pod, reason="RestoreTrapped")])
 @pytest.mark.parametrize("drained", [False, True])
 async def test_the_next_node_is_tried_after_a_refusal(cell: Cell, status, drained: bool) -> None:
     await saved(cell)
@@ -148,29 +135,38 @@ async def test_a_move_does_not_arrive_on_a_node_that_was_drained_meanwhile(cell:
     assert visited(cell) == {"a", "c"}
 
 
-async def test_a_board_with_older_firmware_is_judged_by_its_older_limits(cell: Cell) -> None:
+async def test_a_board_that_reports_no_capacity_is_judged_by_its_profile(cell: Cell) -> None:
     await cell.add_pod()
-    await cell.add_node("card", pods="4")
+    await cell.add_node("card", pods=str(limits_for("board").node_pods))
     await cell.client.patch(
         "Node", "card", {"status": {"nodeInfo": {"kernelVersion": "k32node"}}}, subresource="status"
     )
-    cell.kubelets.nodes["a"].reports["footprint"] = {"filesBytes": 20000}
+    cell.kubelets.nodes["a"].reports["footprint"] = {"filesBytes": BOARD["filesBytes"] + 1}
     await cell.start()
-    assert (await cell.move("card"))["status"]["message"].endswith("the node allows 16384")
+    assert (await cell.move("card"))["status"]["message"].endswith(f"the node allows {BOARD['filesBytes']}")
 
 
-@pytest.mark.parametrize("blocker", SIZE_BLOCKERS)
-async def test_a_drain_does_not_delete_a_pod_that_older_firmware_cannot_save(
-    cell: Cell, blocker: str
-) -> None:
+async def test_a_drain_does_not_delete_a_pod_that_is_too_large_to_save(cell: Cell) -> None:
+    blocker = "too many files"
     await cell.keep_alive("a", "b", "c")
     before = await cell.add_pod()
-    cell.kubelets.nodes["a"].on_checkpoint = lambda: json_answer(409, reason="NotMovable", blockers=[blocker])
+    cell.kubelets.nodes["a"].on_checkpoint = lambda: json_answer(
+        409, reason="NotMovable", blockers=[blocker], cause="StateTooLarge"
+    )
     await cell.start()
     await evict(cell)
     assert blocker in await eventually(lambda: told(cell, "EvictionBlocked"))
     await asyncio.sleep(60)
     assert cell.pod() == before
+
+
+async def test_a_node_outside_the_version_window_is_no_target(cell: Cell) -> None:
+    await cell.add_pod()
+    info = {"status": {"nodeInfo": {"kubeletVersion": "v0.2.0"}}}
+    await cell.client.patch("Node", "b", info, subresource="status")
+    await cell.start()
+    assert "more than one minor release" in (await cell.move("b"))["status"]["message"]
+    assert visited(cell) == {"a"}
 
 
 async def test_a_budget_holds_a_pod_that_no_node_can_restore(cell: Cell) -> None:

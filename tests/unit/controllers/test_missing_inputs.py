@@ -122,6 +122,9 @@ async def test_a_move_rolls_back_at_once_if_its_target_misses_an_object(cell, re
         status = no_memory(pod)
         waiting = {"reason": reason, "message": text.statuses.configmap_missing(name="big")}
         status["containerStatuses"][0]["state"] = {"waiting": waiting}
+        status["conditions"] = [
+            {"type": "PodReadyToStartContainers", "status": "False", "reason": "InputMissing"}
+        ]
         return status
 
     await cell.add_pod()

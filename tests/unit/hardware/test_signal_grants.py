@@ -24,10 +24,10 @@ def request(resource, pin):
 
 
 @pytest.mark.parametrize("family", FAMILIES)
-def test_a_node_of_0_4_0_is_refused_by_name(family):
+def test_a_node_without_the_family_is_refused_by_name(family):
     assert refusal(node(), [], request(family, 1)) == ""
     cause = refusal(node(without=FAMILIES), [], request(family, 1))
-    assert cause == f"the node lacks esp32.io/{family}, which needs a board with firmware newer than 0.4.0"
+    assert cause == f"the node lacks esp32.io/{family}"
     assert is_pin_resource(f"esp32.io/{family}")  # or the scheduler would only report it as insufficient
 
 

@@ -22,17 +22,8 @@ bool lacks_storage(const Value &node, const Value &pod);
 // The bytes for files if the node's storage is in flash, and otherwise 0.
 int64_t flash_capacity(const Value &node);
 bool runs_firmware(const Value &node);
-bool uses_legacy_abi(const Value &pod);
-// Whether the pod uses the legacy ABI, which the node cannot run.
-bool lacks_abi(const Value &node, const Value &pod);
 // The reference to the pod's stored Python program; empty if it has none.
 std::string_view stored_program(const Value &pod);
-// Whether the pod has one, and the node is of a release that cannot read it.
-bool lacks_stored_programs(const Value &node, const Value &pod);
-// Whether the pod's Python runtime has a constant segment, and the node is of a release that refuses it.
-bool lacks_constant_segments(const Value &node, const Value &pod);
-// Whether the pod has the capability SOCKETS, and the node's release has no socket functions.
-bool lacks_sockets(const Value &node, const Value &pod);
 // The requested amounts, with the memory that the node charges for their sockets.
 Value with_socket_charge(const Value &requested, const Value &node);
 // Whether a node has changed in a way that matters to scheduling. Heartbeats do not.

@@ -1,5 +1,5 @@
 // Asks kubelets for their capacity and for the footprints of their pods. The only failure is `pending`: what
-// a node does not report stays unknown. Older kubelets are judged by /stats and their profile.
+// a node does not report stays unknown. The limits of a board that does not respond are those of its profile.
 #pragma once
 
 #include "kube32/api/nodes/queries.hpp"

@@ -1,6 +1,7 @@
 // Validates the annotations that say how to run, move and save a pod.
 #include "checks.hpp"
 
+#include "kube32/api/formats/releases.hpp"
 #include "kube32/formats/quantity.hpp"
 #include "kube32/formats/times.hpp"
 #include "kube32/generated/abi.hpp"
@@ -42,21 +43,21 @@ void check_size(const Cursor &field, uint32_t least, uint32_t most) {
 }
 
 // Takes the next topic from a list; false at its end.
-bool next_topic(std::string_view &list, const char *separators, std::string_view &topic) {
+bool next_topic(std::string_view &list, std::string_view &topic) {
     for (topic = {}; topic.empty() && !list.empty();) {
-        const size_t end = std::min(list.find_first_of(separators), list.size());
+        const size_t end = std::min(list.find_first_of(", \t\n\v\f\r"), list.size());
         topic = stripped(list.substr(0, end));
         list.remove_prefix(std::min(end + 1, list.size()));
     }
     return !topic.empty();
 }
 
-void check_topics(const Cursor &field, const char *separators, size_t most_bytes) {
+void check_topics(const Cursor &field) {
     // Only the first topics are compared with each other, which bounds time and memory.
     constexpr size_t compared = 128;
     Value seen;
     size_t count = 0, longest = 0;
-    for (std::string_view rest = field->str(), topic; next_topic(rest, separators, topic);) {
+    for (std::string_view rest = field->str(), topic; next_topic(rest, topic);) {
         if (!seen.contains(topic) && ++count <= compared) {
             seen.push(topic);
         }
@@ -64,7 +65,7 @@ void check_topics(const Cursor &field, const char *separators, size_t most_bytes
     }
     if (const size_t limit = limits::pod_topics; count > limit) {
         field.invalid(say(validation::topics_many, count, limit));
-    } else if (longest > most_bytes) {
+    } else if (const size_t most_bytes = abi::topic_bytes; longest > most_bytes) {
         field.invalid(say(validation::topic_form, most_bytes));
     }
 }
@@ -78,7 +79,6 @@ void check_annotations(const Cursor &annotations) {
         *budget != "off" && !is_digits(budget->str())) {
         check_duration(budget, 1);
     }
-    check_duration(annotations.entry(admission::legacy_call_timeout), 1);
     check_size(annotations.entry(names::ann_wasm_stack), abi::stack_least_bytes, abi::stack_most_bytes);
     check_size(annotations.entry(names::ann_request_bytes), abi::request_bytes,
                limits::pod_request_body_bytes);
@@ -86,10 +86,15 @@ void check_annotations(const Cursor &annotations) {
     annotations.entry(names::ann_placement).check_one_of(admission::placements);
     annotations.entry(names::ann_empty_dir).check_one_of(admission::empty_dir_policies);
     annotations.entry(names::ann_hold_outputs).check_one_of("true false");
-    if (const Cursor topics = annotations.entry(names::ann_topics); topics.exists()) {
-        check_topics(topics, ", \t\n\v\f\r", abi::topic_bytes);
-    } else {
-        check_topics(annotations.entry(admission::legacy_topics), ",", admission::legacy_topic_bytes);
+    check_topics(annotations.entry(names::ann_topics));
+    for (const Member &renamed : Value::wrap(admission::renamed_annotations)) {
+        if (const Cursor old = annotations.entry(renamed.key()); old.exists()) {
+            old.forbidden(say(validation::annotation_renamed, renamed.str()));
+        }
+    }
+    if (const Cursor release = annotations.entry(names::ann_min_release);
+        release.exists() && release_of(release->str()) < 0) {
+        release.invalid(validation::release_form);
     }
     if (const Cursor pin = annotations.entry(names::ann_wasm_sha256);
         pin.exists() && !syntax::is_digest(pin->str())) {

@@ -73,15 +73,4 @@ Value socket_warnings(const Value &pod);
 // Warns of fields and annotations without effect, except for those that `old` had.
 void warn_of_no_effect(const Resource &resource, const Value &old, const Value &object, Value &warnings);
 
-// --- legacy.cpp: pods of the first release ---
-
-// Of the module in kube32.io/wasm; "" if the pod does not run one.
-std::string embedded_digest(const Value &pod);
-bool has_same_embedded(const Value &old, const Value &pod);
-void check_embedded(const Cursor &pod);
-// Sets or removes kube32.io/legacy-abi to match the pod's modules.
-void mark_abi(const Cluster &cluster, Value &pod);
-// Sets status.message of a legacy pod on a board, whose kubelet reports only a bad signature or a trap.
-void explain_abi(const Cluster &cluster, Value &pod);
-
 } // namespace kube32::api

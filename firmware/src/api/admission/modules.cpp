@@ -3,6 +3,7 @@
 #include "checks.hpp"
 
 #include "kube32/api/data/module_store.hpp"
+#include "kube32/api/formats/releases.hpp"
 #include "kube32/api/template_hash.hpp"
 
 namespace kube32::api {
@@ -30,10 +31,7 @@ std::string resolve_image(const Cluster &cluster, const Value &pod, std::string_
     if (consume(image, names::image_oci)) {
         return digest;
     }
-    if (image == admission::legacy_embedded_image) {
-        digest = embedded_digest(pod);
-    }
-    if (digest.empty() && !is_local_image(image)) {
+    if (!is_local_image(image)) {
         digest = digest_in(image);
         if (digest.empty() && cluster.modules) {
             digest = cluster.modules->digest_of(module_of(image));
@@ -159,6 +157,19 @@ void pin_changed(const Cluster &cluster, const Value &old, Value &pod) {
     add_missing_pins(cluster, pod, Value::none());
 }
 
+void note_min_release(const Cluster &cluster, Value &pod) {
+    const Value annotations = pod.at("metadata.annotations");
+    for (const Member &member : annotations) {
+        if (is_pin(member.key()) && cluster.modules) {
+            const std::string needed = cluster.modules->min_release(member.str());
+            const Value &noted = annotation(pod, names::ann_min_release);
+            if (!needed.empty() && (noted.is_null() || is_before(noted.str(), needed))) {
+                pod.edit_at("metadata.annotations").set(names::ann_min_release, needed);
+            }
+        }
+    }
+}
+
 Value changed_images(const Value &old, const Value &pod) {
     Value paths;
     const Value now = all_containers(pod);
@@ -179,7 +190,6 @@ Value changed_images(const Value &old, const Value &pod) {
 }
 
 void check_modules(const Cursor &pod) {
-    check_embedded(pod);
     const Cursor annotations = pod["metadata.annotations"],
                  module = annotations.entry(names::ann_wasm_base64);
     if (!module.exists()) {
@@ -198,9 +208,6 @@ void check_modules(const Cursor &pod) {
 
 void check_pins(const Cursor &pod, const Value &old) {
     const Cursor annotations = pod["metadata.annotations"];
-    if (!has_same_embedded(old, *pod)) {
-        annotations.entry(admission::legacy_wasm).forbidden(validation::module_fixed);
-    }
     for (const Member &member : old.at("metadata.annotations")) {
         if (const Cursor now = annotations.entry(member.key());
             is_pin(member.key()) && *now != member.str()) {

@@ -93,18 +93,13 @@ void IdleFinder::check_annotations(const Value &carrier, bool has_template) {
     if (annotations.has(names::ann_checkpoint_interval) && annotations[names::ann_migration] == "Never") {
         warn(text::warnings::never_saved);
     }
-    const Value successors = Value::wrap(admission::successors);
     for (const Member &member : annotations) {
         const std::string_view name = member.key();
-        if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name) ||
-            name == admission::legacy_abi_mark) {
+        if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name)) {
             continue;
         }
-        const Value &successor = successors[name];
-        if (has_template && admission::pod_annotations.has(successor ? successor.str() : name)) {
+        if (has_template && admission::pod_annotations.has(name)) {
             warn(text::warnings::annotation_above, name);
-        } else if (successor) {
-            warn(say(text::warnings::annotation_deprecated, name, successor));
         } else if (const Value why = idle_reason(member)) {
             warn(say(text::warnings::annotation_idle, name, why));
         } else if (!admission::known_annotations.has(name)) {

@@ -6,7 +6,8 @@
 
 namespace kube32::api {
 
-// `status` receives sha256, sizeBytes, podKind and exports. Errors: refused, memory.
-Error inspect_module(Bytes content, Value &status, bool *is_legacy = nullptr);
+// `status` receives sha256, sizeBytes, podKind and exports, and `min_release` the oldest release that has the
+// imports. Errors: refused, memory.
+Error inspect_module(Bytes content, Value &status, std::string *min_release = nullptr);
 
 } // namespace kube32::api

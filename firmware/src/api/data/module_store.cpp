@@ -85,21 +85,18 @@ platform::KeptFile ModuleStore::open(std::string_view digest) const {
     return is_module_digest(digest) ? platform::KeptFile(path_of(digest)) : platform::KeptFile();
 }
 
-bool ModuleStore::is_legacy(std::string_view digest) {
+std::string ModuleStore::min_release(std::string_view digest) {
     Value status;
-    bool found = false;
-    if (!legacy_.has(digest) && !inspect_module(open(digest).content(), status, &found)) {
-        legacy_.set(digest, found);
+    std::string found;
+    if (!min_releases_.has(digest) && !inspect_module(open(digest).content(), status, &found)) {
+        min_releases_.set(digest, found);
     }
-    return bool(legacy_[digest]);
+    return std::string(min_releases_[digest].str());
 }
 
 void ModuleStore::changed(const Change &change) {
     const bool is_deleted = change.type == Change::Type::deleted;
     const std::string_view now = change.entry->value;
-    if (contains(now, "\"kube32.io/wasm\"")) {
-        due_.set();
-    }
     std::string_view rest = change.old == nullptr ? std::string_view() : change.old->value;
     for (std::string_view digest; !(digest = next_digest(rest)).empty();) {
         if (is_deleted || !contains(now, digest)) {
@@ -142,31 +139,13 @@ void ModuleStore::note_missing() {
 
 async::Task<void> ModuleStore::maintain() {
     co_await cluster_.ready();
+    migrate();
     note_missing();
     while (true) {
         co_await due_.wait();
         co_await cluster_.ready();
         due_.clear();
         collect();
-        extract_embedded();
-    }
-}
-
-// Serves the modules in the deprecated annotation kube32.io/wasm like all others.
-void ModuleStore::extract_embedded() {
-    for (const Value &pod : cluster_.list(Kind::Pod)) {
-        const std::string module = embedded_module(pod);
-        Value status;
-        if (module.empty() || inspect_module(as_bytes(module), status)) {
-            continue;
-        }
-        const std::string_view digest = status.str("sha256");
-        for (const Value &pin : pod.at("metadata.annotations")) {
-            if (pin == digest && !has(digest)) {
-                // A failure is retried at the pod's next change, such as its ErrImagePull status.
-                (void)platform::keep_file(path_of(digest), as_bytes(module));
-            }
-        }
     }
 }
 
@@ -188,7 +167,7 @@ void ModuleStore::collect() {
     }
     for (const Value &digest : unused) {
         platform::remove_file(path_of(digest.str()));
-        legacy_.erase(digest);
+        min_releases_.erase(digest);
     }
 }
 

@@ -16,7 +16,7 @@ Failure complete_pod(Call &call, Value &pod) {
     }
     K32_TRY(check_new_pod(call.cluster, pod));
     pin_module(call.cluster, pod);
-    mark_abi(call.cluster, pod);
+    note_min_release(call.cluster, pod);
     return {};
 }
 
@@ -36,9 +36,7 @@ void keep_restore_annotation(Call &call, const Value &old, Value &pod) {
 Failure prepare_pod_update(Call &call, const Value &old, Value &pod) {
     pin_changed(call.cluster, old, pod);
     if (call.subresource.empty()) {
-        mark_abi(call.cluster, pod);
-    } else if (call.subresource == "status") {
-        explain_abi(call.cluster, pod);
+        note_min_release(call.cluster, pod);
     }
     keep_restore_annotation(call, old, pod);
     return {};

@@ -45,8 +45,8 @@ Value without_pins(Value pod) {
         metadata.erase(name);
     }
     for (const Member &one : metadata.take("annotations")) {
-        // The API server derives the mark of the legacy ABI from the pins.
-        if (!is_pin(one.key()) && one.key() != "kube32.io/legacy-abi") {
+        // The API server derives the minimum release from the pins.
+        if (!is_pin(one.key()) && one.key() != names::ann_min_release) {
             metadata.edit("annotations").set(one.key(), one);
         }
     }

@@ -14,8 +14,6 @@ namespace kube32::api {
 
 namespace {
 
-constexpr size_t legacy_topic_bytes = 128;
-
 bool may_open_channels(const Value &container) {
     const Value &requests = container.at("resources.requests");
     for (const Member &amount : requests ? requests : container.at("resources.limits")) {
@@ -33,12 +31,9 @@ bool may_open_channels(const Value &container) {
 
 // `listener` is a result of `listener_of`.
 bool subscribes_to(const Value &listener, std::string_view topic) {
-    // In the deprecated annotation, a topic may contain spaces.
-    const Value &current = listener["topics"];
-    std::string_view rest = (current.is_null() ? listener["old_topics"] : current).str();
+    std::string_view rest = listener["topics"].str();
     while (!rest.empty()) {
-        const std::string_view part =
-            rest.substr(0, rest.find_first_of(current.is_null() ? "," : ", \t\r\n"));
+        const std::string_view part = rest.substr(0, rest.find_first_of(", \t\r\n"));
         if (stripped(part) == topic) {
             return true;
         }
@@ -60,9 +55,8 @@ bool hears_all_topics(const Value &pod) {
 }
 
 Value listener_of(const Value &pod) {
-    return make_json("{node:$,name:$,topics:$,old_topics:$,hears_all:$}", node_of(pod), name_of(pod),
-                     annotation(pod, names::ann_topics), annotation(pod, "kube32.io/topics"),
-                     hears_all_topics(pod));
+    return make_json("{node:$,name:$,topics:$,hears_all:$}", node_of(pod), name_of(pod),
+                     annotation(pod, names::ann_topics), hears_all_topics(pod));
 }
 
 // The pods that may receive an event: the one named `only`, or else those that listen to any topic. The
@@ -78,7 +72,7 @@ Value listeners_in(Cluster &cluster, std::string_view ns, std::string_view only)
             continue;
         }
         Value listener = listener_of(pod);
-        if (!only.empty() || listener["topics"] || listener["old_topics"] || listener["hears_all"]) {
+        if (!only.empty() || listener["topics"] || listener["hears_all"]) {
             found.push(std::move(listener));
         }
     }
@@ -88,20 +82,10 @@ Value listeners_in(Cluster &cluster, std::string_view ns, std::string_view only)
     return found;
 }
 
-bool is_valid_topic(std::string_view topic, size_t most_bytes) {
-    return !topic.empty() && topic.size() <= most_bytes && !WordList(". ..").has(topic);
-}
-
-// A pod of the legacy ABI allows longer topics in its namespace.
-Failure check_topic(const Cluster &cluster, std::string_view ns, std::string_view topic) {
-    size_t most_bytes = limits::pod_topic_bytes;
-    if (!is_valid_topic(topic, most_bytes)) {
-        for (const Value &pod : cluster.list(Kind::Pod, ns)) {
-            most_bytes = annotation(pod, "kube32.io/legacy-abi") ? legacy_topic_bytes : most_bytes;
-        }
-    }
-    return is_valid_topic(topic, most_bytes) ? Failure()
-                                             : bad_request(say(text::answers::topic_invalid, most_bytes));
+Failure check_topic(std::string_view topic) {
+    const size_t most_bytes = limits::pod_topic_bytes;
+    const bool is_valid = !topic.empty() && topic.size() <= most_bytes && !WordList(". ..").has(topic);
+    return is_valid ? Failure() : bad_request(say(text::answers::topic_invalid, most_bytes));
 }
 
 class Publication {
@@ -111,7 +95,7 @@ class Publication {
     // `body_failure` is that of reading the payload.
     Failure start(Failure body_failure, TaskGroup &deliveries) {
         Cluster &cluster = call_.cluster;
-        K32_TRY(check_topic(cluster, call_.ns, call_.name));
+        K32_TRY(check_topic(call_.name));
         // With ?local=,A,B, a node says that it has served its channels and the pods A and B; with * all its
         // pods.
         const std::string_view local = only_.empty() ? call_.q("local") : "", origin = call_.user.node();

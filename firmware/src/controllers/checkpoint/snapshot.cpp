@@ -22,7 +22,7 @@ Failure no_snapshot(uint32_t code, std::string_view node, Arg why) {
     return Failure(code, say(text::failures::snapshot, node, why));
 }
 
-Failure kubelet_refusal(std::string_view node, std::string_view target, uint32_t status, const Value &body) {
+Failure kubelet_refusal(std::string_view node, uint32_t status, const Value &body) {
     const bool is_reason =
         body.is("cause", text::causes::state_too_large) || body.is("cause", text::causes::out_of_memory);
     const std::string_view reason = is_reason ? body.str("cause") : std::string_view();
@@ -32,11 +32,7 @@ Failure kubelet_refusal(std::string_view node, std::string_view target, uint32_t
     }
     if (blockers && (status == 409 || status == 504)) {
         // It may have just arrived, or its node has restarted, and it runs in a moment.
-        // Released nodes send no cause, so their blocker is compared.
-        const bool is_starting =
-            body.is("cause", text::causes::not_running) ||
-            (blockers.size() == 1 &&
-             blockers.contains(say(text::blockers::not_running, after_last(before_first(target, '?'), '/'))));
+        const bool is_starting = body.is("cause", text::causes::not_running);
         const uint32_t code = status == 504 ? step::busy : is_starting ? step::no_answer : step::failed;
         return blocked(blockers, code).with_reason(reason);
     }
@@ -91,7 +87,7 @@ async::Task<Failure> store_snapshot(Cluster &cluster, Value checkpoint, std::str
         stream.answer_ms = uint32_t(limits::snapshot_read_stall_ms);
         if (stream.status() != 200) {
             const Value body = co_await stream.read_json(refusal_bytes);
-            co_return kubelet_refusal(node, target, stream.status(), body);
+            co_return kubelet_refusal(node, stream.status(), body);
         }
         const auto stored =
             co_await async::within(cluster.loop, limits::move_timeout_ms,

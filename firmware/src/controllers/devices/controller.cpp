@@ -93,17 +93,28 @@ class DeviceController final : public Controller {
 
     Failure create_pod(std::string_view key, const Value &owner, Value pod) {
         const std::string module = cat("driver-", owner.at("spec.driver"));
-        const std::string digest = cluster.modules->digest_of(module);
+        const Value stored = cluster.get(Kind::Module, module);
+        const std::string_view digest = stored.str("status.sha256").substr(0, devices::built_in_digits);
+        const Value &label = labels_of(stored)[names::label_built_in];
         for (const devices::DriverModule &driver : devices::modules) {
             if (!owner.is("spec.driver", driver.name) || owner.at("spec.image")) {
                 continue;
             }
-            if (needs_install(digest)) {
+            const bool is_current = digest == driver.digest;
+            // Only a version that the control plane installed is replaced.
+            if (digest.empty() || (!is_current && label == digest)) {
                 K32_TRY(install(module, driver));
                 add(key);
                 return {};
             }
-            if (digest.starts_with(driver.digest)) {
+            if (is_current && label != digest) {
+                Value labeled = stored;
+                labeled.edit_at("metadata.labels").set(names::label_built_in, digest);
+                K32_TRY(cluster.update(labeled));
+                add(key);
+                return {};
+            }
+            if (is_current) {
                 adapt_to_built_in(owner, pod);
                 connect_to_named_devices(owner, pod);
             }
@@ -167,16 +178,6 @@ class DeviceController final : public Controller {
             pod.edit_at("metadata.annotations").set(names::ann_tick_interval, cat(tick_ms, "ms"));
             variables.push(make_json("{name:'DEVICE_TICK_MS',value:$}", cat(tick_ms)));
         }
-    }
-
-    // Whether a Module has no data, or the built-in driver of an earlier release.
-    static bool needs_install(std::string_view digest) {
-        for (const std::string_view released : WordList(devices::released_digests)) {
-            if (digest.starts_with(released)) {
-                return true;
-            }
-        }
-        return digest.empty();
     }
 
     // At most two modules are in memory at a time. Returns false if they do not fit.

@@ -69,20 +69,15 @@ TEST_CASE("an untrusted certificate is told apart from other TLS failures") {
     CHECK(net::Tls::for_client("no certificate", nullptr).error().cause() == ErrorCause::tls);
 }
 
-TEST_CASE("a refusal of the plaintext listener is recognized by its cause, or by a released wording") {
+TEST_CASE("a refusal of the plaintext listener is recognized by its cause") {
     async::Loop loop;
     ApiServer server(loop);
     const auto explained = [&](const char *status) {
         server.says = [status](auto, auto) { return ApiServer::Answer{403, status}; };
         return std::string(answer_of(loop, server.place()).explained());
     };
-    for (
-        const char *status :
-        {R"({"message":"reworded","details":{"causes":[{"reason":"PlaintextRefused"}]}})",
-         R"({"message":"the plaintext listener accepts only nodes added with kube32-cli node add"})",
-         R"({"message":"this port is for nodes that were added with kube32-cli node add: what is said here"})"}) {
-        CHECK(explained(status) == text::backup::revoked.text);
-    }
+    CHECK(explained(R"({"message":"reworded","details":{"causes":[{"reason":"PlaintextRefused"}]}})") ==
+          text::backup::revoked.text);
     CHECK(explained(R"({"message":"forbidden"})") == "forbidden");
 }
 

@@ -7,11 +7,11 @@ from typing import Any
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import ABI, NAMES, text
-from kube32.formats import legacy
 from kube32.formats.call_rules import budget_ms, interval_ms, size_between
 from kube32.formats.duration import parse_ms
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj, metadata_of, spec_of
+from kube32.formats.releases import release_of
 from kube32.formats.topics import topics_of
 
 _ABI = ABI.limits
@@ -30,7 +30,6 @@ def check_annotations(annotations: dict[str, Any], problems: Problems) -> None:
         NAMES.ann_tick_interval: lambda v: _at_least(interval_ms(v), limits.pod_tick_min_ms),
         NAMES.ann_checkpoint_interval: lambda v: _at_least(parse_ms(v), limits.checkpoint_interval_min_ms),
         NAMES.ann_execution_budget: lambda v: budget_ms(v, limits),
-        legacy.CALL_TIMEOUT: lambda v: _at_least(parse_ms(v), 1),
         NAMES.ann_wasm_stack: lambda v: size_between(v, _ABI["stack_least_bytes"], _ABI["stack_most_bytes"]),
         NAMES.ann_request_bytes: lambda v: size_between(
             v, _ABI["request_bytes"], limits.pod_request_body_bytes
@@ -51,6 +50,12 @@ def check_annotations(annotations: dict[str, Any], problems: Problems) -> None:
         if name in annotations and annotations[name] not in known:
             problems.unsupported(annotation_path(name), annotations[name], known)
     _check_topics(annotations, problems)
+    for old, new in NAMES.renamed_annotations.items():
+        if old in annotations:
+            problems.forbidden(annotation_path(old), text.validation.annotation_renamed(name=new))
+    release = annotations.get(NAMES.ann_min_release)
+    if release is not None and release_of(release) is None:
+        problems.invalid(annotation_path(NAMES.ann_min_release), release, text.validation.release_form())
     pinned = annotations.get(NAMES.ann_wasm_sha256)
     if pinned is not None and not _DIGEST.fullmatch(pinned):
         problems.invalid(annotation_path(NAMES.ann_wasm_sha256), pinned, text.validation.digest_form())
@@ -84,10 +89,9 @@ def _at_least(found_ms: int, least_ms: int) -> None:
 
 def _check_topics(annotations: dict[str, Any], problems: Problems) -> None:
     """An empty annotation means no topics."""
-    name = NAMES.ann_topics if NAMES.ann_topics in annotations else legacy.TOPICS
-    path, limits, topics = annotation_path(name), problems.limits, topics_of(annotations)
-    value = annotations.get(name)
-    most = legacy.TOPIC_BYTES if name == legacy.TOPICS else _ABI["topic_bytes"]
+    path, limits, topics = annotation_path(NAMES.ann_topics), problems.limits, topics_of(annotations)
+    value = annotations.get(NAMES.ann_topics)
+    most = _ABI["topic_bytes"]
     if len(topics) > limits.pod_topics:
         problems.invalid(path, value, text.validation.topics_many(count=len(topics), limit=limits.pod_topics))
     elif any(len(t.encode()) > most for t in topics):

@@ -10,14 +10,12 @@ from collections.abc import Mapping
 from typing import Protocol
 
 from kube32.api.admission.annotations import annotation_path
-from kube32.api.admission.legacy import check_embedded
 from kube32.api.admission.problems import Problems
 from kube32.contract import NAMES, text
-from kube32.formats import legacy
 from kube32.formats.images import digest_in, module_of
 from kube32.formats.objects import Obj
-from kube32.formats.pins import is_pin, pin_of
-from kube32.formats.wasm_module import digest
+from kube32.formats.pins import is_pin, pin_of, pins
+from kube32.formats.releases import is_before
 
 _INLINE = NAMES.ann_wasm_base64
 _KEPT = re.compile(r"sha256:([0-9a-f]{64})")
@@ -28,6 +26,9 @@ class ModuleLookup(Protocol):
 
     def digest_of(self, name: str) -> str | None:
         """Returns the digest of the Module's current data, or None if the Module or its data does not exist."""
+
+    def min_release(self, digest: str) -> str:
+        """Returns the oldest release that has a stored module's imports, or "" if any node in the window has them."""
 
 
 def _containers(pod: Obj) -> list[tuple[str, Obj]]:
@@ -52,7 +53,6 @@ def _inline(pod: Obj) -> str | None:
 
 def check_modules(pod: Obj, problems: Problems) -> None:
     """Checks that a pod or pod template whose image is wasm://inline/NAME brought a module."""
-    check_embedded(pod, problems)
     written = _annotations(pod).get(_INLINE)
     if written is not None and not _KEPT.fullmatch(written):
         problems.invalid(annotation_path(_INLINE), _shortened(written), text.module_refusals.inline_form())
@@ -86,8 +86,6 @@ def _shortened(value: str) -> str:
 def check_pins(old: Obj, new: Obj, problems: Problems) -> None:
     """Refuses changes of the digests while the images stay as they are. Only a missing one may be added."""
     if not changed_images(old, new):
-        if legacy.embedded_module(old) != legacy.embedded_module(new):
-            problems.forbidden(annotation_path(legacy.WASM), text.validation.module_fixed())
         before, after = _annotations(old), _annotations(new)
         for name, value in before.items():
             if is_pin(name) and value != after.get(name):
@@ -142,6 +140,14 @@ def pin_module(pod: Obj, modules: ModuleLookup, noted: Mapping[str, str] | None 
     _add_pins(pod, annotations, modules, noted or {})
 
 
+def note_min_release(pod: Obj, modules: ModuleLookup) -> None:
+    """Raises kube32.io/min-release to what the pod's pinned modules need, in place."""
+    for pinned in pins(_annotations(pod)).values():
+        needed, noted = modules.min_release(pinned), _annotations(pod).get(NAMES.ann_min_release)
+        if needed and (noted is None or is_before(noted, needed)):
+            pod["metadata"]["annotations"] = {**_annotations(pod), NAMES.ann_min_release: needed}
+
+
 def _add_pins(pod: Obj, annotations: dict[str, str], modules: ModuleLookup, noted: Mapping[str, str]) -> None:
     """Gives the pod these annotations, with the digest of each container that has none."""
     for _, container in _containers(pod):
@@ -165,8 +171,6 @@ def _digest(pod: Obj, image: str, modules: ModuleLookup) -> str | None:
         return _inline(pod)
     if image.startswith(NAMES.image_oci):
         return None
-    if image == legacy.EMBEDDED_IMAGE and (embedded := legacy.embedded_module(pod)):
-        return digest(embedded)
     name = module_of(image)
     return digest_in(image) or (modules.digest_of(name) if name else None) or _inline(pod)
 

@@ -13,7 +13,6 @@ from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.contract.devices import BOOT_DRIVEN_PIN
-from kube32.formats import legacy
 from kube32.formats._sockets import has_sockets
 from kube32.formats.devices import driver_of, strapping_warnings, variable_name
 from kube32.formats.hardware.requests import request_of
@@ -70,14 +69,10 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         if NAMES.ann_checkpoint_interval in annotations and annotations.get(NAMES.ann_migration) == NEVER:
             found.append(text.warnings.never_saved())
         for name, value in annotations.items():
-            if not name.partition("/")[0].endswith("kube32.io") or is_pin(name) or name == legacy.ABI_MARK:
+            if not name.partition("/")[0].endswith("kube32.io") or is_pin(name):
                 continue
-            if len(carriers) > 1 and carrier is obj and legacy.SUCCESSORS.get(name, name) in POD_ANNOTATIONS:
+            if len(carriers) > 1 and carrier is obj and name in POD_ANNOTATIONS:
                 found.append(text.warnings.annotation_above(name=name))
-            elif name in legacy.SUCCESSORS:
-                found.append(
-                    text.warnings.annotation_deprecated(name=name, successor=legacy.SUCCESSORS[name])
-                )
             elif why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
             elif name not in KNOWN_ANNOTATIONS:

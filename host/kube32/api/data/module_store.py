@@ -30,6 +30,7 @@ from kube32.api.status import (
     unprocessable,
 )
 from kube32.contract import NAMES, Limits, resource_of, text
+from kube32.formats import releases
 from kube32.formats._programs import REFERENCE
 from kube32.formats.disk import commit_file, is_full, write_atomic
 from kube32.formats.pins import pins
@@ -63,7 +64,7 @@ class ModuleStore:
         self._named: Counter[str] = Counter()
         self._arriving: Counter[str] = Counter()
         self._outliving: dict[str, None] = {}
-        self._legacy: dict[str, bool] = {}
+        self._min_releases: dict[str, str] = {}
         self._validating = asyncio.Lock()
         self.capacity_bytes: int | None = None
         store.subscribe(resource_of("Module").prefix, self._module_changed)
@@ -81,18 +82,20 @@ class ModuleStore:
         """Whether the file with this digest is there."""
         return self._path(digest).exists()
 
-    def is_legacy(self, digest: str) -> bool:
-        """Whether the module is stored and uses the legacy ABI. The first call after a restart reads its file."""
-        if digest not in self._legacy and _DIGEST.fullmatch(digest):
+    def min_release(self, digest: str) -> str:
+        """The oldest release that has a module's imports, or "". The first call after a restart reads its file."""
+        if digest not in self._min_releases and _DIGEST.fullmatch(digest):
             with suppress(OSError, ModuleRefused):
-                self._legacy[digest] = parse_module(self._path(digest).read_bytes(), self._limits).legacy
-        return self._legacy.get(digest, False)
+                info = parse_module(self._path(digest).read_bytes(), self._limits)
+                self._min_releases[digest] = releases.min_release(info)
+        return self._min_releases.get(digest, "")
 
-    def add_pinned(self, module: bytes) -> None:
-        """Stores a small module if a pod is pinned to it and its file is missing. Blocks. Raises OSError."""
+    def add(self, module: bytes) -> str:
+        """Stores a small module unchecked, and returns its digest. An object must name it next. Raises OSError."""
         digest = hashlib.sha256(module).hexdigest()
-        if self._named[digest] > 0 and not self.has(digest):
+        if not self.has(digest):
             write_atomic(self._path(digest), module)
+        return digest
 
     def open(self, digest: str) -> IO[bytes] | None:
         """Opens the file with this digest. Returns None if it does not exist."""
@@ -164,7 +167,7 @@ class ModuleStore:
                 raise too_large(size, text.module_refusals.too_large(found=found, limit=size))
             self._check_capacity(found, digest)
             info = await self._validate(temporary, digest)
-            self._legacy[digest] = info.legacy
+            self._min_releases[digest] = releases.min_release(info)
             self._arriving[digest] += 1
             try:
                 await asyncio.to_thread(self._settle, temporary, digest)
@@ -288,7 +291,7 @@ class ModuleStore:
     def _drop_unused(self, digest: str) -> None:
         if not self._is_kept(digest, self._all_newest()):
             files.remove(self._path(digest))
-            self._legacy.pop(digest, None)
+            self._min_releases.pop(digest, None)
         for counted in (self._named, self._arriving):
             if counted[digest] <= 0:
                 del counted[digest]

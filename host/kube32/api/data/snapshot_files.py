@@ -13,7 +13,7 @@ from kube32.contract import K32S, Limits, text
 from kube32.formats.disk import atomic_file, is_passing
 from kube32.formats.footprint import ANY_NODE, Footprint, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
-from kube32.formats.legacy import with_legacy_events
+from kube32.formats.migrations import for_stored_snapshots
 from kube32.formats.objects import Obj
 from kube32.system.files import make_private_folder, read_shared
 from kube32.system.names import child, shown
@@ -102,7 +102,7 @@ def read_facts(path: Path, limits: Limits, *, measure: bool = False) -> Snapshot
 
     With `measure` it reads the whole file for the footprint.
     """
-    reader = Reader(limits=with_legacy_events(limits), keep_memory=False)
+    reader = Reader(limits=for_stored_snapshots(limits), keep_memory=False)
     try:
         with path.open("rb") as file:
             reader.feed(file.read(K32S.header.size))

@@ -6,12 +6,12 @@ from kube32.api.admission import names, volumes
 from kube32.api.admission.annotations import check_annotations
 from kube32.api.admission.containers import check_containers
 from kube32.api.admission.fields import fill
-from kube32.api.admission.legacy import AbiLookup, explain_abi, mark_abi
 from kube32.api.admission.meta import check_annotation_keys, check_labels
 from kube32.api.admission.modules import (
     changed_images,
     check_modules,
     check_pins,
+    note_min_release,
     pin_changed,
     pin_module,
 )
@@ -353,11 +353,7 @@ class PodStrategy(Strategy):
         self._check_account(resource, obj)
         check_new_pod(self.store, obj)
         pin_module(obj, self.modules, modules_of_owner(obj, self.store))
-        self._mark_abi(obj)
-
-    def _mark_abi(self, pod: Obj) -> None:
-        if isinstance(self.modules, AbiLookup):
-            mark_abi(pod, self.modules, self.limits)
+        note_min_release(obj, self.modules)
 
     def _check_account(self, resource: Resource, pod: Obj) -> None:
         """Checks that the pod's ServiceAccount exists.
@@ -380,9 +376,7 @@ class PodStrategy(Strategy):
     def prepare_update(self, old: Obj, new: Obj, subresource: str) -> None:
         pin_changed(old, new, self.modules)
         if not subresource:
-            self._mark_abi(new)
-        elif subresource == "status":
-            explain_abi(new, self.store)
+            note_min_release(new, self.modules)
 
     def keep(self, old: Obj, new: Obj) -> list[str]:
         """A pod that moves goes on with its state, also if its old manifest, which does not name that, replaces it."""

@@ -20,6 +20,9 @@ class _NoModules:
     def digest_of(self, name: str) -> None:
         return None
 
+    def min_release(self, digest: str) -> str:
+        return ""
+
 
 def _strategy(resource: Resource, limits: Limits | None) -> Strategy:
     limits = limits or limits_for("sim")

@@ -16,7 +16,6 @@ from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidden_path
 from kube32.contract import NAMES, RESOURCES, Resource, resource_of, text
-from kube32.formats.legacy import ABI_MARK
 from kube32.formats.needs import config_names
 from kube32.formats.objects import controller_of, metadata_of, status_of
 from kube32.formats.pins import is_pin, pins
@@ -370,6 +369,8 @@ def _without_pin(pod: dict[str, Any]) -> dict[str, Any]:
     metadata = dict(pod.get("metadata") or {})
     for name in ("resourceVersion", "managedFields", "generation"):
         metadata.pop(name, None)
-    # The API server derives the mark from the pins.
-    metadata["annotations"] = {k: v for k, v in _annotations(pod).items() if not is_pin(k) and k != ABI_MARK}
+    # The API server derives the minimum release from the pins.
+    metadata["annotations"] = {
+        k: v for k, v in _annotations(pod).items() if not is_pin(k) and k != NAMES.ann_min_release
+    }
     return {**pod, "metadata": metadata}

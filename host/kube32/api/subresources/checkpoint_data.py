@@ -39,7 +39,6 @@ from kube32.formats.checkpoints import awaits, is_import, is_kept, is_open
 from kube32.formats.disk import is_full
 from kube32.formats.footprint import ANY_NODE, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
-from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import (
     Obj,
     containers,
@@ -186,7 +185,7 @@ def _lasts(cluster: Cluster, incoming: Incoming) -> bool:
 
 async def _read(request: Request, incoming: Incoming, size: int, limits: Limits) -> SnapshotFacts:
     """Reads the body into the pool and validates it at the same time."""
-    reader = Reader(limits=with_legacy_events(limits), keep_memory=False)
+    reader = Reader(limits=limits, keep_memory=False)
     found = 0
     try:
         async for chunk in request.chunks():

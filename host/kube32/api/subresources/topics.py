@@ -19,7 +19,6 @@ from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, timeout, too_large
 from kube32.contract import K32S, NAMES, Limits, resource_of, text
-from kube32.formats.legacy import with_legacy_events
 from kube32.formats.objects import name_of
 from kube32.formats.topics import topics_of
 from kube32.store import Store
@@ -34,7 +33,7 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     publisher that retries only after 0 delivers the event at most once. With ?local=,A,B, a node says that it has
     served its channels and the pods A and B itself; with ?local=* all its pods.
     """
-    limits = _limits_in(cluster, info.namespace)
+    limits = cluster.limits
     topic = check_topic(info.name, limits)
     if cluster.store.get(resource_of("Namespace").object_key("", info.namespace)) is None:
         raise not_found(resource_of("Namespace"), info.namespace)
@@ -64,12 +63,6 @@ async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Respo
     if only and None in counts:
         raise timeout(text.answers.topic_unknown(pod=only))
     return Response(200, orjson.dumps({"delivered": sum(count or 0 for count in counts)}))
-
-
-def _limits_in(cluster: Cluster, namespace: str) -> Limits:
-    """Events may be larger in a namespace that has legacy pods."""
-    legacy = cluster._subscribers.has_legacy_pods(namespace)
-    return with_legacy_events(cluster.limits) if legacy else cluster.limits
 
 
 def check_topic(topic: str, limits: Limits) -> str:

@@ -14,7 +14,7 @@ from kube32.controllers.claims import facts
 from kube32.formats.objects import name_of, namespace_of
 
 _KIND = "PersistentVolumeClaim"
-_BINDING_S = 3  # a control plane of 0.7.0 or earlier waits for the pod
+_BINDING_S = 3
 
 
 async def prepare(cluster: Cluster, change: Change) -> None:

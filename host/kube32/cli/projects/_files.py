@@ -157,9 +157,7 @@ async def _add_copy(
     if rest := sorted(sizes.keys() - names):
         nodes = [(found.nodes or {}).get(folder.node, {}) for folder in (old, new)]
         remedy = f"; copy them from kube32/{old.path} on its card to the same folder on that of {new.node}"
-        if not (old.has_any_names and new.has_any_names):
-            remedy = "; nodes of 0.6.0 and earlier accept only short, plain names"
-        elif new.is_fat and not all(map(new.can_address, rest)):
+        if new.is_fat and not all(map(new.can_address, rest)):
             remedy = "; a microSD card refuses some characters"
         elif any(map(_flash_storage.capacity_of, nodes)):
             remedy = ""

@@ -133,7 +133,7 @@ def _argument(folder: Path) -> str:
 def _bare_pod(name: str, info: ModuleInfo) -> Obj:
     """It has an emptyDir only if it can use one, because kubectl drain refuses such pods by default."""
     pod = manifests.new_pod(name)
-    if not (info.legacy or needs_of(info).files or "path_open" in info.imported("wasi_snapshot_preview1")):
+    if not (needs_of(info).files or "path_open" in info.imported("wasi_snapshot_preview1")):
         del pod["spec"]["volumes"], pod["spec"]["containers"][0]["volumeMounts"]
     return pod
 

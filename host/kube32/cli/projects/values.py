@@ -87,14 +87,13 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
             await saved_states.read(cluster.client, node)
             obstacle = ""
     except (ApiError, OSError) as error:
-        if not isinstance(error, ApiError) or error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
+        if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise CliError(
                 f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
                 "try again, or wait until the node is NotReady to move without the value",
                 1,
             ) from None
-        is_old = error.code == HTTPStatus.NOT_FOUND
-        obstacle = f"node {node} needs a firmware update" if is_old else "you may not use nodes/proxy"
+        obstacle = "you may not use nodes/proxy"
     if obstacle:
         return Transfer(value, obstacle=obstacle if value.reading is None else "")
     choice = await _saved_state.choose(cluster, found, step.before, source, step.node)

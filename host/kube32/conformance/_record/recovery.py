@@ -42,12 +42,10 @@ async def recover(side: Side, settings: Settings) -> bool:
     """Returns whether it has changed the cluster. It prints what it removes, and what it has to leave."""
     s = Session(side, settings, "")
     try:
-        named = {kind: await s.items(kind) for kind in ("Namespace", "Module")}
         records = (await s.call("GET", f"{_path('ConfigMap')}?labelSelector={RECORD_LABEL}"))["items"]
     except Unmet as error:
         print(f"Note: cannot look for leftovers of earlier runs: {error}", flush=True)
         return False
-    _name_unrecorded(named, {name_of(record) for record in records})
     has_changed = False
     for record in records:
         run = name_of(record)
@@ -72,22 +70,6 @@ async def forget(s: Session, run: str) -> None:
 def _path(kind: str, name: str = "") -> str:
     resource = resource_of(kind)
     return resource.object_path(NAMESPACE, name, "") if name else resource.collection_path(NAMESPACE)
-
-
-def _name_unrecorded(objects: dict[str, list[Obj]], recorded: set[str]) -> None:
-    """Kube32 0.7.0 wrote no record, and its run may still be alive."""
-    names = [
-        f"{kind.lower()}/{name_of(obj)}"
-        for kind, items in objects.items()
-        for obj in items
-        if (run := _RUN.match(name_of(obj))) and run[0] not in recorded
-    ]
-    if names:
-        print(
-            "Note: a run of an earlier release has left objects, and may have left a node cordoned. "
-            f"If it has ended, remove them:\n    kubectl delete {' '.join(names)}",
-            flush=True,
-        )
 
 
 async def _is_dead(s: Session, run: str) -> bool:

@@ -68,22 +68,20 @@ configuration:
   - [422, TRY, PodDisruptionBudget, {spec: {minAvailable: -1}}]
   - [201, TRY, PodDisruptionBudget, {spec: {minAvailable: null, maxUnavailable: 100%}}]
 pod-annotations:
-  - [422, TRY, Pod, {annotations: {kube32.io/tick-interval: "0", kube32.io/execution-budget: soon, kube32.io/call-timeout: 0s, kube32.io/wasm-stack: "1",
+  - [422, TRY, Pod, {annotations: {kube32.io/tick-interval: "0", kube32.io/execution-budget: soon, kube32.io/min-release: new, kube32.io/wasm-stack: "1",
       kube32.io/request-bytes: many, kube32.io/empty-dir: a, kube32.io/hold-outputs: a, kube32.io/restore-from: "a b"}}]
   - [422, TRY, Pod, {annotations: {kube32.io/wasm-stack: 1Gi, kube32.io/event-topics: "<a*300>", kube32.io/execution-budget: 0ms}}]
-  - [422, TRY, Pod, {annotations: {kube32.io/topics: "<a*300>, b"}}]
+  - [422, TRY, Pod, {annotations: {kube32.io/topics: a, kube32.io/call-timeout: 1s, kube32.io/wasm: AGFzbQEAAAA=}}]
   - [422, TRY, Pod, {annotations: {kube32.io/event-topics: "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z,A,B,C,D,E,F,G,H,I,J,K,L,M,N,O,P,Q,R,S,T,U,V,W,X,Y,Z,0,1,2,3,4,5,6,7,8,9,aa,ab,ac"}}]
   - [201, TRY, Pod, {annotations: {kube32.io/event-topics: "<a,*100>", kube32.io/tick-interval: "100", kube32.io/execution-budget: "off", kube32.io/wasm-stack: 16Ki,
       kube32.io/hold-outputs: "true", example.com/a: b}}]
-  - [201, TRY, Pod, {annotations: {kube32.io/topics: a, kube32.io/call-timeout: 1s, kube32.io/execution-budget: "5", kube32.io/migration: Never,
+  - [201, TRY, Pod, {annotations: {kube32.io/min-release: "0.1", kube32.io/execution-budget: "5", kube32.io/migration: Never,
       kube32.io/checkpoint-interval: 1m, kube32.io/core: "1", kube32.io/unknown: a}}]
   - [422, TRY, Pod, {annotations: {kube32.io/i2c-device: addr=0x80}}]
   - [422, TRY, Pod, {annotations: {kube32.io/uart-1: speed=1}, container: {resources: {limits: {esp32.io/uart-1: "1"}}}}]
   - [422, TRY, Deployment, {spec: {template: {metadata: {annotations: {kube32.io/rmt-tx: pin=a}}}}, container: {resources: {limits: {esp32.io/rmt-tx: "1"}}}}]
-  - [201, TRY, Deployment, {annotations: {kube32.io/migration: Auto, kube32.io/topics: a}}]
+  - [201, TRY, Deployment, {annotations: {kube32.io/migration: Auto, kube32.io/event-topics: a}}]
   - [422, TRY, Pod, {container: {image: "wasm://inline/a"}}]
-  - [422, TRY, Pod, {container: {image: "wasm://embedded"}, annotations: {kube32.io/wasm: "?"}}]
-  - [422, TRY, Pod, {container: {image: "wasm://embedded"}, annotations: {kube32.io/wasm: AGFzbQEAAAA=}}]
   - [201, ADD, Pod, {annotations: {kube32.io/unknown: a}, spec: {hostNetwork: true}}]
   - [200, EDIT, Pod/sample, {annotations: {kube32.io/other: a}}]
 containers:

@@ -5,7 +5,6 @@ from urllib.parse import quote
 
 from kube32.conformance import agent, containers, workers
 from kube32.conformance.agent import MEMORY, Agent, Errors, Out, Row
-from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios import _flash, files
 from kube32.conformance.scenarios.firmware import _tested_only
@@ -136,8 +135,7 @@ def _path_rows(error: int, *path: object) -> list[Row]:
 
 async def _expect_directories(pod: Agent, at: str) -> None:
     ((answer, _),) = await pod.run(("k32_need", NAMES.need_directories))
-    if answer != 0:
-        raise Skipped("a node of 0.6.0 or earlier has no directories")
+    pod.s.expect("k32_need of directories", answer, 0)
     await pod.expect("valid calls", *_valid_rows(at))
     await pod.expect("invalid calls", *_invalid_rows(at))
     await pod.expect("a longer name", *_long_name_rows(at))

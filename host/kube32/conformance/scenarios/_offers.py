@@ -11,6 +11,7 @@ from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
 from kube32.conformance.session import Session
 from kube32.contract import CONSTANTS, NAMES
 from kube32.formats.objects import Obj, annotation, name_of, node_of
+from kube32.formats.releases import node_version, release_of
 
 _PVC = "PersistentVolumeClaim"
 
@@ -58,18 +59,38 @@ async def missing_claim(s: Session) -> None:
 
 
 @scenario(disruptive=True)
-async def python_runtimes(s: Session) -> None:
-    """A node's annotation counts only if its current version has written it."""
+async def version_window(s: Session) -> None:
+    """A node outside the window gets no pods. One inside it gets those whose imports it has."""
     a, b = await stand_ins.stand_ins(s, "a", "b")
-    for node, version in ((a, "v1"), (b, "v2")):
-        status = {"nodeInfo": {"kubeletVersion": version}}
-        await s.call("PATCH", s.path("Node", node.name, "status"), {"status": status})
-        await _annotate(s, node, {NAMES.ann_constant_segments: "v2"})
-    program: Obj = {"metadata": {"annotations": {NAMES.ann_python_code: "AAAA"}}}
-    await _place(s, "an older runtime", a, **program)
-    program["container"] = {"image": f"{NAMES.image_prefix}{NAMES.constants_runtime_prefix}0"}
-    await _place(s, "a runtime with constant segments", b, **program)
-    await _place(s, "on the older node", "needed an update", nodeSelector={"zone": "a"}, **program)
+    major, minor = release_of(node_version(s.side.nodes[0].obj)) or (0, 0)
+
+    async def run(node: stand_ins.StandIn, version: str) -> None:
+        await s.call(
+            "PATCH",
+            s.path("Node", node.name, "status"),
+            {"status": {"nodeInfo": {"kubeletVersion": version}}},
+        )
+
+    on_a: Obj = {"nodeSelector": {"zone": "a"}}
+    outside = "more than one minor release"
+    for step, version, expected in (
+        ("one release ahead", f"v{major}.{minor + 1}.0", a),
+        ("two releases ahead", f"v{major}.{minor + 2}.0", outside),
+        ("another major release", f"v{major + 1}.{minor}.0", outside),
+        ("a fleet's node", f"v1.33.0+kube32.{major}.{minor}.0", a),
+        ("one release behind", f"v{major}.{minor - 1}.9", a),
+    ):
+        await run(a, version)
+        await _place(s, step, expected, **on_a)
+    recent: Obj = {"metadata": {"annotations": {NAMES.ann_min_release: f"{major}.{minor}"}}}
+    await _place(s, "new imports", "needed an update", **on_a, **recent)
+    await run(b, f"v{major}.{minor}.0")
+    await _place(s, "new imports on an updated node", b, **recent)
+
+    await run(a, f"v{major}.{minor - 2}.0")
+    await _place(s, "two releases behind", outside, "waiting", **on_a)
+    await run(a, f"v{major}.{minor}.0")
+    await s.wait("Pod", "waiting", "to be bound after the update", node_of)
 
 
 @scenario(disruptive=True)

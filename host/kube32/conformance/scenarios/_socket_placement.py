@@ -14,8 +14,6 @@ from kube32.formats.objects import Obj, node_of
 
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions
 _SMALL, _LARGE = limits_for("board"), limits_for("board-psram")
-_VERSION = "v2"
-_OUTDATED = "needed an update to run a pod with sockets"
 _PORT_TAKEN = "didn't have free ports"
 _NO_MEMORY = "Insufficient memory"
 _ON_A: Obj = {"nodeSelector": {"zone": "a"}}
@@ -41,28 +39,11 @@ async def _set_status(s: Session, node: StandIn, **status: Any) -> None:
 
 async def _offer(s: Session, node: StandIn, sockets: int = 8, sessions: int = 1) -> None:
     offered = {_SOCKETS: str(sockets), _SESSIONS: str(sessions)}
-    await _set_status(s, node, nodeInfo={"kubeletVersion": _VERSION}, allocatable=offered)
-    await s.patch("Node", node.name, metadata={"annotations": {NAMES.ann_sockets: _VERSION}})
+    await _set_status(s, node, allocatable=offered)
 
 
 async def _remove(s: Session, pod: str) -> None:
     await s.call("DELETE", f"{s.path('Pod', pod)}?gracePeriodSeconds=0")
-
-
-@scenario(disruptive=True)
-async def older_nodes(s: Session) -> None:
-    """A node's annotation counts only if its current version has written it."""
-    a, b = await stand_ins.stand_ins(s, "a", "b")
-    await _place(s, "no node has sockets", _OUTDATED, container=_container())
-    await _offer(s, b)
-    await _place(s, "without the capability", a)
-    await _place(s, "with the capability", b, container=_container())
-    init = {"name": "init", "image": stand_ins.IMAGE, **_container()}
-    await _place(s, "in an init container", b, initContainers=[init])
-    await _set_status(s, b, nodeInfo={"kubeletVersion": "v1"})
-    await _place(s, "after a downgrade", _OUTDATED, "waiting", container=_container())
-    await _offer(s, a)
-    await s.wait("Pod", "waiting", "to be bound", node_of)
 
 
 @scenario(disruptive=True)

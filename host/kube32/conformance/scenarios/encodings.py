@@ -1,7 +1,6 @@
 """Request bodies beyond small JSON: protobuf, large objects, and modules that pods carry or name."""
 
 import base64
-import hashlib
 from typing import Any
 
 import orjson
@@ -13,7 +12,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, STRATEGIC, Session, manifest
 from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, name_of
+from kube32.formats.objects import annotation
 
 _PROTOBUF = {"Content-Type": "application/vnd.kubernetes.protobuf"}
 _IN_2001 = 981_173_106
@@ -166,44 +165,17 @@ async def module_digests(s: Session) -> None:
 
 
 @scenario()
-async def embedded_modules(s: Session) -> None:
-    """A module in the first release's annotation is stored and pinned, and marked if it has that release's ABI."""
+async def carried_modules(s: Session) -> None:
+    """A module in a pod's annotation must be valid base64, and have the pod ABI's signatures."""
 
-    def carrying(key: str, value: str, image: str = f"{NAMES.image_prefix}embedded") -> Any:
+    def carrying(key: str, value: str, image: str) -> Any:
         pod = stand_ins.template("a", {"image": image})
         return manifest("Pod", "a", metadata={"annotations": {key: value}}, spec=pod["spec"])
 
     module = bytes(wasmtime.wat2wasm('(module (memory (export "memory") 1) (func (export "k32_tick")))'))
-    digest, written = hashlib.sha256(module).hexdigest(), base64.encodebytes(module).decode()
-    pod = await s.compare("create", 201, "POST", s.path("Pod"), carrying("kube32.io/wasm", written))
-    s.expect(
-        "digest and mark",
-        [annotation(pod, key) for key in (NAMES.ann_wasm_sha256, "kube32.io/legacy-abi")],
-        [digest, "true"],
-    )
-    data = f"{s.path('Module', 'any', 'data')}?digest={digest}"
-    await s.until(
-        "the module to be stored", lambda: s.send("GET", data), lambda response: response.data == module
-    )
-    for code, value in (
-        (200, "".join(written.split())),
-        (422, base64.b64encode(pods.module_bytes("job")).decode()),
-    ):
-        await s.compare(
-            "change it",
-            code,
-            "PATCH",
-            s.path("Pod", name_of(pod)),
-            {"metadata": {"annotations": {"kube32.io/wasm": value}}},
-        )
-    by_digest = carrying("a", "b", f"any@sha256:{digest}")
-    await s.compare(
-        "a pod that names its digest",
-        201,
-        "POST",
-        f"{s.path('Pod')}?dryRun=All",
-        by_digest | {"metadata": {"name": "b"}},
-    )
+    unfit = carrying(NAMES.ann_wasm_base64, base64.b64encode(module).decode(), f"{NAMES.image_inline}a")
+    refusal = await s.compare("another signature", 422, "POST", s.path("Pod"), unfit)
+    s.expect("the refusal says to rebuild", "rebuild the module" in refusal["message"])
 
     inline = base64.b64encode(pods.module_bytes("job") + b"\0\x80\x40" + bytes(8192)).decode()
     for step, value in (("data after the padding", f"QQ=={inline}"), ("padding in a group", f"Q=QQ{inline}")):

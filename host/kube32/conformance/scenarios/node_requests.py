@@ -80,7 +80,7 @@ async def proxy(s: Session, node: ScriptedKubelet, other: ScriptedKubelet) -> No
 async def events_and_metrics(s: Session, node: ScriptedKubelet) -> None:
     topics = f"/apis/kube32.io/v1/namespaces/{s.namespace}/topics"
     pod = await _running(s, "pod", node, {"annotations": {NAMES.ann_topics: "other, news"}})
-    await _running(s, "second", node, {"annotations": {"kube32.io/topics": "news"}})
+    await _running(s, "second", node, {"annotations": {NAMES.ann_topics: "news"}})
     node.replies["events"] = (200, {"delivered": 2})
     for target in ("unheard", "news", "news?pod=pod", "news?local=,pod,"):
         node.received.clear()
@@ -176,11 +176,9 @@ async def node_ports(s: Session, node: ScriptedKubelet) -> None:
 
 @with_kubelets("a", "b")
 async def fit(s: Session, source: ScriptedKubelet, target: ScriptedKubelet) -> None:
-    """A check compares the pod's footprint with the target's capacity, and estimates them for older nodes."""
+    """A check compares the pod's footprint with the target's capacity. What a node does not report is no obstacle."""
     await _running(s, "unlimited", source)
     await _running(s, "limited", source, container={"resources": {"limits": {"memory": "128Ki"}}})
-    used = [{"namespace": s.namespace, "name": "unlimited", "containers": [{"memoryBytes": 600_000}]}]
-    source.replies["stats"] = target.replies["stats"] = (200, {"pods": used})
     source.replies["blockers"] = (200, {"blockers": []})
     small: Obj = {"memoryBytes": 1000, "moduleBytes": 500}
     pool = {"limits": {}, "podOverheadBytes": 100, "freeBytes": 100_000}
@@ -198,8 +196,8 @@ async def fit(s: Session, source: ScriptedKubelet, target: ScriptedKubelet) -> N
             {"limits": {"channels": 1}},
             "site",
         ),
-        ("limited", {"memoryBytes": 500_000}, None, "memory"),
-        ("unlimited", None, {"limits": {}, "freeBytes": 599_999}, "memory"),
+        ("limited", {"memoryBytes": 500_000}, None, ""),
+        ("unlimited", None, {"limits": {}, "freeBytes": 599_999}, ""),
         ("unlimited", {"memoryBytes": 1 << 30}, {"limits": {}}, ""),
     ]
     for number, (pod, footprint, capacity, cause) in enumerate(cases):
@@ -275,7 +273,6 @@ async def failed_evictions(s: Session, node: ScriptedKubelet, other: ScriptedKub
 
     for name, answer in {
         "large": (409, {"blockers": ["too many files"], "cause": text.causes.state_too_large()}),
-        "older": (409, {"blockers": [text.migration.object_missing(kind="Secret", name="a")]}),
     }.items():
         await _running(s, name, node)
         node.replies["checkpoint"] = answer

@@ -24,7 +24,6 @@ def _restore_error(message: str, cause: str = "") -> Obj:
 
 
 def _cause(reason: str) -> Obj:
-    """Released nodes report none."""
     return (
         {"conditions": [{"type": "PodReadyToStartContainers", "status": "False", "reason": reason}]}
         if reason
@@ -50,12 +49,10 @@ async def rollbacks(s: Session) -> None:
     """Whatever stops the target, the pod returns with its state. Meanwhile nobody can end the migration."""
     (target,) = await stand_ins.stand_ins(s, "a")
     await pods.run_pod(s, "probe", tolerations=stand_ins.tolerations(s))
-    missing = text.statuses.configmap_missing(name="a")
     troubles: dict[str, tuple[str, Obj]] = {
         "failed": ("Pod", {"phase": "Failed", "reason": "Refused"}),
         "no-memory": ("Pod", _waiting("OutOfmemory")),
         "no-input": ("Pod", _waiting("CreateContainerConfigError", cause=text.causes.input_missing())),
-        "no-input-on-an-older-node": ("Pod", _waiting("CreateContainerConfigError", missing)),
         "not-ready": ("Node", {"conditions": [{"type": "Ready", "status": "False"}]}),
     }
     for count, (name, (kind, status)) in enumerate(troubles.items(), 1):
@@ -138,14 +135,8 @@ async def restores(s: Session) -> None:
     for name, (status, keeps) in {
         "limit": (_restore_error("a limit", text.causes.node_limit()), True),
         "trap": (_restore_error("a trap", text.causes.restore_trapped()), True),
-        "older-memory": (_restore_error(text.refusals.memory_limit(limit=1, found=2)), True),
-        "older-section": (
-            _restore_error(text.refusals.section_limit(name="A", found=2, unit="bytes", limit=1)),
-            True,
-        ),
-        "older-trap": (_restore_error(text.refusals.restored_trap(cause="unreachable")), True),
         "no-memory": (_waiting("OutOfmemory"), True),
-        "damaged": (_restore_error("damaged"), False),
+        "damaged": (_restore_error("damaged", text.causes.invalid_snapshot()), False),
     }.items():
         new = await _replaced(s, await stand_ins.create_pod(s, name, metadata, **place), status)
         expected = ("", "saved") if keeps else (node.name, None)

@@ -48,7 +48,6 @@ new_finalizers: "no new finalizers can be added if the object is being deleted, 
 namespace_closed: "unable to create new content in namespace {name} because it is being terminated"
 namespace_terminating: "namespace {name} is being terminated"
 namespace_protected: "this namespace may not be deleted"
-embedded_form: "must be a module in base64"
 node_port_limit: "this control plane is limited to {limit} NodePorts (cluster_node_ports); delete one, or use an Ingress"
 
 # Conditions of Table rows.

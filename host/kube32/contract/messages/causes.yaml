@@ -1,4 +1,4 @@
-# Why something failed, for programs on another machine. Releases up to be556544 send none of these.
+# Why something failed, for programs on another machine.
 
 # The reason of one of a Status's details.causes.
 plaintext_refused: PlaintextRefused   # the plaintext listener does not know the client

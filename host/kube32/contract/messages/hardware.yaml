@@ -1,6 +1,6 @@
 # Grants.
 no_device:      "the node has no {device}"
-no_family:      "the node lacks {resource}, which needs a board with firmware newer than 0.4.0"
+no_family:      "the node lacks {resource}"
 no_pin:         "GPIO {pin} is not available on this board"
 reserved:       "GPIO {pin} is reserved for the {use}"
 input_only:     "GPIO {pin} is input only: request esp32.io/gpio-input-{pin}"

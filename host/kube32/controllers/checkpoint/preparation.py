@@ -10,7 +10,6 @@ from kube32.controllers.checkpoint.failure import NoRoom, OtherPod, StepFailed, 
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
 from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.target import check_source, pick_target
-from kube32.controllers.node_queries import runs_firmware
 from kube32.controllers.placer import Placer
 from kube32.controllers.scheduling import Placement
 from kube32.formats.blockers import (
@@ -23,6 +22,7 @@ from kube32.formats.checkpoints import may_wait
 from kube32.formats.footprint import Footprint
 from kube32.formats.images import module_of
 from kube32.formats.inputs import inputs_of
+from kube32.formats.needs import runs_firmware
 from kube32.formats.objects import (
     Obj,
     containers,

@@ -228,9 +228,7 @@ def _refusal(place: PodPlace, status: int, body: Any) -> StepFailed:
         if status == HTTPStatus.GATEWAY_TIMEOUT:
             return Busy(found.message, found.blockers)
         # Perhaps it has come from elsewhere, or its node has restarted, and it runs in a moment.
-        # Released nodes send no cause, so their blocker is compared.
-        released = [text.blockers.not_running(container=place.container)]
-        is_starting = named == text.causes.not_running() or found.blockers == released
+        is_starting = named == text.causes.not_running()
         return NoAnswer(found.message, found.blockers) if is_starting else found
     cause = str(answer.get("message") or answer.get("reason") or f"HTTP {status}")
     # Not a Status, with which the API server says that it does not know the node.

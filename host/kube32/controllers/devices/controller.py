@@ -10,8 +10,8 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.devices import (
+    BUILT_IN_DIGITS,
     BUILT_IN_MEMORY,
-    RELEASED_DIGESTS,
     RETRY_FIRST_S,
     RETRY_MAX_S,
     driver_digest,
@@ -127,7 +127,7 @@ class DeviceController:
         return now >= due
 
     async def _install(self, driver: str) -> bool:
-        """Uploads a built-in driver, if its Module has no data or the driver of an earlier release.
+        """Uploads a built-in driver, if its Module has no data or another version that the control plane installed.
 
         Returns whether the Module now has this release's driver.
         """
@@ -135,14 +135,19 @@ class DeviceController:
         module = await client.find("Module", name) or await client.create(
             "Module", {"metadata": {"name": name}}
         )
-        stored = status_of(module).get("sha256")
-        if not stored or stored.startswith(RELEASED_DIGESTS):
+        stored = status_of(module).get("sha256", "")[:BUILT_IN_DIGITS]
+        label = labels_of(module).get(NAMES.label_built_in)
+        current = driver_digest(driver)[:BUILT_IN_DIGITS]
+        if stored not in ("", label, current):
+            return False
+        if stored != current:
             path, data = resource_of("Module").object_path("", name, "data"), driver_module(driver)
             headers = {"Content-Type": "application/wasm", "Content-Length": str(len(data))}
             async with await client.raw("PUT", path, headers=headers, body=data) as response:
                 await client.check(response)
-            return True
-        return bool(stored == driver_digest(driver))
+        if label != current:
+            await client.patch("Module", name, {"metadata": {"labels": {NAMES.label_built_in: current}}})
+        return True
 
     async def _report(self, device: Obj, pod: Obj, phase: str, message: str) -> None:
         node = spec_of(device).get("nodeName") or node_of(pod) or status_of(device).get("nodeName", "")

@@ -133,7 +133,6 @@ def in_flash(module_bytes: int, name: str) -> Need:
 
 def of_module(info: ModuleInfo, name: str, *, has_memory_limit: bool) -> Iterator[Need]:
     """For a program's module."""
-    yield Need(resources.LEGACY_ABI, info.legacy)
     yield Need(resources.MODULE_BYTES, info.size)
     yield Need(resources.TABLE_ELEMENTS, max((table.minimum for table in info.tables), default=0))
     yield in_flash(info.size, name)

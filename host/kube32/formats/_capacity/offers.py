@@ -59,7 +59,6 @@ def offers(board: BoardLimits) -> Offers:
         if flash := _flash_storage.modules_partition_bytes(board.board.partition_table):
             found[resources.FLASH] = flash
     return found | {
-        resources.LEGACY_ABI: 0,
         resources.MODULE_BYTES: limits.module_bytes,
         resources.TABLE_ELEMENTS: limits.pod_table_elements,
         resources.DEFAULT_MEMORY: limits.pod_memory_default_max_bytes,

@@ -128,9 +128,6 @@ OBJECT_HEAP = Resource(
     is_bytes=True,
     may_work=True,
 )
-LEGACY_ABI = _ceiling(
-    "{user}: {place} does not run the legacy pod ABI; build the module with the current SDK"
-)
 SOCKET_FUNCTIONS = _ceiling(
     "{user} uses sockets, which {place} lacks because it runs 0.6.0 or earlier; update it, or choose another node"
 )

@@ -4,7 +4,6 @@ import hashlib
 
 from kube32.contract import LIMITS, NAMES, Limits, text
 from kube32.formats.wasm_module.cursor import EXCEPTIONS, Cursor
-from kube32.formats.wasm_module.legacy_abi import is_legacy
 from kube32.formats.wasm_module.pod_abi import check_pod_abi
 from kube32.formats.wasm_module.records import ModuleInfo, ModuleRefused, Section
 from kube32.formats.wasm_module.sections import READERS, Draft, _mark_constants
@@ -38,9 +37,7 @@ def parse_module(data: bytes, limits: Limits = LIMITS) -> ModuleInfo:
     _check_counts(len(data), draft)
     if not draft.memories:
         raise ModuleRefused(_WHY.memory_none())
-    legacy = is_legacy(draft)
-    if not legacy:
-        check_pod_abi(draft)
+    check_pod_abi(draft)
     least, most = draft.memories[0]
     return ModuleInfo(
         digest=digest(data),
@@ -58,7 +55,6 @@ def parse_module(data: bytes, limits: Limits = LIMITS) -> ModuleInfo:
         start=draft.start,
         escaping_functions=tuple(sorted(draft.escaping.union(range(len(draft.imports))))),
         sections=sections,
-        legacy=legacy,
     )
 
 

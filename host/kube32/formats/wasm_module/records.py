@@ -133,8 +133,6 @@ class ModuleInfo:
     start: int | None
     escaping_functions: tuple[int, ...]
     sections: tuple[Section, ...]
-    # Whether it uses the first release's pod ABI (legacy_abi.py).
-    legacy: bool = False
 
     @property
     def constants(self) -> DataSegment | None:

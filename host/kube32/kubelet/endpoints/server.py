@@ -16,7 +16,6 @@ from aiohttp import web
 from kube32.contract import KUBELET, NAMES, Limits, text
 from kube32.formats.abandoned_requests import was_reset
 from kube32.formats.generation import Receiver
-from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.formats.objects import Obj
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints._preload import answer_preload
@@ -280,10 +279,10 @@ class KubeletServer:
 
     async def _events(self, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:
         namespace, topic = segments
-        if not topic or len(topic.encode()) > TOPIC_BYTES:
-            rule = f"1 to {TOPIC_BYTES} bytes"
+        if not topic or len(topic.encode()) > self._limits.pod_topic_bytes:
+            rule = f"1 to {self._limits.pod_topic_bytes} bytes"
             raise bad_request(text.answers.query_invalid(name="topic", rule=rule, value=repr(topic[:200])))
-        pod, limit = request.query.get("pod", ""), payload_limit(self._limits.pod_payload_bytes)
+        pod, limit = request.query.get("pod", ""), self._limits.pod_payload_bytes
         try:
             payload = await read_body(request, limit, self._limits)
         except Refusal as refusal:

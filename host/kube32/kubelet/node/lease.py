@@ -182,10 +182,7 @@ def _cause_of(error: Exception) -> str:
     if is_untrusted(error):
         return text.backup.other_ca()
     if isinstance(error, ApiError) and (
-        error.code == HTTPStatus.UNAUTHORIZED
-        or error.has_cause(text.causes.plaintext_refused())
-        # Released control planes send no cause, and both of their wordings have this phrase.
-        or (error.code == HTTPStatus.FORBIDDEN and "added with kube32-cli node add" in error.message)
+        error.code == HTTPStatus.UNAUTHORIZED or error.has_cause(text.causes.plaintext_refused())
     ):
         return text.backup.revoked()
     return str(error) or text.migration.no_answer()

@@ -15,7 +15,6 @@ from kube32.contract import K32S, Limits
 from kube32.formats.disk import atomic_file, is_passing, sync_directory
 from kube32.formats.duration import human
 from kube32.formats.k32s import Encoder, Snapshot, SnapshotRefused, decode
-from kube32.formats.legacy import with_legacy_events
 from kube32.kubelet.pods.freezer import FrozenState, StoredSnapshot, snapshot_headers
 from kube32.kubelet.pods.restore import RestoreFailed
 from kube32.system.files import follow_alias
@@ -63,7 +62,7 @@ class KeptState:
 
     def add(self, sections: dict[str, bytes], limits: Limits) -> None:
         """Adds what another node needs, unless it is there. Raises OSError, and SnapshotRefused if it is damaged."""
-        snapshot = decode(self._snapshot.read_bytes(), limits=with_legacy_events(limits))
+        snapshot = decode(self._snapshot.read_bytes(), limits=limits)
         if not sections.keys() <= snapshot.own.keys():
             snapshot.own.update(sections)
             self.write(Encoder(snapshot).chunks())

@@ -21,7 +21,6 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Tasks
 from kube32.contract import ABI, CONSTANTS, NAMES, Limits
 from kube32.contract.mqtt import WORDS as MQTT
-from kube32.formats.legacy import TOPIC_BYTES, payload_limit
 from kube32.kubelet.calls.buckets import TokenBucket
 
 _LOG = logging.getLogger(__name__)
@@ -125,10 +124,9 @@ class PodPublisher:
 
     def __call__(self, topic: str, payload: bytes) -> int:
         """Queues an event; returns the number of receivers on this node, or an error of the pod ABI."""
-        # The current ABI has checked its lower limits already.
-        if not topic or topic in (".", "..") or len(topic.encode()) > TOPIC_BYTES:
+        if not topic or topic in (".", "..") or len(topic.encode()) > self._limits.pod_topic_bytes:
             return _INVALID
-        if len(payload) > payload_limit(self._limits.pod_payload_bytes) or not self._bucket.take():
+        if len(payload) > self._limits.pod_payload_bytes or not self._bucket.take():
             return _NO_ROOM
         event = _Event(topic, payload)
         with self._lock:

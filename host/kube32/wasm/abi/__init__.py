@@ -1,8 +1,7 @@
 """The pod ABI (contract/abi.yaml). Pointers are checked before anything else; errors are the contract's."""
 
 from kube32.wasm.abi.callbacks import callback
-from kube32.wasm.abi.legacy import CallState, LegacyAbi, host_functions
 from kube32.wasm.abi.pod import PodAbi
 from kube32.wasm.abi.state import Interrupted, NotOffered
 
-__all__ = ["CallState", "Interrupted", "LegacyAbi", "NotOffered", "PodAbi", "callback", "host_functions"]
+__all__ = ["Interrupted", "NotOffered", "PodAbi", "callback"]

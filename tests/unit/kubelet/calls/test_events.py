@@ -150,21 +150,13 @@ async def test_a_pod_that_waits_in_a_queue_of_events_still_answers_requests(benc
     assert (await node.ask("a")).status == 200
 
 
-@pytest.mark.parametrize(("topic", "size", "status"), [("x" * 129, 1, 400), ("news", 65537, 413)])
+@pytest.mark.parametrize(("topic", "size", "status"), [("x" * 65, 1, 400), ("news", 16385, 413)])
 async def test_an_event_that_is_too_large_is_refused(
     bench: Bench, topic: str, size: int, status: int
 ) -> None:
     node = await bench.node()
     reply = await node.request("POST", f"/events/default/{topic}", data=b"x" * size)
     assert reply.status == status
-
-
-@pytest.mark.parametrize(("topic", "size"), [("x" * 65, 1), ("news", 16385)])
-async def test_a_current_pod_is_not_given_an_event_that_only_legacy_pods_take(bench, topic, size):
-    node = await bench.node()
-    await bench.running("a", annotations=TOPICS)
-    reply = await node.request("POST", f"/events/default/{topic}?pod=a", data=b"x" * size)
-    assert reply.json == {"delivered": 0}
 
 
 @pytest.mark.parametrize("is_new_control_plane", [True, False])

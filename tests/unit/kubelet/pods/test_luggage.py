@@ -11,7 +11,6 @@ from tests.unit.kubelet.held.holding import RESTORE_FROM, checkpoint, freeze, wo
 from tests.unit.kubelet.samples import READS_ENV, READS_FILE, config_map, env_of, moved
 
 from kube32.contract import LIMITS, Limits
-from kube32.controllers.checkpoint.refusals import is_too_large_to_save
 from kube32.formats.k32s import decode, encode
 from kube32.formats.k32s.own_sections import pack
 
@@ -44,7 +43,7 @@ async def refusal(node: Node, pod: str = "files") -> list[str]:
     reply = await node.checkpoint(pod, "?leave=frozen")
     assert reply.status == 409, reply.body[:200]
     blockers: list[str] = reply.json["blockers"]
-    is_too_large = all(map(is_too_large_to_save, blockers))
+    is_too_large = all("a snapshot has room for" in blocker for blocker in blockers)
     assert reply.json.get("cause") == ("StateTooLarge" if is_too_large else None)
     return blockers
 

@@ -15,13 +15,13 @@ std::string module_of(std::string_view image);
 // Whether an annotation pins a module, and the name of the one that pins a container's.
 bool is_pin(std::string_view annotation);
 std::string pin_of(const Value &pod, const Value &container);
-// The module in the deprecated annotation kube32.io/wasm; empty unless the pod runs it and it is base64.
-std::string embedded_module(const Value &pod);
 
 // Pins a new pod. An image without a module stays unpinned; the kubelet pins it when the pod starts.
 void pin_module(const Cluster &cluster, Value &pod);
 // Pins changed images. Other containers keep their module, even if the client dropped the annotation.
 void pin_changed(const Cluster &cluster, const Value &old, Value &pod);
+// Raises kube32.io/min-release to what the pod's pinned modules need.
+void note_min_release(const Cluster &cluster, Value &pod);
 // An array of the paths of what names another module than before.
 Value changed_images(const Value &old, const Value &pod);
 // Checks that a pod or template with an inline image has its module.

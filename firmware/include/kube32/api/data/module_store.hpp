@@ -24,8 +24,8 @@ class ModuleStore final : public Component, private Subscriber {
     // The digest of a Module's newest data; "" if it has none.
     std::string digest_of(std::string_view name) const;
     bool has(std::string_view digest) const;
-    // Whether the module is stored and uses the legacy ABI.
-    bool is_legacy(std::string_view digest);
+    // The oldest release that has a stored module's imports; "" if every node in the version window has them.
+    std::string min_release(std::string_view digest);
     // Empty if there is no such file.
     platform::KeptFile open(std::string_view digest) const;
 
@@ -63,7 +63,8 @@ class ModuleStore final : public Component, private Subscriber {
     void changed(const Change &change) override;
     async::Task<void> maintain();
     void note_missing();
-    void extract_embedded();
+    void migrate();
+    bool rename_annotations(Value &pod);
     void collect();
     size_t make_space(size_t bytes);
     std::string path_of(std::string_view digest) const;
@@ -71,9 +72,9 @@ class ModuleStore final : public Component, private Subscriber {
     Cluster &cluster_;
     const std::string directory_;
     async::Signal due_;
-    Value held_;      // digests, once for each hold
-    Value outliving_; // digests that came with deleted objects, the oldest first
-    Value legacy_;    // by digest, where it is known
+    Value held_;         // digests, once for each hold
+    Value outliving_;    // digests that came with deleted objects, the oldest first
+    Value min_releases_; // by digest, where it is known
 };
 
 } // namespace kube32::api

@@ -1,7 +1,6 @@
 // Tells a node's limits from defects of a snapshot. Only a defect lets a pod restart without its state.
 //
-// Nodes report both as RestoreError, with a cause. Released nodes send no cause, so their messages are
-// searched.
+// Nodes report both as RestoreError, with a cause.
 #pragma once
 
 #include "kube32/api/nodes/queries.hpp"

@@ -141,7 +141,6 @@ async def _apply(action: Input, board: RemoteBoard) -> None:
     try:
         await action.apply(board)
     except ApiError as error:
-        # A released k32node sends no cause, so its message tells.
-        if error.has_cause(text.causes.no_listener()) or error.message == text.hardware.no_listener():
+        if error.has_cause(text.causes.no_listener()):
             raise NotYet(error.message) from None
         raise
