@@ -6,7 +6,7 @@ from urllib.parse import unquote
 import pytest
 import wasmtime
 
-from kube32.contract import ABI, LIMITS
+from kube32.contract import ABI, LIMITS, text
 from kube32.formats.k32s import decode
 from kube32.wasm import Engine
 from tests.contract.firmware import script, word
@@ -310,7 +310,7 @@ def test_a_function_that_the_node_lacks_traps_each_time_and_is_named(engine: Eng
         module = tmp_path / f"{function.name}.wasm"
         module.write_bytes(prober([(function.name, *[0] * len(function.signature[0]))]))
         lines += [f"module {word(module)} pod grants=all", "tick", "tick"]
-        expected += ["ok", *[f"trap call to unsupported import env.{function.name}"] * 2]
+        expected += ["ok", *["trap " + text.traps.not_offered(function=f"env.{function.name}")] * 2]
     assert both(engine, tmp_path, lines) == expected
 
 

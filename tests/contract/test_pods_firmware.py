@@ -8,7 +8,7 @@ import pytest
 import wasmtime
 import yaml
 
-from kube32.contract import LIMITS
+from kube32.contract import LIMITS, text
 from kube32.formats.k32s import decode, encode
 from kube32.wasm import Engine
 from kube32.wasm.host import Takes
@@ -223,7 +223,7 @@ def test_an_import_of_a_later_release_traps_when_it_is_called(node: Node, tmp_pa
     (tmp_path / "pod.wasm").write_bytes(wasmtime.wat2wasm(wat))
     lines = [f"module {word(tmp_path / 'pod.wasm')} pod", "tick", "time 5", "tick", "tick", "time 0", "tick"]
     answers = script(lines, tmp_path)
-    trap = "trap call to unsupported import env.k32_from_tomorrow"
+    trap = "trap " + text.traps.not_offered(function="env.k32_from_tomorrow")
     assert answers == ["ok", "ok", "ok", trap, trap, "ok", "ok"]
     assert answers == Simulated(node.engine, tmp_path).play(lines)
 

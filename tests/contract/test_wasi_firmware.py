@@ -218,10 +218,10 @@ def test_random_get_fills_exactly_its_buffer(engine, tmp_path):
     ("imported", "answer"),
     [
         ('"wasi_snapshot_preview1" "proc_exit"', "exit 3"),
-        ('"env" "proc_exit"', "trap call to unsupported import env.proc_exit"),
+        ('"env" "proc_exit"', "trap " + text.traps.not_offered(function="env.proc_exit")),
         (
             '"wasi_snapshot_preview1" "k32_exit"',
-            "trap call to unsupported import wasi_snapshot_preview1.k32_exit",
+            "trap " + text.traps.not_offered(function="wasi_snapshot_preview1.k32_exit"),
         ),
     ],
 )

@@ -130,7 +130,7 @@ traps:
   fault:             "host function {function} failed: {cause}"
   memory_limit:      "out of memory (the limit is {limit} bytes): {cause}"
   memory_node:       "out of memory (node memory is exhausted): {cause}"
-  not_offered:       "call to unsupported import {function}"
+  not_offered:       "call to unsupported import {function}; update the node, or rebuild the module without it"
   returned:          "{export} returned {result}"
   other:             "{cause}"
   # Where that was. Without names and lines: function 5 (module byte 0x1a2).

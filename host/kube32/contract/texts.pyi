@@ -1358,7 +1358,7 @@ class Traps:
     def memory_node(self, *, cause: object) -> str:
         """out of memory (node memory is exhausted): {cause}"""
     def not_offered(self, *, function: object) -> str:
-        """call to unsupported import {function}"""
+        """call to unsupported import {function}; update the node, or rebuild the module without it"""
     def returned(self, *, export: object, result: object) -> str:
         """{export} returned {result}"""
     def other(self, *, cause: object) -> str:

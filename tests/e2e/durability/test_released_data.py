@@ -21,7 +21,7 @@ from kube32.formats.k32s import HeldEvent, decode, encode
 from tests.conftest import SimCluster
 
 PODS = "/api/v1/namespaces/default/pods"
-REASON = "rebuild the module with the current SDK"
+REASON = "rebuild the module"
 
 
 @contextmanager
@@ -91,19 +91,17 @@ def test_the_annotations_of_a57265f_are_renamed(first):
     annotations = first.get("pod/events")["metadata"]["annotations"]
     assert "kube32.io/event-topics" in annotations and "kube32.io/topics" not in annotations
     template = first.get("deploy/web")["spec"]["template"]["metadata"]["annotations"]
-    module = (first.folder / "counter.wasm").read_bytes()
-    digest = hashlib.sha256(module).hexdigest()
+    digest = "43c5eaa5946376f84f78919422cbfff544237de8cd0eb7906951a9da9d372da4"
     assert (template["kube32.io/wasm-base64"], template.get("kube32.io/wasm")) == (f"sha256:{digest}", None)
-    assert first.http("GET", f"/apis/kube32.io/v1/modules/embedded/data?digest={digest}")[2] == module
+    module = first.http("GET", f"/apis/kube32.io/v1/modules/embedded/data?digest={digest}")[2]
+    assert hashlib.sha256(module).hexdigest() == digest
 
 
 def test_a_snapshot_of_a57265f_is_readable_and_its_restore_says_to_rebuild(first, tmp_path):
-    snapshot, file = (
-        decode((first.folder / "counter.k32s").read_bytes(), limits=LIMITS),
-        tmp_path / "large.k32s",
-    )
+    snapshot = decode((first.folder / "counter.k32s").read_bytes(), limits=LIMITS)
+    file = tmp_path / "large.k32s"
     file.write_bytes(bytes(encode(replace(snapshot, events=[HeldEvent("t" * 128, b"x" * 65536)] * 8))))
-    assert snapshot.header.image_sha256.hex() in first.cli("inspect", str(file))
+    assert snapshot.image_sha256.hex() in first.cli("inspect", str(file))
     assert REASON in first.cli("restore", str(file), "--name", "twin", code=1)
     assert first.http("GET", f"{PODS}/twin")[0] == 404
 

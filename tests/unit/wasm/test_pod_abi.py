@@ -8,7 +8,7 @@ import pytest
 import wasmtime
 from tests.unit.wasm.conftest import Lab, freeze
 
-from kube32.contract import ABI
+from kube32.contract import ABI, text
 from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import HeldEvent
 from kube32.wasm import ChannelHub, HttpCall, Instance, Mount, NotStarted, PodExit, Trap
@@ -330,7 +330,10 @@ def test_what_nobody_knows_loads_and_traps_each_time(lab: Lab) -> None:
     for name, argument in (("k32_from_tomorrow", 1), ("k32_softmax_f32", 0), ("k32_from_tomorrow", 1)):
         with pytest.raises(Trap) as caught:
             found.call("k32_tick", argument, timeout_ms=1000)
-        assert (caught.value.kind, caught.value.message) == ("trap", f"call to unsupported import env.{name}")
+        assert (caught.value.kind, caught.value.message) == (
+            "trap",
+            text.traps.not_offered(function=f"env.{name}"),
+        )
 
 
 def test_the_state_goes_along_also_without_an_exported_memory(lab: Lab) -> None:
