@@ -420,18 +420,11 @@ def test_check_knows_the_sockets_of_a_board(tmp_path, main, settings, board, pro
     assert done.exit_code == bool(problem) and problem in done.stdout, done.output
 
 
-@pytest.mark.parametrize(
-    ("main", "annotations", "problem"),
-    [
-        (SERVERS["socket"], {}, "runs 0.6.0 or earlier"),
-        (SERVERS["socket"], {NAMES.ann_sockets: "v0.7.0"}, ""),
-        (CLIENT, {NAMES.ann_sockets: "v0.7.0"}, "the USB link"),
-    ],
-)
-def test_a_node_without_sockets_is_named_with_its_cause(tmp_path, main, annotations, problem):
+@pytest.mark.parametrize(("main", "problem"), [(SERVERS["socket"], ""), (CLIENT, "the USB link")])
+def test_a_node_without_sockets_is_named_with_its_cause(tmp_path, main, problem):
     wanted = _folder.read(Path(write(tmp_path / "app", {"main.py": main})), "", PodFlags())
     start = _sites.Start("deployment/app", wanted.program.main["spec"]["template"], "shed")
-    nodes = {"shed": {"metadata": {"name": "shed", "annotations": annotations}}}
+    nodes = {"shed": {"metadata": {"name": "shed"}}}
     site = _sites.of_node(Plan("app", Inventory("default", {}, {}, {}, nodes)), "shed", {}, [start], set())
     messages = [each.message(site.title) for each in site.socket_shortages()]
     assert len(messages) == bool(problem) and problem in "".join(messages)

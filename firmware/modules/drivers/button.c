@@ -61,7 +61,7 @@ K32_EXPORT("k32_init") int32_t k32_init(void) {
     if (is_misconfigured || set_pin_mode(pin, mode))
         return 1;
     esp32_delay_ms(2); // the resistor charges the wire
-    // An older node refuses this, as does one whose debounced inputs are all in use.
+    // A node refuses this if its debounced inputs are all in use.
     node_debounces = !esp32_gpio_set_mode(pin, mode + (debounce_ms ? debounce_ms : 1) * K32_GPIO_DEBOUNCE_MS);
     return 0;
 }

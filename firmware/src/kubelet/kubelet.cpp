@@ -322,7 +322,7 @@ int32_t Kubelet::State::subscribers(std::string_view space, std::string_view top
     return here;
 }
 
-// A control plane of an earlier release would deliver the event here a second time.
+// Until its route table says otherwise, the control plane delivers the event here too.
 std::string Kubelet::State::deliver_locally(const std::string &space, const std::string &topic,
                                             const std::string &payload, std::string_view only) {
     if (!services_.table().has_local_events() || topic.starts_with(mqtt::contract::pod_prefix)) {

@@ -177,7 +177,7 @@ std::optional<ServicePort> RouteTable::of_node_port(uint16_t port) const {
     return first([port](JsonView, JsonView row) { return port != 0 && port_of(row["nodePort"]) == port; });
 }
 
-// A control plane before 0.4.0 sends no selectors, so each pod of the namespace has to ask.
+// A stored table may have no selectors. Then each pod of the namespace has to ask.
 bool RouteTable::is_restricted(std::string_view space, JsonView labels) const {
     if (table_ == nullptr || !lists((*table_)["restricted"], space)) {
         return false;

@@ -16,6 +16,7 @@ from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.firmware_image import FirmwareImage, ImageError, is_older, read
 from kube32.formats.objects import Obj, node_of
+from kube32.formats.releases import is_behind
 
 Tell = Callable[[str], None]
 
@@ -42,7 +43,7 @@ class Standing:
     message: str
     is_ready: bool
     board: str = ""
-    """The board file that its image was built from; "" for older firmware."""
+    """The board file that its image was built from; "" if the node does not report it."""
     is_control_plane: bool = False
 
     @classmethod
@@ -241,7 +242,7 @@ class Step:
 
 
 def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: bool) -> list[Step]:
-    """One step for each node that has firmware, the control plane last.
+    """One step for each node that has firmware, the control plane last, or first if it is far behind its image.
 
     Raises CliError if two images are for one kind and board.
     """
@@ -251,7 +252,7 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
         if other.sha256 != given.sha256:
             raise CliError(f"{other.path} and {given.path} are both for {given.kind}: give only one")
     steps = []
-    for node in sorted(nodes, key=lambda node: node.is_control_plane):
+    for node in nodes:
         if not node.kind:
             continue
         alike = [image for image in distinct.values() if image.kind == node.kind]
@@ -279,7 +280,14 @@ def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: b
             steps.append(Step(node, None, why.removeprefix(f"node {node.node} ")))
         else:
             steps.append(Step(node, fitting, ""))
-    return steps
+    return sorted(steps, key=_turn)
+
+
+def _turn(step: Step) -> int:
+    """Workers that went first would leave the version window of a control plane that is far behind."""
+    if not step.node.is_control_plane:
+        return 0
+    return -1 if step.image and is_behind(step.node.version, step.image.version) else 1
 
 
 async def roll_out(

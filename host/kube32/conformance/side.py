@@ -10,6 +10,7 @@ from pathlib import Path
 
 import orjson
 
+from kube32 import __version__
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance._jumper import Jumper
@@ -24,7 +25,7 @@ from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.footprint import ceilings
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.objects import Obj, annotation, is_true, labels_of, name_of, spec_of, status_of, uid_of
-from kube32.formats.quantity import parse as parse_quantity
+from kube32.formats.releases import is_outside_window, node_version
 
 _SMALL_PSRAM_BYTES = 2 << 20
 _SILENCE_S = 2 * CONSTANTS.node_lost_ms / 1000  # by then the control plane has declared a silent node lost
@@ -176,13 +177,14 @@ class Side:
         self.nodes = sorted(nodes, key=lambda node: (not node.is_control_plane, node.name))
         if not nodes or not self.nodes[0].capacity:
             raise CannotRun(f"the {self.label} cluster has no Ready control plane node")
+        for node in self.nodes:
+            if is_outside_window(version := node_version(node.obj), __version__):
+                raise CannotRun(
+                    f"node {node.name} runs {version}, and this computer {__version__}; update the older one"
+                )
         own = self.nodes[0]
         if own.is_firmware and own.limits.profile == PROFILE:
-            if pod_limit := annotation(own.obj, NAMES.ann_cluster_pods):
-                is_large = pod_limit == str(own.limits.cluster_large_pods)
-            else:  # firmware up to 0.6.0
-                memory = parse_quantity(status_of(own.obj)["allocatable"]["memory"])
-                is_large = memory > own.limits.cluster_own_memory_max_bytes
+            is_large = annotation(own.obj, NAMES.ann_cluster_pods) == str(own.limits.cluster_large_pods)
             self.psram_bytes = own.limits.cluster_large_psram_bytes if is_large else _SMALL_PSRAM_BYTES
 
     async def _node(self, obj: Obj) -> Node:

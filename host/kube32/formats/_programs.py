@@ -9,7 +9,7 @@ import hashlib
 import re
 
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, spec_of, status_of
+from kube32.formats.objects import Obj, annotation
 
 REFERENCE = re.compile(NAMES.program_reference_prefix + "([0-9a-f]{64})")
 # The least that the module store accepts: a memory, and an empty function that is exported as _start.
@@ -55,32 +55,6 @@ def reference_of(pod: Obj) -> str | None:
     return program if REFERENCE.fullmatch(program) else None
 
 
-def resolves_references(node: Obj) -> bool:
-    """Whether the node can download stored programs."""
-    return _declares(node, NAMES.ann_stored_programs)
-
-
-def has_constant_segments(node: Obj) -> bool:
-    """Whether the node runs modules that have a constant segment."""
-    return _declares(node, NAMES.ann_constant_segments)
-
-
 def is_constants_runtime(image: object) -> bool:
     """Whether the image is a Python runtime with a constant segment."""
     return str(image).startswith(NAMES.image_prefix + NAMES.constants_runtime_prefix)
-
-
-def needs_update_for(node: Obj, pod: Obj) -> bool:
-    """Whether the node's release cannot read the pod's Python program, or cannot run its runtime."""
-    if annotation(pod, NAMES.ann_python_code) is None:
-        return False
-    if reference_of(pod) and not resolves_references(node):
-        return True
-    images = [container.get("image") for container in spec_of(pod).get("containers") or ()]
-    return any(map(is_constants_runtime, images)) and not has_constant_segments(node)
-
-
-def _declares(node: Obj, feature: str) -> bool:
-    """The annotation outlives a downgrade, so it counts only for the version that wrote it."""
-    version = (status_of(node).get("nodeInfo") or {}).get("kubeletVersion") or ""
-    return bool((annotation(node, feature) or "") == version)

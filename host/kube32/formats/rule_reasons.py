@@ -59,7 +59,7 @@ def duration_text(milliseconds: float) -> str:
 def explained(state: Obj, rule_names: Sequence[str], devices: Sequence[str]) -> Obj:
     """A rule's entry in the module's status, with `reason` and `firedSecondsAgo` in place of `why`.
 
-    The module of an earlier release gives neither. `secondsLeft` takes the place of `left_ms`.
+    A stored module may give neither. `secondsLeft` takes the place of `left_ms`.
     """
     found = {key: value for key, value in state.items() if key not in ("why", "left_ms")}
     if "left_ms" in state:

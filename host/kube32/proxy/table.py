@@ -76,9 +76,9 @@ class RouteTable:
     restricted: tuple[str, ...] = ()
     # Whether the control plane skips the subscribers that a node has served itself.
     local_events: bool = False
-    # The namespace and the pod selector of each such policy. A control plane before 0.4.0 sends none.
+    # The namespace and the pod selector of each such policy. A stored table may lack them.
     policies: tuple[tuple[str, Obj], ...] = ()
-    # Whether each Device has a route. A control plane up to 0.6.0 lists only Services.
+    # Whether each Device has a route. A stored table may list only Services.
     device_routes: bool = False
     # The NetworkPolicies for ingress. None before the first table.
     ingress_policies: tuple[Obj, ...] | None = None

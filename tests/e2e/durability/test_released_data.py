@@ -84,7 +84,7 @@ def test_the_modules_of_a57265f_are_kept_and_their_pods_say_to_rebuild(first):
         first.until(
             f"the refusal of {pod}", lambda pod=pod: REASON in json.dumps(first.get("pod", pod)["status"])
         )
-    assert REASON in first.cli("check", str(first.folder / "counter.wasm"), code=1)
+    assert REASON in first.cli("check", str(first.folder / "counter.wasm"), code=2)
 
 
 def test_the_annotations_of_a57265f_are_renamed(first):

@@ -93,3 +93,10 @@ def test_each_board_gets_its_own_image_and_the_control_plane_is_last():
     assert planned(devkit, cardputer) == [("b", cardputer), ("released", None), ("a", devkit)]
     assert planned(devkit) == [("b", None), ("released", devkit), ("a", devkit)]
     assert "lacks the control-plane component" in why_not(nodes[0], image(), older=True)
+
+
+@pytest.mark.parametrize(("version", "order"), [("v0.3.0", "abc"), ("v0.4.0", "cab")])
+def test_a_control_plane_that_is_far_behind_its_image_is_first(version, order):
+    nodes = [node("a"), node("c", is_control_plane=True), node("b")]
+    steps = plan(nodes, [replace(image(version=version), components=("control-plane",))], older=False)
+    assert "".join(step.node.node for step in steps if step.image) == order

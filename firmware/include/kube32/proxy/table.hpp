@@ -44,7 +44,7 @@ class RouteTable {
     // The Device's own route if it has one, or else the Service of its name if that selects drivers.
     std::optional<ServicePort> find_device(std::string_view space, std::string_view device,
                                            uint16_t port) const;
-    // Whether each Device has a route. A control plane up to 0.6.0 lists only Services.
+    // Whether each Device has a route. A stored table may list only Services.
     bool has_device_routes() const { return has_device_routes_; }
     std::optional<ServicePort> of_node_port(uint16_t port) const;
     std::vector<uint16_t> node_ports() const;

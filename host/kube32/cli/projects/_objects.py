@@ -3,7 +3,6 @@
 import asyncio
 import sys
 import time
-from http import HTTPStatus
 
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
@@ -77,27 +76,13 @@ async def stored(cluster: Cluster, obj: Obj) -> Obj:
         return {}
 
 
-def update_advice(error: ApiError) -> str:
-    """Empty, unless the message is that of a 0.4.0 control plane about a field that deploy has added."""
-    unknown = (
-        ".spec.hardware: field not declared",
-        ".spec.secret: field not declared",
-        'invalid field "wired=0"',
-    )
-    is_older = any(text in error.message for text in unknown)
-    return "; if the control plane runs 0.4.0, update it" * is_older
-
-
 async def preview(cluster: Cluster, obj: Obj) -> Obj:
     """What the API server would store. Raises ApiError if it would refuse the object."""
     namespace = namespace_of(obj) or cluster.namespace
     try:
         return await cluster.client.apply(resource_for(obj), obj, namespace, manager=MANAGER, dry_run=True)
     except ApiError as error:
-        if advice := update_advice(error):
-            raise ApiError(error.code, error.reason, error.message + advice, error.body) from None
-        # Its namespace may be created with it, and an older server has no server-side apply.
-        if error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.UNSUPPORTED_MEDIA_TYPE):
+        if not error.is_not_found:  # its namespace may be created with it
             raise
         return obj
 
@@ -114,15 +99,7 @@ async def apply(cluster: Cluster, obj: Obj, before: Obj) -> Obj:
         if resource.kind == "Device":
             warn(f"device/{name}: {message}")
 
-    try:
-        return await cluster.client.apply(resource, obj, namespace, manager=MANAGER, warn=pass_on)
-    except ApiError as error:
-        if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE:
-            raise
-    # The board profiles of earlier releases have no server-side apply.
-    if not before:
-        return await cluster.client.create(resource, obj, namespace)
-    return await cluster.client.patch(resource, name, obj, namespace, type="strategic")
+    return await cluster.client.apply(resource, obj, namespace, manager=MANAGER, warn=pass_on)
 
 
 def content_of(obj: Obj) -> Obj:

@@ -86,7 +86,7 @@ class Site:
     def socket_shortages(self) -> list[Usage]:
         """Of sockets, TLS sessions and host ports."""
         ports = offers.of_host_ports(start.pod for start in self.pods)
-        return self.shortages(resources.SOCKET_FUNCTIONS, *ports, resources.SOCKETS, resources.TLS_SESSIONS)
+        return self.shortages(*ports, resources.SOCKETS, resources.TLS_SESSIONS)
 
     @property
     def lacking_bytes(self) -> int:
@@ -115,7 +115,7 @@ def of_node(plan: Plan, name: str, budget: Obj, arriving: list[Start], gone: set
         if node_of(pod) == name
     ]
     found, overhead = offers.of_node(node, budget), budget.get("podOverheadBytes", 0)
-    largest = offers.largest_budget(node) if resources.NODE_PORTS in found else 0
+    largest = CONSTANTS.cluster_own_memory_max_bytes if resources.NODE_PORTS in found else 0
     pods += arriving
     found |= offers.of_host_ports(start.pod for start in pods)
     unit_bytes = offers.reported_unit_bytes(budget)

@@ -25,10 +25,11 @@ from kube32.cli.projects import (
     _workloads,
     capacity,
     inventory,
+    node_releases,
     owners,
 )
 from kube32.cli.projects._objects import MANAGER as MANAGER
-from kube32.cli.projects._objects import resource_for, update_advice
+from kube32.cli.projects._objects import resource_for
 from kube32.cli.projects._ownership import claim
 from kube32.cli.projects._ownership import label as label
 from kube32.cli.projects._safe_edit import modules, store
@@ -89,6 +90,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
+    node_releases.check(cluster, plan)
     await _preview_again(cluster, plan, _default_pins.grant(plan, wanted))
     if wanted.python_programs:
         await stored_choices.check(cluster, plan, wanted)
@@ -260,11 +262,8 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
     except ApiError as error:
         if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
             raise modules.refusal(f"device/{name_of(device)}", error) from None
-        # An older board has no server-side apply, and pod.yaml may create the namespace.
-        if error.code != HTTPStatus.UNSUPPORTED_MEDIA_TYPE and not (error.is_not_found and plan.program):
-            raise CliError(
-                _mistake_in(entry) or f"{entry.place}: {error.message}{update_advice(error)}"
-            ) from None
+        if not (error.is_not_found and plan.program):  # pod.yaml may create the namespace
+            raise CliError(_mistake_in(entry) or f"{entry.place}: {error.message}") from None
         after = device
     return Step(
         device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait

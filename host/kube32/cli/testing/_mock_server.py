@@ -26,13 +26,6 @@ async def start(mocks_file: Path) -> asyncio.Server:
     return await asyncio.start_server(partial(_serve, mocks_file), "127.0.0.1", 0)
 
 
-def is_supported_by(pid: int) -> bool:
-    """Whether a running k32node reads VARIABLE. That of an earlier release would call the real hosts."""
-    with suppress(OSError):
-        return VARIABLE.encode() in Path(f"/proc/{pid}/exe").read_bytes()
-    return False
-
-
 async def _serve(mocks_file: Path, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     try:
         with suppress(OSError, ValueError, EOFError, asyncio.LimitOverrunError):

@@ -133,12 +133,6 @@ class TemporaryCluster:
         self._mock_server = await _mock_server.start(self._mocks_file)
         self._environment[_mock_server.VARIABLE] = str(self._mock_server.sockets[0].getsockname()[1])
 
-    def uses_mock_server(self) -> bool:
-        """Whether the running control plane is a firmware that asks the server of `serve_mocks`."""
-        return _mock_server.is_supported_by(
-            orjson.loads((self._folder / NAME / "ready.json").read_bytes())["pid"]
-        )
-
     def forbid_unmocked(self) -> None:
         """Has the nodes refuse calls of outside hosts that have no mock."""
         _mock_log.forbid_unmocked(self._mocks_file)

@@ -97,13 +97,10 @@ class Run:
             if side.needs_mock_server:
                 await nodes.serve_mocks()
             await nodes.start()
-            if side.needs_mock_server and not nodes.uses_mock_server():
-                raise CliError(
-                    "this k32node is too old for mocks on a control plane; update it, or use --board"
-                )
             await connected(nodes.target, lambda cluster: self._in(cluster, nodes, side))
 
     async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
+        cluster = await cluster.checked()
         if side.node == WORKER:
             await nodes.add_worker(
                 cluster.server, (await invite(cluster, WORKER))["token"], *side.worker_options

@@ -66,7 +66,6 @@ def charge(pod: Obj, overhead: int, memory: int = 0) -> int:
 def of_sockets(pod: Obj) -> Iterator[Need]:
     """Its requests count only with the capability SOCKETS."""
     for container in filter(has_sockets, containers(pod)):
-        yield Need(resources.SOCKET_FUNCTIONS)
         for name, resource in resources.OF_SOCKETS.items():
             yield Need(resource, requested(container, name))
         for port in host_ports(container):

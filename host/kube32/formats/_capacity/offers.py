@@ -17,9 +17,6 @@ from kube32.formats.quantity import whole_quantity
 
 # A new Cardputer receives a pod with 17 KB of settings, but one with a fragmented heap fails below 10 KB.
 _POD_SETTINGS_BYTES = 6 << 10
-# Those of 0.6.0.
-_RELEASED_PWM_OUTPUTS = 4
-_RELEASED_BUDGET_BYTES = 512 << 10
 _WITHOUT_PSRAM: Offers = {
     resources.CONFIG_BYTES: CONSTANTS.board_config_bytes,
     resources.POD_SETTINGS: _POD_SETTINGS_BYTES,
@@ -76,16 +73,11 @@ def of_node(node: Obj, budget: Obj) -> Offers:
         found[resources.MEMORY] = budget["freeBytes"] + sum(budget["pods"].values())
     if "memory" in allocatable:
         found[resources.REQUESTS] = allocatable["memory"]
-    if annotation(node, NAMES.ann_sockets):
-        found |= {resource: allocatable.get(name, 0) for name, resource in resources.OF_SOCKETS.items()}
-    else:
-        found[resources.SOCKET_FUNCTIONS] = 0
+    found |= {resource: allocatable.get(name, 0) for name, resource in resources.OF_SOCKETS.items()}
     if pins := allocation.offer_of(node):
         found |= _of_pins(pins, has_ws2812="LED" in pins.reserved)
     if not annotation(node, NAMES.ann_firmware_kind):
         return found
-    if is_old(node, budget):
-        found[resources.PWM_OUTPUTS] = _RELEASED_PWM_OUTPUTS
     found |= {resource: budget[name] for name, resource in _PERIPHERALS.items() if name in budget}
     if found.get(resources.REQUESTS, float("inf")) <= limits_for("board").node_memory_bytes:
         found |= _WITHOUT_PSRAM
@@ -114,27 +106,17 @@ def reported_unit_bytes(budget: Obj) -> Offers:
     return {resource: budget[name] for name, resource in _UNIT_BYTES.items() if name in budget}
 
 
-def is_old(node: Obj, budget: Obj) -> bool:
-    """Whether it is a board with the firmware of 0.6.0 or earlier, which does not report its PWM outputs."""
-    is_board = annotation(node, NAMES.ann_firmware_kind) and annotation(node, NAMES.ann_hardware)
-    return bool(is_board and budget and "pwmOutputs" not in budget)
-
-
 def of_cluster(nodes: list[Obj]) -> Offers:
     """What a control plane on a board offers to the pods of all nodes together."""
     for node in nodes:
-        if NAMES.label_control_plane in labels_of(node) and annotation(node, NAMES.ann_firmware_kind):
-            is_large = of_node(node, {}).get(resources.REQUESTS, 0) > _RELEASED_BUDGET_BYTES
-            estimate = CONSTANTS.cluster_large_pods if is_large else CONSTANTS.cluster_pods
-            reported = whole_quantity(annotation(node, NAMES.ann_cluster_pods) or "0")
-            return {resources.CLUSTER_PODS: reported or estimate}
+        limit = whole_quantity(annotation(node, NAMES.ann_cluster_pods) or "0")
+        if (
+            limit
+            and NAMES.label_control_plane in labels_of(node)
+            and annotation(node, NAMES.ann_firmware_kind)
+        ):
+            return {resources.CLUSTER_PODS: limit}
     return {}
-
-
-def largest_budget(node: Obj) -> int:
-    """The most that the console setting BUDGET gives the pods of a control plane on a board."""
-    is_current = annotation(node, NAMES.ann_cluster_pods) is not None
-    return CONSTANTS.cluster_own_memory_max_bytes if is_current else _RELEASED_BUDGET_BYTES
 
 
 def _of_pins(pins: allocation.Offer, *, has_ws2812: bool) -> Offers:

@@ -128,9 +128,6 @@ OBJECT_HEAP = Resource(
     is_bytes=True,
     may_work=True,
 )
-SOCKET_FUNCTIONS = _ceiling(
-    "{user} uses sockets, which {place} lacks because it runs 0.6.0 or earlier; update it, or choose another node"
-)
 MODULE_BYTES = _ceiling("{user}: {place} loads modules of at most {offered} bytes, and this one has {used}")
 PROGRAM_BYTES = _ceiling(
     "{user} takes {used} bytes, compiled and packed with its library modules and data files, and {place} stores "
