@@ -69,7 +69,7 @@ async def _nodes(folder: Path, client: ApiClient) -> AsyncIterator[None]:
             daemon = Daemon(folder / f"n{number}", Fake(), "127.0.0.1:0")
             await daemon.start()
             daemons.append(daemon)
-            runtime = Runtime(f"http://127.0.0.1:{daemon.port}")
+            runtime = Runtime(f"http://127.0.0.1:{daemon.port}", daemon.root / "token")
             size = {"cpu": "11", "memory": "16Gi", "pods": "0"}
             options = Options(node=f"node-{number}", address="127.0.0.1", images=images)
             agents.append(Agent(client, runtime, options, Registration({}, size)))

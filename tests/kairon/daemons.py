@@ -80,6 +80,12 @@ class Daemon:
         """What it said."""
         return (self.root / "log.txt").read_text()
 
+    @property
+    def headers(self) -> dict[str, str]:
+        """Its token. A released runtime may have none."""
+        token = self.root / "token"
+        return {"Authorization": f"Bearer {token.read_text().strip()}"} if token.exists() else {}
+
     def kill(self) -> None:
         """As a crash does."""
         self._end(signal.SIGKILL)
@@ -117,7 +123,7 @@ class Daemon:
         self, connection: http.client.HTTPConnection, method: str, path: str, body: Any, expected: int | None
     ) -> Any:
         try:
-            connection.request(method, f"/v1{path}", None if body is None else json.dumps(body))
+            connection.request(method, f"/v1{path}", None if body is None else json.dumps(body), self.headers)
             response = connection.getresponse()
             text = response.read().decode()
             assert expected in (None, response.status), f"{method} {path}: {response.status} {text}"

@@ -126,7 +126,10 @@ class Node:
         connection = http.client.HTTPConnection(host, int(port), timeout=0.5)
         with suppress(OSError, http.client.HTTPException, ValueError):
             try:
-                connection.request("GET", f"/v1/vms?name={RUNTIME}")
+                token = (self.root / "token").read_text().strip()
+                connection.request(
+                    "GET", f"/v1/vms?name={RUNTIME}", headers={"Authorization": f"Bearer {token}"}
+                )
                 return next(iter(json.loads(connection.getresponse().read())["items"]), {})
             finally:
                 connection.close()

@@ -30,13 +30,19 @@ def test_a_guest_counts_on_while_its_daemon_is_killed_and_started_again(pair: Pa
         "POST", f"/vms/{identity}/qga/exec", {"path": "/bin/sh", "args": ["-c", "echo $((6*7)); exit 3"]}
     )
     assert said == {"exit_code": 3, "stdout": "42\n", "stderr": ""}
-    assert b"\n42" in asyncio.run(typed(f"http://127.0.0.1:{pair.source.port}/v1/vms/{identity}/serial"))
+    assert b"\n42" in asyncio.run(
+        typed(f"http://127.0.0.1:{pair.source.port}/v1/vms/{identity}/serial", pair.source.headers)
+    )
 
 
-async def typed(url: str) -> bytes:
+async def typed(url: str, headers: dict[str, str]) -> bytes:
     """What the serial console says to a person who types a command."""
     said = b""
-    async with aiohttp.ClientSession() as http, http.ws_connect(url) as console, asyncio.timeout(PATIENCE_S):
+    async with (
+        aiohttp.ClientSession(headers=headers) as http,
+        http.ws_connect(url) as console,
+        asyncio.timeout(PATIENCE_S),
+    ):
         await console.send_bytes(b"echo $((6*7))\n")
         while b"\n42" not in said:
             said += await console.receive_bytes()

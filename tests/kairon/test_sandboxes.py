@@ -8,6 +8,7 @@ import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import psutil
 import pytest
 
 from tests.bench.shortened import outcome
@@ -78,6 +79,9 @@ def test_the_proxy_serves_concurrent_requests_to_listed_ports_only(vms):
     with ThreadPoolExecutor(4) as threads:
         numbers = threads.map(lambda _: count("127.0.0.1", port, PATIENCE_S)[0], range(8))
     assert len(set(numbers)) == 8
+    record = vms.root / "vms" / vms.machine("pooled")["status"]["runtimeID"] / "vm.json"
+    sockets = psutil.Process(json.loads(record.read_text())["pid"]).net_connections()
+    assert not [one for one in sockets if one.status == psutil.CONN_LISTEN]
 
 
 def test_outbound_connections_need_egress(vms):

@@ -74,7 +74,7 @@ async def _check_exec_access(cluster: Cluster, machine: Obj) -> str:
             access = annotation(lease, NAMES.ann_exec)
     if access == "off":
         raise CtlError(words("exec_disabled", node=node))
-    if access and access != "admins":
+    if access:
         return ""
     return " (before you change it, ask an admin whether kairon-node --exec allows you to run commands)"
 

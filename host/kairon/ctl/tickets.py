@@ -13,7 +13,7 @@ import aiohttp
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.machine import node_of
-from kairon.kinds.relay import EXEC_ROUTES, MACHINE_ROUTES, RELAY_OFF
+from kairon.kinds.relay import GUEST_ROUTES, MACHINE_ROUTES, RELAY_OFF
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kube32.client.api import ApiError
 from kube32.client.http import error_line
@@ -21,7 +21,7 @@ from kube32.client.objects import Obj, Resource, annotation, status_of
 
 
 async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str, bool]:
-    """Returns the relay's address, its fingerprint, and whether it is known to restrict exec to admins."""
+    """Returns the relay's address, its fingerprint, and whether it is known to restrict exec and consoles to admins."""
     lease: Obj = {}
     try:
         lease = await cluster.client.get("Lease", f"{NAMES.lease_node_prefix}{node}", NAMES.system_namespace)
@@ -41,7 +41,7 @@ async def _relay_of(cluster: Cluster, node: str, machine: Obj) -> tuple[str, str
             f"the agent of node {node} is not running, or has not published its relay address: see kaironctl doctor",
             status=502,
         )
-    return place, fingerprint, annotation(lease, NAMES.ann_exec) == "admins"
+    return place, fingerprint, annotation(lease, NAMES.ann_exec) in ("admins", "off")
 
 
 @asynccontextmanager
@@ -55,7 +55,7 @@ async def session(
             f"machine {name} is not scheduled to a node: see kaironctl get machines {name}", status=409
         )
     place, fingerprint, restricted = await _relay_of(cluster, node, machine)
-    restricted = restricted and route in EXEC_ROUTES
+    restricted = restricted and route in GUEST_ROUTES
     admin = admin or restricted
     holder: tuple[Resource | str, str] = (MACHINE, name) if machine and not admin else ("Node", node)
     ticket, key = secrets.token_urlsafe(32), f"{NAMES.ann_ticket}-{secrets.token_hex(4)}"
@@ -112,7 +112,7 @@ async def request(
             if reason and response.status == HTTPStatus.SERVICE_UNAVAILABLE:
                 reason += "; retry, or check that qemu-guest-agent is running in the guest"
             raise CtlError(
-                reason or f"the node responded with HTTP {response.status}; its agent may need an upgrade",
+                reason or f"the node responded with HTTP {response.status}: see kaironctl doctor",
                 status=_status(response.status),
             )
         yield response
@@ -134,7 +134,7 @@ async def websocket(
     cluster: Cluster, name: str, route: str
 ) -> AsyncIterator[aiohttp.ClientWebSocketResponse]:
     """Opens a console of a machine. Raises CtlError or ApiError."""
-    async with session(cluster, name) as (opened, url):
+    async with session(cluster, name, route=route) as (opened, url):
         try:
             socket = await opened.ws_connect(f"{url}/{route}")
         except aiohttp.WSServerHandshakeError as error:

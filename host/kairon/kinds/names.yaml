@@ -50,7 +50,7 @@ ann_evacuate: kairon.zyvor.dev/evacuate
 # On a node agent's Lease: what the node can do, and where kaironctl reaches it.
 ann_capabilities: kairon.zyvor.dev/capabilities
 ann_relay: kairon.zyvor.dev/relay
-# There too: who may run commands and copy files (kairon-node --exec).
+# There too: who may run commands, copy files and open consoles (kairon-node --exec).
 ann_exec: kairon.zyvor.dev/exec
 # There too: which of several computers that call themselves alike has the node.
 ann_instance: kairon.zyvor.dev/instance

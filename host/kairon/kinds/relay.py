@@ -26,6 +26,8 @@ NETWORK_VIEWS = ("effective", "stats", "flows", "drop-reasons")
 # What kairon-node --no-console and --exec govern. Whoever can write a guest's files can run commands in it.
 CONSOLE_ROUTES = ("console", "vnc")
 EXEC_ROUTES = ("exec", "agent", "files")
+# These are for admins, unless the node has --exec users. A console can give a shell, or reboot into one.
+GUEST_ROUTES = (*CONSOLE_ROUTES, *EXEC_ROUTES)
 # Below /machines/NAMESPACE/NAME/ at the relay, and /v1/vms/ID/ at the runtime.
 MACHINE_ROUTES = (
     Route("WS", "console", "serial"),

@@ -78,7 +78,7 @@ device_no_address: {message: "device {device} of ResourceClaim {name} has no att
 device_refused: {message: "PCI device {address} of ResourceClaim {name} is not allowed on this node: add it to kairon-node --vfio-allow"}
 relay_disabled: {message: "the relay of node {node} is disabled, and with it consoles, logs, exec, saved states and diagnostics: start kairon-node without --no-relay, or set relay.enabled=true in the Helm chart"}
 exec_disabled: {message: "exec and file copies are disabled on node {node}: change kairon-node --exec, or relay.exec in the Helm chart"}
-exec_for_admins: {message: "node {node} restricts exec and file copies to admins (kairon-node --exec), who need the permission to patch that Node and to get Leases in kairon-system"}
+exec_for_admins: {message: "node {node} restricts exec, file copies and consoles to admins, who need the permission to patch that Node and to get Leases in kairon-system; kairon-node --exec users allows them to everyone who may patch the Machine"}
 console_named_users: {message: "machine {machine} is restricted by the annotation kairon.zyvor.dev/console-allowed-users, and this node cannot identify the caller: remove the annotation, and restrict access with RBAC"}
 
 # Placement: each reason is counted over the nodes

@@ -36,10 +36,8 @@ class Options:
     sandbox_proxy: bool = True
     console: bool = True
     # users, admins or off.
-    exec_access: str = "users"
+    exec_access: str = "admins"
     relay: bool = True
-    # The runtime's directory, which outlasts the agent's Pod.
-    root: Path | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import click
 
+from kairon.kinds import tokens
 from kairon.kinds.certificates import KUBECONFIG, files_of
 from kairon.kinds.health import Health, Measured
 from kairon.kinds.relay import RELAY_OFF
@@ -85,9 +86,7 @@ class Agent:
         context.told[NAMES.ann_relay] = await self._relay.start() if options.relay else RELAY_OFF
         if options.health_port:
             await context.health.serve(options.address, options.health_port)
-        context.told[NAMES.ann_instance] = await take_name(
-            context.client, options.node, options.state, options.root
-        )
+        context.told[NAMES.ann_instance] = await take_name(context.client, options.node, options.state)
         if self._register is not None:
             labels, size = self._register.labels, self._register.size
             self._tasks.spawn(keep_node, context.client, options.node, options.address, labels, size)
@@ -178,7 +177,7 @@ class Agent:
 @click.option(
     "--runtime-token",
     type=_PATH,
-    help="File containing the bearer token, as given to kairon-runtime --token-file.",
+    help="File containing the bearer token, as given to kairon-runtime --token-file.  [default: ROOT/token]",
 )
 @click.option(
     "--root",
@@ -259,8 +258,9 @@ class Agent:
     "--exec",
     "exec_access",
     type=click.Choice(["users", "admins", "off"]),
-    default="users",
-    help="Who may run commands and copy files in guests: users may patch the Machine, admins the Node.",
+    default="admins",
+    help="Who may run commands, copy files and open consoles in guests: users may patch the Machine, admins "
+    "the Node. With off, only consoles remain, for admins.",
 )
 @click.option("--no-sandbox-proxy", is_flag=True, help="Disable the HTTP proxy to sandboxes.")
 @click.option(
@@ -310,7 +310,7 @@ def main(
     third_party_csi_secret_namespace: str = "",
     no_sandbox_proxy: bool = False,
     no_console: bool = False,
-    exec_access: str = "users",
+    exec_access: str = "admins",
     no_relay: bool = False,
 ) -> None:
     """Run the Machines assigned to this node through kairon-runtime.
@@ -351,7 +351,6 @@ def main(
         console=not no_console,
         exec_access=exec_access,
         relay=not no_relay,
-        root=root,
         csi_drivers=drivers,
         csi_secret_namespace=third_party_csi_secret_namespace,
     )
@@ -359,7 +358,9 @@ def main(
     size = {**own_size(), **({"cpu": cpu} if cpu else {}), **({"memory": memory} if memory else {})}
     registration = Registration(labels, size) if register else None
     try:
-        asyncio.run(_run(kubeconfig, Runtime(runtime, runtime_token), options, registration))
+        asyncio.run(
+            _run(kubeconfig, Runtime(runtime, runtime_token or root / tokens.FILE), options, registration)
+        )
     except (KubeconfigError, OSError) as error:
         raise click.ClickException(str(error)) from None
 

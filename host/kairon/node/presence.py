@@ -30,15 +30,11 @@ _NODE_LEASE_S = 5.0
 _ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
 
-async def take_name(client: ApiClient, node: str, state: Path, root: Path | None = None) -> str:
+async def take_name(client: ApiClient, node: str, state: Path) -> str:
     """Returns what tells this computer from others, once no other one has the node: both would run its machines."""
     state.mkdir(parents=True, exist_ok=True, mode=0o700)
     file = state / "instance"
-    if not file.exists() and root is not None and os.access(root, os.W_OK):
-        # The chart's default state directory is lost with each Pod.
-        file = root / "node" / "instance"
     if not file.exists():
-        file.parent.mkdir(exist_ok=True, mode=0o700)
         files.write(file, secrets.token_hex(16).encode())
     own = file.read_text(encoding="ascii")
     while True:

@@ -17,7 +17,15 @@ import orjson
 from aiohttp import web
 
 from kairon.kinds.machine import runtime_name
-from kairon.kinds.relay import CONSOLE_ROUTES, EXEC_ROUTES, MACHINE_ROUTES, NODE_ROUTES, Route, stream_body
+from kairon.kinds.relay import (
+    CONSOLE_ROUTES,
+    EXEC_ROUTES,
+    GUEST_ROUTES,
+    MACHINE_ROUTES,
+    NODE_ROUTES,
+    Route,
+    stream_body,
+)
 from kairon.kinds.self_signed import self_signed
 from kairon.kinds.tables import MACHINE, NAMES, words
 from kairon.kinds.websockets import Socket as Socket
@@ -136,7 +144,7 @@ class Relay:
             )
         if route.name in EXEC_ROUTES and options.exec_access == "off":
             raise _Refused(403, words("exec_disabled", node=options.node))
-        if route.name in EXEC_ROUTES and options.exec_access == "admins" and not is_admin:
+        if route.name in GUEST_ROUTES and options.exec_access != "users" and not is_admin:
             raise _Refused(403, words("exec_for_admins", node=options.node))
 
     async def _proxy(self, request: web.Request, machine: Obj, record: Record) -> web.StreamResponse:

@@ -11,6 +11,7 @@ from typing import Any
 import aiohttp
 import orjson
 
+from kairon.kinds import files, tokens
 from kube32.client.http import error_line
 from kube32.client.objects import Obj
 
@@ -98,7 +99,7 @@ class Runtime:
     All calls raise RuntimeFault if it refuses, OSError or TimeoutError if it does not answer.
     """
 
-    def __init__(self, url: str, token: Path | None = None) -> None:
+    def __init__(self, url: str, token: Path) -> None:
         self._url = url.rstrip("/")
         self._token = token
         self._session: aiohttp.ClientSession | None = None
@@ -112,7 +113,14 @@ class Runtime:
         return self._session
 
     def _headers(self) -> dict[str, str]:
-        return {} if self._token is None else {"Authorization": f"Bearer {self._token.read_text().strip()}"}
+        try:
+            token = tokens.read(self._token)
+        except (OSError, ValueError) as error:
+            raise ConnectionError(
+                f"cannot read the token of kairon-runtime ({files.why(error)}): start the runtime, "
+                "and run kairon-node as the same user and with the same --root"
+            ) from None
+        return {"Authorization": f"Bearer {token}"}
 
     async def _call(self, method: str, path: str, body: Obj | None = None, **query: str) -> Any:
         data = None if body is None else orjson.dumps(body)
@@ -132,10 +140,8 @@ class Runtime:
 
     def command(self, method: str, record: Record) -> str:
         """A curl command to run on the node, where kaironctl has no subcommand. It never contains the token."""
-        header = ""
-        if self._token is not None:
-            header = f'-H "Authorization: Bearer $(cat {shlex.quote(str(self._token))})" '
-        return f"curl -X {method} {header}{self._url}/v1/vms/{record.id}"
+        header = f'-H "Authorization: Bearer $(cat {shlex.quote(str(self._token))})"'
+        return f"curl -X {method} {header} {self._url}/v1/vms/{record.id}"
 
     async def ready(self) -> bool:
         """Whether the daemon can run machines."""

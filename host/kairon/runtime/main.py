@@ -11,6 +11,7 @@ from pathlib import Path
 import click
 from aiohttp import web
 
+from kairon.kinds import tokens
 from kairon.kinds.certificates import files_of
 from kairon.runtime import adapter, cgroups, routes
 from kairon.runtime.errors import RuntimeFault
@@ -31,7 +32,10 @@ _FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
 
 @dataclass(slots=True)
 class Daemon:
-    """A node's runtime within this process. `listen` is HOST:PORT; port 0 takes a free one."""
+    """A node's runtime within this process. `listen` is HOST:PORT; port 0 takes a free one.
+
+    Without a `token`, it uses the one in `root`.
+    """
 
     root: Path
     vmm: Vmm
@@ -49,6 +53,7 @@ class Daemon:
     async def start(self) -> None:
         """Listens once all machines are known."""
         self.root.mkdir(parents=True, exist_ok=True, mode=0o700)
+        self.token = self.token or tokens.read_or_create(self.root)
         groups = cgroups.Groups(self.cgroup_parent or cgroups.mount())
         self.machines = Machines(self.root.resolve(), self.vmm, groups, Taps(self.uplink))
         await self.machines.open()
@@ -65,7 +70,7 @@ class Daemon:
         socket.unlink(missing_ok=True)
         runner = await self._serve(adapter.application(migrations))
         await web.UnixSite(runner, str(socket)).start()
-        socket.chmod(0o660)
+        socket.chmod(0o600)
 
     async def _serve(self, app: web.Application) -> web.AppRunner:
         runner = web.AppRunner(app, access_log=None, shutdown_timeout=1)
@@ -95,7 +100,11 @@ class Daemon:
 @click.option(
     "--listen", default="127.0.0.1:7788", metavar="HOST:PORT", help="Listen address of the HTTP API."
 )
-@click.option("--token-file", type=_FILE, help="File containing the bearer token that clients must send.")
+@click.option(
+    "--token-file",
+    type=_FILE,
+    help="File containing the bearer token that clients must send.  [default: ROOT/token, which is created]",
+)
 @click.option(
     "--adapter-socket",
     type=click.Path(path_type=Path),
@@ -249,14 +258,10 @@ def main(
 
 
 def _read_token(file: Path) -> str:
-    """Raises UsageError unless the file holds a token, because an empty one would disable authentication."""
     try:
-        token = file.read_text(encoding="utf-8").strip()
-    except UnicodeError:
-        token = ""
-    if not token or "\n" in token:
-        raise click.UsageError(f"--token-file {file} must contain a token, as one line of UTF-8 text")
-    return token
+        return tokens.read(file)
+    except (OSError, ValueError) as error:
+        raise click.UsageError(f"--token-file {error}") from None
 
 
 def _ports(text: str) -> tuple[int, int]:

@@ -29,6 +29,10 @@ from kairon.runtime.sandboxes.service import Sandboxes
 _LOG = logging.getLogger(__name__)
 _OPEN = ("/healthz", "/readyz", "/metrics")
 _LARGEST_BODY = 8 << 20
+_UNAUTHORIZED = (
+    "a valid bearer token is required: send the one in ROOT/token, or in the --token-file of kairon-runtime; "
+    "kairon-node needs the same --root, or that file as --runtime-token"
+)
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
 
 
@@ -58,8 +62,8 @@ class Fault(Strict):
     times: Annotated[int, Field(ge=0)] = 1
 
 
-def application(machines: Machines, groups: Groups, freezes: Freezes, token: str = "") -> web.Application:
-    """Everything below one listener; with a `token`, for its holders only."""
+def application(machines: Machines, groups: Groups, freezes: Freezes, token: str) -> web.Application:
+    """Everything below one listener. All but health and metrics needs the `token`."""
     app = web.Application(middlewares=[_faults, _only_for(token)], client_max_size=_LARGEST_BODY)
     routes = Routes(machines, groups, freezes)
     app.add_routes(routes.table())
@@ -79,12 +83,9 @@ def _only_for(token: str) -> Any:
 
     @web.middleware
     async def check(request: web.Request, handler: Handler) -> web.StreamResponse:
-        given = request.headers.get("Authorization", "").encode()
-        if token and request.path not in _OPEN and not hmac.compare_digest(given, expected):
-            return web.json_response(
-                {"error": "a valid bearer token is required: send the one in kairon-runtime --token-file"},
-                status=401,
-            )
+        given = request.headers.get("Authorization", "").encode(errors="replace")
+        if request.path not in _OPEN and not hmac.compare_digest(given, expected):
+            return web.json_response({"error": _UNAUTHORIZED}, status=401)
         return await handler(request)
 
     return check

@@ -20,7 +20,7 @@ class VmCluster:
         for folder in (self.images, self.claims):
             folder.mkdir()
         (self.images / "disk.img").write_bytes(b"disk")
-        self.runtimes: list[str] = []
+        self.runtimes: dict[str, Path] = {}
         cluster.control_plane()
         self.ctl("install", "--storage")
 
@@ -44,7 +44,7 @@ class VmCluster:
         """Starts a node's runtime and agent at 127.0.0.NUMBER."""
         address, port = f"127.0.0.{number}", own_port()
         root = self.cluster.folder / f"{name}-vms"
-        self.runtimes.append(f"http://{address}:{port}")
+        self.runtimes[f"http://{address}:{port}"] = root
         self.ctl("certificate", name, "--address", address, "-o", str(root / "certificates"))
         self.start(
             f"{name}-runtime",
@@ -66,9 +66,10 @@ class VmCluster:
 
     def fault(self, name: str, times: int) -> None:
         """Lets something go wrong with the guests of each node."""
-        for url in self.runtimes:
+        for url, root in self.runtimes.items():
             body = json.dumps({"name": name, "times": times}).encode()
-            with urllib.request.urlopen(f"{url}/v1/faults", body):
+            headers = {"Authorization": f"Bearer {(root / 'token').read_text().strip()}"}
+            with urllib.request.urlopen(urllib.request.Request(f"{url}/v1/faults", body, headers)):
                 pass
 
     def machine(self, name: str) -> dict:

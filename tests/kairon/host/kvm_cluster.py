@@ -41,7 +41,7 @@ systemd-run socat TCP-LISTEN:{api},bind=127.0.0.1,fork TCP:10.0.2.2:{api}
 systemd-run socat TCP-LISTEN:{relay},bind=10.0.2.15,fork TCP:{address}:{relay}
 systemd-run --unit kairon-node --uid kairon /opt/kairon/bin/kairon-node --name {name} --register \\
     --kubeconfig /var/lib/kairon/kubeconfig --address {address} --relay-port {relay} \\
-    --runtime-token /var/lib/kairon/token {allowed}
+    {allowed}
 """
 
 

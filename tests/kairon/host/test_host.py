@@ -52,8 +52,7 @@ chmod 644 /etc/kairon-ca.crt /etc/kairon.kubeconfig
 systemd-run socat TCP-LISTEN:{port},bind=127.0.0.1,fork TCP:10.0.2.2:{port}
 systemd-run socat TCP-LISTEN:{relay_port},bind=10.0.2.15,fork TCP:{ADDRESS}:{relay_port}
 systemd-run --unit kairon-node --uid kairon /opt/kairon/bin/kairon-node --name host --register \
-    --kubeconfig /etc/kairon.kubeconfig --address {ADDRESS} --relay-port {relay_port} --vfio-allow {DEVICE} \
-    --runtime-token /var/lib/kairon/token
+    --kubeconfig /etc/kairon.kubeconfig --address {ADDRESS} --relay-port {relay_port} --vfio-allow {DEVICE}
 """)
 
 

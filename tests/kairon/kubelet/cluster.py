@@ -143,7 +143,7 @@ class Cluster:
         # The capability lets it read a checkout in a private home directory.
         user = [f"--reuid={UID}", f"--regid={UID}", "--clear-groups"]
         user += ["--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search"]
-        options = ["--root=/var/lib/kairon", "--token-file=/var/lib/kairon/token", "--accelerator=tcg"]
+        options = ["--root=/var/lib/kairon", "--accelerator=tcg"]
         runtime = ["kairon-runtime", *options, f"--address=192.0.2.{NODES[name]}"]
         self.start(f"runtime-{name}", "nsenter", "--all", f"--target={first}", "setpriv", *user, *runtime)
 

@@ -27,11 +27,11 @@ class Installation(Fleet):
             "image": "kairon:test",
             "node": {
                 "root": f"{self.folder}/$(NODE_NAME)",
+                "state": f"{self.folder}/$(NODE_NAME)/state",
                 "claims": str(self.folder / "claims"),
                 "runtime": f"http://$(POD_IP):{self.port}",
                 **node_values,
             },
-            "migration": {"stateHostPath": f"{self.folder}/$(NODE_NAME)/state"},
             "storage": {"enabled": True, "installSnapshotCRD": True},
             "console": {"enabled": True},
             "network": {"ciliumPolicySync": {"enabled": True}},
@@ -73,7 +73,7 @@ class Installation(Fleet):
             (root / "images" / file).write_bytes(kernel.with_name(file).read_bytes() if kernel else b"")
         self.start(
             f"runtime-{name}",
-            *(BIN / "kairon-runtime", "--root", root, "--token-file", root / "token", "--address", address),
+            *(BIN / "kairon-runtime", "--root", root, "--address", address),
             *("--listen", f"{address}:{self.port}", "--vmm", "qemu" if kernel else "fake"),
         )
 

@@ -236,7 +236,7 @@ def test_the_relay_can_be_restricted(kairon):
         )
 
     assert flags("") == []
-    assert flags(",relay.console=false,relay.exec=admins") == ["--no-console", "--exec=admins"]
+    assert flags(",relay.console=false,relay.exec=users") == ["--no-console", "--exec=users"]
     assert flags(",relay.exec=false") == ["--exec=off"]
     assert flags(",relay.enabled=false") == ["--no-relay"]
 

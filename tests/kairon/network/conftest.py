@@ -69,7 +69,7 @@ async def world(runtimes, images, tmp_path):
                 peer_port=9443,
                 peer_identity=Identity(*(daemon.root / file for file in ("ca.crt", "tls.crt", "tls.key"))),
             )
-            runtime = Runtime(f"http://{daemon.address}:{daemon.port}")
+            runtime = Runtime(f"http://{daemon.address}:{daemon.port}", daemon.root / "token")
             world.agents[name] = Agent(
                 world.client, runtime, options, Registration({}, {"cpu": "2", "memory": "1Gi"})
             )

@@ -30,7 +30,7 @@ class Host:
     async def start(self, root):
         self.daemon = Daemon(root, Fake(), uplink=Uplink.parse("eth0", SUBNET, []))
         await self.daemon.start()
-        self.runtime = Runtime(f"http://127.0.0.1:{self.daemon.port}")
+        self.runtime = Runtime(f"http://127.0.0.1:{self.daemon.port}", root / "token")
 
     async def stop(self):
         await self.runtime.close()

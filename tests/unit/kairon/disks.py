@@ -31,12 +31,12 @@ async def ended(world: World, kind: Resource, name: str) -> dict:
     return await eventually(look)
 
 
-async def with_disk(world: World, *, storage: bool = True) -> Path:
+async def with_disk(world: World, *, storage: bool = True, **options: object) -> Path:
     """A machine that runs from a claim; the claim's disk."""
     folder = await world.storage() if storage else world.folder / "claims"
     folder.mkdir(exist_ok=True)
     await world.control()
-    await world.node("a", claims=folder)
+    await world.node("a", claims=folder, **options)
     await world.claim("data")
     await world.machine("db", image=None, volumes=DISK, guestAgent={"enabled": True})
     await world.reach("db", "Running")

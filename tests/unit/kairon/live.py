@@ -50,7 +50,9 @@ class Node:
 
     async def start_agent(self) -> None:
         """As after its death: what it knows is in its files and in the API."""
-        runtime = Runtime(f"http://{self.daemon.listen.partition(':')[0]}:{self.daemon.port}")
+        runtime = Runtime(
+            f"http://{self.daemon.listen.partition(':')[0]}:{self.daemon.port}", self.daemon.root / "token"
+        )
         size = {"cpu": "8", "memory": "16Gi", "pods": "0"}
         self.agent = Agent(self.world.client, runtime, self.options, Registration({}, size))
         self.world.agents[self.name] = self.agent

@@ -21,14 +21,3 @@ async def test_of_two_computers_of_one_name_that_start_at_once_one_waits(world: 
     for task in tries:
         task.cancel()
     await asyncio.gather(*tries, return_exceptions=True)
-
-
-async def test_an_agent_in_a_new_pod_knows_its_host(world):
-    first = await take_name(world.client, "vm", world.folder / "pod-1", world.folder)
-    async with asyncio.timeout(1):
-        assert await take_name(world.client, "vm", world.folder / "pod-2", world.folder) == first
-
-
-async def test_an_identity_in_the_state_directory_is_kept(world):
-    first = await take_name(world.client, "vm", world.folder / "state")
-    assert await take_name(world.client, "vm", world.folder / "state", world.folder) == first

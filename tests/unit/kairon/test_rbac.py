@@ -35,7 +35,7 @@ async def test_exec_needs_no_access_to_leases(world, clock):
                 raise ApiError(403, "Forbidden", "leases are forbidden")
             return await super().get(kind, *arguments)
 
-    await with_disk(world)
+    await with_disk(world, exec_access="users")
     clock.network_s = 0.02
     await execute(Cluster(NamespaceUser(world.client.transport), "default"), "db", ["true"], 30)
     assert world.runtimes["a"].calls["qga/exec"] == 1

@@ -123,15 +123,15 @@ async def test_the_whole_relay_can_be_turned_off(cluster, capsys):
     assert "relay" not in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("cluster", [{"exec_access": "admins"}], indirect=True)
-async def test_exec_can_be_restricted_to_admins(cluster):
+async def test_exec_and_consoles_are_for_admins_by_default(cluster):
     class User(ApiClient):
         async def patch(self, kind, *arguments):
             if kind == "Node":
                 raise ApiError(403, "Forbidden", "nodes are forbidden")
             return await super().patch(kind, *arguments)
 
-    for method, route in (("POST", "exec"), ("POST", "agent"), ("GET", "files"), ("PUT", "files")):
+    routes = [("POST", "exec"), ("POST", "agent"), ("GET", "files"), ("PUT", "files")]
+    for method, route in [*routes, ("GET", "console"), ("GET", "vnc")]:
         async with (
             tickets.session(cluster, "m") as (session, url),
             session.request(method, f"{url}/{route}") as response,

@@ -23,7 +23,6 @@ def test_the_suggested_curl_command_reads_the_token_without_logging_it(tmp_path)
     command = Runtime("http://127.0.0.1:1", token).command("DELETE", Record(id="7"))
     assert f'-H "Authorization: Bearer $(cat {shlex.quote(str(token))})"' in command
     assert "secret" not in command
-    assert "Authorization" not in Runtime("http://127.0.0.1:1").command("DELETE", Record(id="7"))
 
 
 @pytest.mark.parametrize("channel", ["enabled", "console"])

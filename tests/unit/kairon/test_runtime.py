@@ -216,9 +216,7 @@ async def test_a_guest_does_not_stay_frozen_if_whoever_asked_for_it_is_gone(
 
 async def test_only_who_knows_the_token_is_served(caller: Caller) -> None:
     caller.headers = {}
-    assert (await caller.ask("GET", "/v1/vms", expected=401))[
-        "error"
-    ] == "a valid bearer token is required: send the one in kairon-runtime --token-file"
+    assert "ROOT/token" in (await caller.ask("GET", "/v1/vms", expected=401))["error"]
     await caller.ask("GET", "/healthz")
     assert 'kairon_runtime_machines{status="running"} 0.0' in await caller.ask("GET", "/metrics")
 
@@ -311,3 +309,26 @@ def test_an_unusable_token_file_is_refused(tmp_path, monkeypatch, content):
     done = CliRunner().invoke(main, ["--root", str(tmp_path), "--vmm", "fake", "--token-file", str(file)])
     assert done.exit_code == 2 and f"--token-file {file} must contain a token" in done.output
     run.assert_not_called()
+
+
+async def test_a_runtime_without_options_has_a_lasting_token_that_guards_every_route(caller):
+    tokens = set()
+    for _ in range(2):
+        await caller.daemon.stop()
+        caller.daemon = Daemon(caller.root, caller.fake, "127.0.0.1:0")
+        await caller.daemon.start()
+        caller.headers = {}
+        for route in caller.daemon._runners[0].app.router.routes():
+            path = route.resource.canonical.replace("{id}", "1")
+            if path not in ("/healthz", "/readyz", "/metrics"):
+                await caller.ask(route.method.replace("*", "POST"), path, expected=401)
+        tokens.add((caller.root / "token").read_text().strip())
+    (token,) = tokens
+    caller.headers = {"Authorization": f"Bearer {token}"}
+    await caller.ask("GET", "/v1/vms")
+    assert not any((caller.root / name).stat().st_mode & 0o077 for name in ("token", "migration.sock"))
+
+
+async def test_an_agent_without_the_token_names_the_remedy(tmp_path):
+    with pytest.raises(OSError, match=r"cannot read the token.*the same --root"):
+        await Runtime("http://127.0.0.1:1", tmp_path / "token").all()

@@ -49,7 +49,7 @@ class Site:
         stack.push_async_callback(world.close)
         await world.control()
         for name, daemon in self.daemons.items():
-            world.runtimes[name] = Runtime(f"http://127.0.0.1:{daemon.port}")
+            world.runtimes[name] = Runtime(f"http://127.0.0.1:{daemon.port}", daemon.root / "token")
             await world.node(name, sandbox_proxy=name == "b")
         self.runtime, self.cluster = world.runtimes["b"], Cluster(world.client, "default")
         await self._sign_in(stack)

@@ -34,7 +34,7 @@ class MemoryRuntime(Runtime):
     """What kairon-runtime answers, without guests. `calls` counts what changed something."""
 
     def __init__(self) -> None:
-        super().__init__("memory:")
+        super().__init__("memory:", Path("token"))
         self.vms: dict[str, Obj] = {}
         self.calls: Counter[str] = Counter()
         self.refuses: dict[str, RuntimeFault] = {}

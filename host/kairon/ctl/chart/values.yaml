@@ -17,6 +17,8 @@ node:
   root: /var/lib/kairon
   claims: ""
   volumePaths: []
+  # The agents' journals and CSI mounts; the default is `node` below `root`. CSI drivers need an existing directory that they mount.
+  state: ""
   runtime: http://127.0.0.1:7788
   relayPort: 9444
   healthPort: 8081
@@ -35,8 +37,8 @@ relay:
   enabled: true
   # Allows serial consoles.
   console: true
-  # Who may run commands and copy files in guests: users, admins or "off".
-  exec: users
+  # Who may run commands, copy files and open consoles in guests: users or admins. With "off", only consoles remain, for admins.
+  exec: admins
 
 # Allows the HTTP proxy to the ports in spec.sandbox.httpProxyPorts.
 sandboxes: {httpProxy: true}
@@ -49,8 +51,6 @@ migration:
   # 0 is unlimited.
   maxConcurrentPerNode: 0
   maxConcurrentCluster: 0
-  # An existing host directory that `uid` may write. Without it, the journals are lost when an agent's Pod is replaced.
-  stateHostPath: ""
 
 # Snapshots of the disks in node.claims.
 storage:

@@ -94,7 +94,7 @@ class QemuGuest:
         """Takes over a process that a former daemon started. One that hangs is `creating` until it answers."""
         self.process = found
         try:
-            await self.connect(_FOUND_S)
+            await self._reconnect(_FOUND_S)
         except VmmFault as error:
             _LOG.warning("%s", error)
             self._watcher = asyncio.get_running_loop().create_task(self._find_later())
@@ -102,8 +102,13 @@ class QemuGuest:
     async def _find_later(self) -> None:
         while not self.process.gone.is_set():
             with suppress(VmmFault):
-                await self.connect(_START_S)
+                await self._reconnect(_START_S)
                 return
+
+    async def _reconnect(self, limit_s: float) -> None:
+        await self.connect(limit_s)
+        if self.machine.request.sandbox is not None:
+            await microvm.close_forwards(self.monitor)  # the former daemon may have left one open
 
     async def connect(self, limit_s: float = _START_S) -> None:
         """Waits for the monitor. Raises VmmFault."""
@@ -368,8 +373,8 @@ class QemuGuest:
     # Inside and around the guest.
 
     async def open_port(self, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        async with self._connecting:  # QEMU listens with a backlog of one
-            return await asyncio.open_connection(*await microvm.forwarded(self.monitor, port))
+        async with self._connecting:
+            return await microvm.connect(self.monitor, port)
 
     async def ask_agent(
         self, command: str, arguments: dict[str, Any], patience_s: float, listens_s: float = 0

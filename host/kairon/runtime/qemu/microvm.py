@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+import secrets
 import shutil
 import socket
 from pathlib import Path
@@ -11,8 +12,9 @@ from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.vmm import ENDED
 from kube32.formats.disk import atomic_file
 
-# Not 127.0.0.1, which every guest with user-mode networking reaches as 10.0.2.2.
-_PROXY_ADDRESS = "127.32.0.1"
+# The proxy's addresses. 127.0.0.1 is not one, because every guest in user mode reaches it as 10.0.2.2.
+_PROXY_NETWORK = "127.32"
+_PROXY_FORWARD = re.compile(rf"TCP\[HOST_FORWARD\] +\d+ +({re.escape(_PROXY_NETWORK)}\.\S+) +(\d+) ")
 _STATE_TIMEOUT_S = 600
 STATE = "state"
 
@@ -57,15 +59,35 @@ async def _completed(monitor: Monitor) -> None:
         raise VmmFault(f"the transfer of the VM state failed: {info.get('error-desc', info['status'])}")
 
 
-async def forwarded(monitor: Monitor, port: int) -> tuple[str, int]:
-    """The loopback address that leads to a guest's TCP port. QEMU keeps the table, so it survives the daemon."""
+async def connect(monitor: Monitor, port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    """Connects to a guest's TCP port.
 
-    async def hmp(line: str) -> str:
-        return str(await monitor.ask("human-monitor-command", command_line=line))
-
-    rule = re.compile(rf"TCP\[HOST_FORWARD\] +\d+ +{re.escape(_PROXY_ADDRESS)} +(\d+) +\S+ +{port} ")
-    if not (found := rule.search(await hmp("info usernet"))):
-        error = await hmp(f"hostfwd_add net0 tcp:{_PROXY_ADDRESS}:0-:{port}")
-        if not (found := rule.search(await hmp("info usernet"))):
+    QEMU forwards only from TCP ports, which cannot ask for a credential. So each connection gets a forward on a
+    random address, which is removed as soon as QEMU has accepted the connection.
+    """
+    address = f"{_PROXY_NETWORK}.{secrets.randbelow(256)}.{secrets.randbelow(256)}"
+    try:
+        error = await _human(monitor, f"hostfwd_add net0 tcp:{address}:0-:{port}")
+        own_port = dict(await _forwards(monitor)).get(address)
+        if own_port is None:
             raise VmmFault(f"cannot forward port {port}: {error.strip()}")
-    return _PROXY_ADDRESS, int(found[1])
+        reader, writer = await asyncio.open_connection(address, own_port)
+    finally:
+        # Its first command makes QEMU's main loop run, which accepts the connection.
+        await close_forwards(monitor)
+    return reader, writer
+
+
+async def close_forwards(monitor: Monitor) -> None:
+    """Removes the proxy's forwards. Open connections stay."""
+    for address, port in await _forwards(monitor):
+        await _human(monitor, f"hostfwd_remove net0 tcp:{address}:{port}")
+
+
+async def _forwards(monitor: Monitor) -> list[tuple[str, int]]:
+    table = await _human(monitor, "info usernet")
+    return [(address, int(port)) for address, port in _PROXY_FORWARD.findall(table)]
+
+
+async def _human(monitor: Monitor, line: str) -> str:
+    return str(await monitor.ask("human-monitor-command", command_line=line))

@@ -1,15 +1,14 @@
 {{- $node := .Values.node }}
-{{- $state := .Values.migration.stateHostPath }}
-{{- $paths := concat (list $node.root $node.claims $state) $node.volumePaths }}
+{{- if .Values.migration.stateHostPath }}{{ fail "migration.stateHostPath is not a value of this chart: set node.state to that directory, and migration.stateHostPath to null" }}{{ end }}
+{{- $paths := concat (list $node.root $node.claims $node.state) $node.volumePaths }}
 {{- $args := list
   "--name=$(NODE_NAME)"
   "--address=$(POD_IP)"
   (print "--root=" $node.root)
-  (print "--state=" ($state | default "/tmp/state"))
   (print "--runtime=" $node.runtime)
-  (print "--runtime-token=" $node.root "/token")
   (print "--health-port=" $node.healthPort)
 }}
+{{- with $node.state }}{{ $args = append $args (print "--state=" .) }}{{ end }}
 {{- with $node.claims }}{{ $args = append $args (print "--claims=" .) }}{{ end }}
 {{- if .Values.console.enabled }}{{ $args = append $args "--vnc" }}{{ end }}
 {{- /* helm upgrade --reuse-values leaves new values unset, and YAML reads an unquoted off as false. */}}
@@ -24,13 +23,13 @@
   {{- if .Values.console.enabled }}{{ fail "console.enabled needs relay.console" }}{{ end }}
   {{- $args = append $args "--no-console" }}
 {{- end }}
-{{- $exec := dig "exec" "users" $relay | toString | replace "false" "off" }}
+{{- $exec := dig "exec" "admins" $relay | toString | replace "false" "off" }}
 {{- if not (has $exec (list "users" "admins" "off")) }}{{ fail "relay.exec must be users, admins or off" }}{{ end }}
-{{- if ne $exec "users" }}{{ $args = append $args (print "--exec=" $exec) }}{{ end }}
+{{- if ne $exec "admins" }}{{ $args = append $args (print "--exec=" $exec) }}{{ end }}
 {{- if not .Values.sandboxes.httpProxy }}{{ $args = append $args "--no-sandbox-proxy" }}{{ end }}
 {{- range $node.vfioAllow }}{{ $args = append $args (print "--vfio-allow=" .) }}{{ end }}
 {{- range $driver, $socket := $node.thirdPartyCSIDrivers }}
-  {{- if not $state }}{{ fail "CSI drivers need migration.stateHostPath, in a directory that they mount" }}{{ end }}
+  {{- if not $node.state }}{{ fail "CSI drivers need node.state, in a directory that they mount" }}{{ end }}
   {{- $args = append $args (print "--third-party-csi-driver=" $driver "=" $socket) }}
   {{- $paths = append $paths (dir $socket) }}
 {{- end }}
