@@ -132,14 +132,14 @@ class Trial:
         before = self.ledger.acknowledged()
         status = yield from self._ended(SNAPSHOT, self._create(SNAPSHOT, machineName="web"))
         if status["phase"] == "Failed":
-            assert "No space left" in status["message"]
+            assert re.search("No space left|were not frozen|can write while", status["message"])
             return
         (row,) = status["volumeSnapshots"]
         volume = request(self.system, "GET", path_of(VOLUME_SNAPSHOT, row["volumeSnapshotName"]))
         assert volume["metadata"]["uid"] == row["volumeSnapshotUID"]
         assert self.ledger.is_in(disks.snapshot_of(self.system.folder / "claims", volume), before)
         is_halted = wanted(self.machine()) != "Running"
-        assert status["quiesced"] or "not quiesced" in status["message"] or is_halted
+        assert status["quiesced"] or is_halted
 
     def restore(self):
         name = f"c-{os.urandom(4).hex()}"
@@ -169,8 +169,7 @@ class Trial:
         node = self.system.here.name
 
         def cordon(value):
-            marks = {"annotations": {NAMES.ann_evacuate: value and "true"}}
-            body = {"metadata": marks, "spec": {"unschedulable": value}}
+            body = {"spec": {"unschedulable": value}}
             request(self.system, "PATCH", f"/api/v1/nodes/{node}", body)
 
         def failure():

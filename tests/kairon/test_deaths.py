@@ -187,7 +187,7 @@ def test_a_machine_starts_once_although_its_runtime_dies_before_it_has_noted_the
     system: System,
 ) -> None:
     here, runtime = system.here, system.program("source runtime")
-    system.ctl("stop", "web")
+    system.ctl("stop", "web", "--discard-disk")
     runtime.wish("before own")
     system.ctl("start", "web", "--wait", "0")
     runtime.stands()

@@ -94,18 +94,19 @@ def truncated(options):
     return f"seq 400000 >>raw; qemu-img convert {options} raw x; head -c $(($(wc -c <x) * 2 / 3)) x >os"
 
 
-@pytest.mark.parametrize(
-    ("script", "cause"),
-    [
-        *((truncated(f"-O {kind}"), "is truncated") for kind in ("qcow2", "qcow2 -c", "vmdk", "vdi")),
-        ("echo 404 >os", "has neither a boot signature"),
-        (": >os", "has neither a boot signature"),
-    ],
-)
-def test_a_damaged_or_unbootable_image_is_named(pair, make, script, cause):
+@pytest.mark.parametrize("kind", ["qcow2", "qcow2 -c", "vmdk", "vdi"])
+def test_a_truncated_image_is_refused(pair, make, kind):
+    make(truncated(f"-O {kind}"))
+    for _ in range(2):
+        assert "image os is truncated" in create(pair.source, expected=400)["error"]
+    assert list(pair.source.root.glob("vms/*")) == []
+
+
+@pytest.mark.parametrize("script", ["echo 404 >os", ": >os"])
+def test_an_image_that_may_not_boot_is_named(pair, make, script):
     make(script)
     for name in (NAME, "second"):
-        assert f"image os {cause}" in create(pair.source, name)["warning"]
+        assert "image os has neither a boot signature" in create(pair.source, name)["warning"]
 
 
 async def test_a_failed_conversion_is_tried_once(make, tmp_path, monkeypatch):

@@ -4,6 +4,7 @@ import asyncio
 import json
 import os
 import signal
+import socket
 from pathlib import Path
 
 import aiohttp
@@ -12,7 +13,7 @@ import pytest
 from kairon.runtime.errors import NotOffered
 from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
-from tests.kairon.daemons import answers, until
+from tests.kairon.daemons import answers, shell, until
 from tests.patience import PATIENCE_S
 
 
@@ -143,3 +144,16 @@ def test_deleting_a_machine_keeps_the_unsynced_writes_to_its_volume(pair, paused
         pair.source.ask("POST", f"/vms/{identity}/pause")
     pair.source.ask("DELETE", f"/vms/{identity}", expected=204)
     assert (pair.folder / "data.qcow2").read_bytes().count(b"precious-42") > 0
+
+
+def test_a_guest_opens_no_connection_while_its_link_is_down(pair):
+    vm = f"/vms/{pair.run()}"
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        script = f"ip link set eth0 up; nc -w 2 10.0.2.2 {server.getsockname()[1]} -e true && echo open || echo closed"
+        assert shell(pair.source, script) == "open\n"
+        pair.source.ask("POST", f"{vm}/network/link", {"down": True})
+        assert shell(pair.source, script) == "closed\n"
+        pair.source.ask("POST", f"{vm}/restore-snapshot", {"tag": "booted"})
+        assert shell(pair.source, script) == "closed\n"
+        pair.source.ask("POST", f"{vm}/network/link", {"down": False})
+        until("the link is up", lambda: shell(pair.source, script) == "open\n")

@@ -3,12 +3,13 @@
 import lzma
 import os
 import subprocess
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from kube32_build.system_packages import MissingPackages
 
-from tests.kairon.daemons import NAME
+from tests.kairon.daemons import NAME, shell
 from tests.kairon.transfers import commit, content, send
 from tests.support.releases import release
 
@@ -26,6 +27,27 @@ def restart(node, environment):
 
 def variables(node):
     return Path(node.machine()["workspace"], "uefi.qcow2")
+
+
+def test_a_guest_of_the_last_release_runs_on_after_the_upgrade_and_migrates_in_both_directions(pair):
+    released = os.environ | {"PYTHONPATH": str(release("fd5d9d42", with_firmware=False).tree / "host")}
+    restart(pair.source, released)
+    restart(pair.target, released)
+    try:
+        assert "version" not in pair.source.ask("GET", "/runtime/capabilities")
+        identity = pair.run()
+        boot = shell(pair.source, "cat /proc/sys/kernel/random/boot_id")
+        pair.source.stop()
+        (pair.source.root / "token").unlink()
+        restart(pair.source, None)
+        for way in (pair, replace(pair, source=pair.target, target=pair.source)):
+            assert send(way, identity)["phase"] == "completed"
+            commit(way)
+            way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
+            identity = way.target.machine()["id"]
+            assert shell(way.target, "cat /proc/sys/kernel/random/boot_id") == boot
+    finally:
+        restart(pair.target, None)
 
 
 def test_a_uefi_machine_of_0_5_is_adopted_restored_and_migrated(pair):

@@ -65,14 +65,14 @@ def written(vms: VmCluster, database: str) -> int:
 
 def save(vms: VmCluster, name: str) -> None:
     """Makes a claim of a snapshot for which the guest stood still. One that is too busy may not do so in time, and the
-    snapshot says so.
+    snapshot then fails.
     """
     attempts = (f"{name}-{number}" for number in itertools.count(1))
 
     def attempt() -> str:
         found = next(attempts)
-        vms.ctl("snapshot", "db", "--name", found, "--wait", str(PATIENCE_S))
-        return found if vms.cluster.get("machinesnapshot", found)["status"]["quiesced"] else ""
+        vms.ctl("snapshot", "db", "--name", found, "--wait", str(PATIENCE_S), code=None)
+        return found if vms.cluster.get("machinesnapshot", found)["status"]["phase"] == "Succeeded" else ""
 
     found = vms.cluster.until("the guest stands still in time", attempt)
     vms.ctl("restore", str(found), "--target-claim", name)

@@ -101,7 +101,6 @@ def test_qemu_10_still_verifies_its_peer(mixed):
 
 
 def test_a_new_certificate_passes_the_check_of_qemu_10(tmp_path):
-    """A runtime of an earlier release leaves that check on."""
     authority = certificates.authority()
     files = zip(
         ("ca-cert", "client-cert", "client-key"),

@@ -4,14 +4,17 @@ from kairon.controller import sandboxes
 from kairon.controller.addresses import tap_refusal
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
-from kairon.controller.offers import cpu_refusal, missing_hardware, takes_live
+from kairon.controller.offers import cpu_refusal, missing_hardware, takes_live, version_refusal
 from kairon.controller.view import View
-from kairon.kinds import _boot
+from kairon.kinds import _boot, window
 from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
     backend_of,
+    discards_disk,
+    has_guest,
     has_own_disk,
+    holder_of,
     is_sandbox,
     machine_of,
     node_of,
@@ -19,7 +22,9 @@ from kairon.kinds.machine import (
     pending_edits,
     ready_reason,
     refusal_of,
+    specified_power,
     wanted,
+    wants_power,
 )
 from kairon.kinds.tables import MIGRATION, NAMES, TEXTS, move, moved, phase_of, words
 from kairon.kinds.volumes import bound_volumes, driver_of, migrates_live
@@ -81,7 +86,7 @@ class Admission:
         if emptied is None:
             return False
         node = self._view.nodes.get("", emptied)
-        return node_of(machine) != emptied or node is None or not spec_of(node).get("unschedulable")
+        return holder_of(machine) != emptied or node is None or not spec_of(node).get("unschedulable")
 
     async def _write(self, migration: Obj, event: str, **values: object) -> None:
         before = status_of(migration)
@@ -104,6 +109,8 @@ class Admission:
             raise Refused(words("why_target_missing", node=source_name))
         if not self._view.lives(source_name):
             raise Refused(words("agent_silent", node=source_name))
+        if why := window.problem(source_name, self._view.offers(source_name)):
+            raise Refused(why)
         if snapshot := self._view.snapshot_of(machine):
             raise Refused(words("why_snapshot", snapshot=name_of(snapshot)))
         if ready_reason(machine) == "Stalled" and spec_of(migration).get("strategy") != "cold":
@@ -174,13 +181,11 @@ class Admission:
             if strategy == "live" or isinstance(await self._target(machine, source, only, live=False), str):
                 raise Refused(found)  # no node would take it cold either: what follows would be bad advice
             obstacle = found
-        # An older agent leaves the status field of the machine's previous node in place.
-        can_carry = _boot.CARRIES_VARIABLES in self._view.offers(name_of(source))
-        loses_disk = has_own_disk(machine) and not (can_carry and _boot.carries_variables(machine))
-        accepts_loss = _boot.accepts_loss(migration)
-        if loses_disk and not accepts_loss:
-            raise Refused(words("why_own_disk", why=obstacle.removesuffix(".") or words("why_cold")))
-        if spec_of(migration).get("strategy") != "cold" and (edits := pending_edits(machine)):
+        is_asked = spec_of(migration).get("strategy") == "cold"
+        why = obstacle.removesuffix(".") or words("why_cold")
+        if _boot.cold_migration_loses_disk(machine) and not (is_asked and discards_disk(migration)):
+            raise Refused(words("why_own_disk", why=why))
+        if not is_asked and (edits := pending_edits(machine)):
             raise Refused(words("why_pending_edits", fields=", ".join(edits)))
         if (condition(machine, "Scheduled") or {}).get("reason") == TEXTS["over_quota"].reason and refusal_of(
             machine
@@ -189,12 +194,12 @@ class Admission:
         if wanted(machine) == "Paused":
             raise Refused(words("why_paused", machine=name_of(machine)))
         found = await self._target(machine, source, only, live=False)
-        may_discard_variables = accepts_loss and _boot.carries_variables(machine)
-        if isinstance(found, str) and may_discard_variables:
-            found = await self._target(_boot.without_variables(machine), source, only, live=False)
-        if isinstance(found, tuple):
-            return False, *found
-        raise Refused(found)
+        if isinstance(found, str):
+            raise Refused(found)
+        may_run = holder_of(machine) and (wants_power(machine) or has_guest(machine))
+        if may_run and not is_asked:
+            raise Refused(words("why_reboot", why=why))
+        return False, *found
 
     async def _target(
         self, machine: Obj, source: Obj, only: str, *, live: bool
@@ -206,7 +211,9 @@ class Admission:
             if refusal := tap_refusal(view, machine, node):
                 return refusal
             ours, theirs = view.offers(name_of(source)), view.offers(name_of(node))
-            if refusal := cpu_refusal(theirs, machine, recreated=not live):
+            if refusal := version_refusal(name_of(node), theirs) or cpu_refusal(
+                theirs, machine, recreated=not live
+            ):
                 return refusal
             if live and not takes_live(ours, theirs, machine):
                 return "placement_live", ()
@@ -241,7 +248,7 @@ class Admission:
             "sourceNode": source,
             "targetNode": target,
             "effectiveStrategy": event,
-            "powerState": wanted(machine),
+            "powerState": specified_power(machine),
             "vcpus": status_of(machine).get("appliedVCPUs", 0),
             "memoryMiB": status_of(machine).get("appliedMemoryMiB", 0),
             "attempt": int(status_of(migration).get("attempt") or 0) + 1,

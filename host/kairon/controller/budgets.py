@@ -4,7 +4,7 @@ import math
 from collections.abc import Iterable
 
 from kairon.controller.view import View
-from kairon.kinds.machine import machine_of, node_of, wanted, wants_power
+from kairon.kinds.machine import holder_of, machine_of, node_of, wanted, wants_power
 from kairon.kinds.tables import NAMES, TEXTS, phase_of
 from kube32.client.objects import (
     Key,
@@ -58,29 +58,33 @@ def _share(value: object, total: int) -> int | None:
     return math.ceil(int(text[:-1]) * total / 100) if text.endswith("%") else int(text)
 
 
+def report_blocked_evacuation(view: View, migration: Obj, old: Obj | None) -> None:
+    """Names a machine that keeps a drain waiting, in an Event of its Node."""
+    node = view.nodes.get("", annotation(migration, NAMES.ann_evacuate) or "")
+    why = status_of(migration).get("message")
+    is_new = old is not None and why != status_of(old).get("message")
+    if node is not None and is_new and phase_of(migration).name in ("Blocked", "Failed"):
+        about = {"machine": "/".join(machine_of(migration)), "node": name_of(node), "why": why}
+        view.events.record(node, TEXTS["evacuation_blocked"], **about)
+
+
 class Evacuation:
-    """Moves machines away from nodes that are to be empty."""
+    """Live-migrates the VMs of cordoned nodes. A stopped machine has none, and is placed anew when it starts."""
 
     def __init__(self, view: View) -> None:
         self._view = view
         self._told: set[tuple[str, str]] = set()
 
     async def reconcile(self, key: Key) -> None:
-        """Starts the next migrations from a node, if it is to be emptied."""
+        """Starts the next migrations from a node, if it is cordoned."""
         view, node = self._view, self._view.nodes.items.get(key)
         if node is None:
             return
-        asked = annotation(node, NAMES.ann_evacuate) is not None
         if not spec_of(node).get("unschedulable"):
-            if asked:
-                patch = {"metadata": {"annotations": {NAMES.ann_evacuate: None}}}
-                await view.client.patch("Node", name_of(node), patch)
-            return
-        if not asked and not view.settings.evacuate_cordoned:
             return
         moving = {machine_of(m) for m in view.migrations() if not phase_of(m).terminal}
         for machine in list(view.machines()):
-            here = node_of(machine) == name_of(node) and not is_deleting(machine)
+            here = node_of(machine) == holder_of(machine) == name_of(node) and not is_deleting(machine)
             if here and key_of(machine) not in moving and not self._was_tried(machine):
                 if wants_power(machine) and (budget := self._hinders(machine, moving)):
                     self._say_held(machine, node, budget)

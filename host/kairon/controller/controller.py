@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 
 from kairon.controller._admitted import is_admitted, oldest_first
-from kairon.controller.budgets import Evacuation
+from kairon.controller.budgets import Evacuation, report_blocked_evacuation
 from kairon.controller.claims import Claims
 from kairon.controller.drain import DrainGuards
 from kairon.controller.lost_snapshots import LostSnapshots
@@ -82,7 +82,6 @@ class Controller:
             view.claims.subscribe(lambda kind, obj, old: self._look_at_claim(obj))
             for kind in ("MachineQuota", "MachineDisruptionBudget", "MachineInstanceType", "MigrationPolicy"):
                 view.watches[kind].subscribe(self._on_rule)
-            # Not awaited: a cluster that lacks this CRD still schedules machines.
             self._policies.watch.subscribe(self._on_network_policy)
             self._tasks.spawn(self._policies.watch.run)
             self._tasks.spawn(self._look_for_ever)
@@ -98,7 +97,7 @@ class Controller:
             if machine_of(migration) == key_of(machine) and not phase_of(migration).terminal:
                 self._queue.add(("MachineMigration", key_of(migration)))
         if kind == "DELETED" or holder_of(machine) != holder_of(old or {}):
-            self._update_drain_guards()
+            self._queue.add(_DRAIN)
         if kind == "DELETED" or (is_admitted(old or {}) and not is_admitted(machine)):
             self._wake_waiting()
         self._tally()
@@ -106,7 +105,8 @@ class Controller:
     def _on_migration(self, kind: str, migration: Obj, old: Obj | None) -> None:
         self._queue.add(("MachineMigration", key_of(migration)))
         if kind == "DELETED" or old is None or phase_of(old).active != phase_of(migration).active:
-            self._update_drain_guards()
+            self._queue.add(_DRAIN)
+        report_blocked_evacuation(self.view, migration, old)
         if old is None or not phase_of(old).active:
             return
         if kind == "DELETED" or phase_of(migration).name != phase_of(old).name:
@@ -120,10 +120,6 @@ class Controller:
         for migration in self.view.migrations():
             if machine_of(migration) == machine_of(snapshot) and phase_of(migration).name == "Blocked":
                 self._queue.add(("MachineMigration", key_of(migration)))
-
-    def _update_drain_guards(self) -> None:
-        if self.view.settings.evacuate_cordoned:
-            self._queue.add(_DRAIN)
 
     def _on_node(self, kind: str, node: Obj, old: Obj | None) -> None:
         self._queue.add(("Node", key_of(node)))

@@ -4,12 +4,9 @@ Drain waits until the pods that it evicted are gone. Each node with machines the
 finalizer is removed when the last machine has left. The pod need not run, so this works without a kubelet.
 """
 
-from http import HTTPStatus
-
 from kairon.controller.view import View
 from kairon.kinds.machine import holder_of, nodes_of
 from kairon.kinds.tables import NAMES, phase_of
-from kube32.client.api import ApiError
 from kube32.client.finalizers import remove_finalizer
 from kube32.client.objects import Key, Obj, name_of, spec_of, uid_of
 from kube32.client.status import Written
@@ -18,21 +15,16 @@ _RESYNC_S = 30.0
 
 
 class DrainGuards:
-    """Keeps the placeholder pods. Without --evacuate-cordoned there are none, since a drain would never end."""
+    """Keeps the placeholder pods."""
 
     def __init__(self, view: View) -> None:
         self._view = view
 
-    async def reconcile(self, key: Key) -> float | None:
+    async def reconcile(self, key: Key) -> float:
         """Reconciles all nodes. Returns the seconds until the next run."""
-        client, enabled = self._view.client, self._view.settings.evacuate_cordoned
-        try:
-            pods = await client.list("Pod", NAMES.drain_namespace, label_selector=NAMES.drain_guard)
-        except ApiError as error:
-            if enabled or error.code != HTTPStatus.FORBIDDEN:
-                raise
-            return None
-        occupied = self._occupied() if enabled else {}
+        client = self._view.client
+        pods = await client.list("Pod", NAMES.drain_namespace, label_selector=NAMES.drain_guard)
+        occupied = self._occupied()
         for pod in pods.items:
             if occupied.pop(spec_of(pod).get("nodeName", ""), None) is None:
                 await client.delete("Pod", name_of(pod), NAMES.drain_namespace, uid=uid_of(pod), grace_s=0)
@@ -41,7 +33,7 @@ class DrainGuards:
         for node in occupied.values():
             pod = _placeholder(node, self._view.settings.pause_image)
             await client.create("Pod", pod, NAMES.drain_namespace)
-        return _RESYNC_S if enabled else None
+        return _RESYNC_S
 
     def _occupied(self) -> dict[str, Obj]:
         view = self._view

@@ -39,11 +39,6 @@ _PATH = click.Path(path_type=Path)
     help="Maximum concurrent migrations to or from one node; 0 is unlimited.",
 )
 @click.option(
-    "--evacuate-cordoned",
-    is_flag=True,
-    help="Migrate machines off every cordoned node, and make kubectl drain wait for them.",
-)
-@click.option(
     "--pause-image",
     default=Settings().pause_image,
     help="Image of the placeholder pods that make kubectl drain wait.",
@@ -69,7 +64,6 @@ def main(
     kubeconfig: Path | None,
     max_migrations: int,
     max_migrations_per_node: int,
-    evacuate_cordoned: bool,
     health_host: str,
     health_port: int,
     identity: str,
@@ -78,9 +72,7 @@ def main(
 ) -> None:
     """Schedule Machines and coordinate their migrations."""
     logging.basicConfig(level=logging.INFO, format="%(asctime)s %(message)s")
-    settings = Settings(
-        max_migrations, max_migrations_per_node, evacuate_cordoned, cilium_policy_sync, pause_image
-    )
+    settings = Settings(max_migrations, max_migrations_per_node, cilium_policy_sync, pause_image)
     try:
         name = identity or f"{socket.gethostname()}_{os.getpid()}"
         asyncio.run(_run(kubeconfig, settings, name, health_host, health_port))

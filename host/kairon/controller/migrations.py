@@ -5,8 +5,8 @@ import asyncio
 from kairon.controller.admission import Admission
 from kairon.controller.view import View
 from kairon.kinds import _boot
-from kairon.kinds.machine import machine_of, node_of, nodes_of, wanted
-from kairon.kinds.tables import NAMES, TEXTS, action, move, moved, phase_of
+from kairon.kinds.machine import discards_disk, machine_of, node_of, nodes_of, wanted
+from kairon.kinds.tables import NAMES, TEXTS, action, move, moved, phase_of, words
 from kube32.client.finalizers import add_finalizer, remove_finalizer
 from kube32.client.objects import (
     Key,
@@ -21,6 +21,7 @@ from kube32.client.objects import (
 
 _BACKOFF_S = (1, 2, 4, 8, 16, 32, 60)
 _TIMER_SLACK_S = 0.01
+_NO_CONSENT = {NAMES.ann_discard_disk: None, NAMES.ann_keep_variables: None}
 
 
 class Migrations:
@@ -89,25 +90,33 @@ class Migrations:
             await self._go(migration, "stopped")
             return
         if wanted(machine) != "Stopped":
-            await add_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
-            patch: Obj = {"spec": {"powerState": "Stopped"}}
-            target_takes_variables = _boot.CARRIES_VARIABLES in self._view.offers(nodes_of(migration)[1])
-            discards_variables = _boot.accepts_loss(migration) and not target_takes_variables
-            if _boot.carries_variables(machine) and not discards_variables:
-                patch["metadata"] = {"annotations": {_boot.KEEP_VARIABLES: "true"}}
-            await self._view.written_machines.change(machine, patch)
+            await self._power_off(migration, machine)
             return
         status, generation = status_of(machine), metadata_of(machine).get("generation")
         is_off = status.get("phase") == "Stopped" and status.get("observedGeneration") == generation
         if node_of(machine) and not is_off:  # without a node: a person has said that the source is off
             return
-        await self._assign(
-            migration,
-            machine,
-            {"powerState": status_of(migration).get("powerState") or "Running"},
-            {_boot.KEEP_VARIABLES: None},
-        )
+        await self._assign(migration, machine, _former_power(migration), _NO_CONSENT)
         await self._go(migration, "stopped")
+
+    async def _power_off(self, migration: Obj, machine: Obj) -> None:
+        """Cold: stops the machine, and passes on the migration's consent to the loss of its disk."""
+        machines = self._view.written_machines
+        if _boot.cold_migration_loses_disk(machine) and not discards_disk(migration):
+            # It was still being created when the migration began.
+            await machines.change(
+                machine, {"metadata": {"annotations": _NO_CONSENT}, "spec": _former_power(migration)}
+            )
+            await self._go(migration, "failed", why=words("why_own_disk", why=words("why_cold")))
+            return
+        await add_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
+        marks = {
+            NAMES.ann_discard_disk: "true" if discards_disk(migration) else None,
+            NAMES.ann_keep_variables: "true" if _boot.carries_variables(machine) else None,
+        }
+        await machines.change(
+            machine, {"metadata": {"annotations": marks}, "spec": {"powerState": "Stopped"}}
+        )
 
     async def _assign(self, migration: Obj, machine: Obj, spec: Obj, annotations: Obj | None = None) -> None:
         """Gives the machine to the target: node, cores and all else in one write."""
@@ -151,6 +160,10 @@ class Migrations:
             marks = {NAMES.ann_adopt_only: None, NAMES.ann_migration: None}
             await self._view.written_machines.change(machine, {"metadata": {"annotations": marks}})
         await self._go(migration, "arrived")
+
+
+def _former_power(migration: Obj) -> Obj:
+    return {"powerState": status_of(migration).get("powerState") or "Running"}
 
 
 def _is_taken(migration: Obj, machine: Obj) -> bool:

@@ -2,6 +2,7 @@
 
 from kairon.controller import cilium
 from kairon.controller.view import View
+from kairon.kinds.machine import is_sandbox, pending_edits
 from kairon.kinds.network import address_of, rules_for, rules_of, selects
 from kairon.kinds.network_values import fingerprint
 from kairon.kinds.tables import NETWORK_POLICY, words
@@ -52,8 +53,11 @@ class NetworkPolicies:
             and status_of(machine).get("phase") != "Halted"
         ]
         waiting = [machine for machine in machines if not self._is_current(machine)]
-        if unfiltered := [machine for machine in waiting if not address_of(machine)]:
-            phase, message = "Error", words("policy_needs_tap", machines=_names(unfiltered))
+        is_audit = (spec_of(policy).get("policy") or {}).get("auditMode")
+        if is_audit and (untapped := [machine for machine in machines if not address_of(machine)]):
+            phase, message = "Error", words("policy_cannot_audit", machines=_names(untapped))
+        elif disconnected := [machine for machine in waiting if _network(machine).get("linkDown")]:
+            phase, message = "Error", words("policy_needs_tap", machines=_names(disconnected))
         elif waiting:
             phase, message = "Pending", words("policy_pending", machines=_names(waiting))
         else:
@@ -71,10 +75,16 @@ class NetworkPolicies:
         }
 
     def _is_current(self, machine: Obj) -> bool:
-        dataplane = (status_of(machine).get("network") or {}).get("dataplane") or {}
+        if is_sandbox(machine) and "spec.sandbox" not in pending_edits(machine):
+            return not spec_of(machine)["sandbox"].get("egress")
+        dataplane = _network(machine).get("dataplane") or {}
         return dataplane.get("policyFingerprint") == fingerprint(
             rules_for(machine, self.watch.items.values())
         )
+
+
+def _network(machine: Obj) -> Obj:
+    return status_of(machine).get("network") or {}
 
 
 def _names(machines: list[Obj]) -> str:

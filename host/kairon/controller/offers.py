@@ -1,7 +1,7 @@
 """Whether a runtime can run a machine or receive it live, by the capabilities that its agent reports."""
 
 from kairon.controller.nodes import Refusal
-from kairon.kinds import _boot
+from kairon.kinds import _boot, window
 from kairon.kinds.machine import attached_volumes, backend_of, cpu_model, lost_cpu_features
 from kube32.client.objects import Obj, status_of
 
@@ -35,7 +35,7 @@ def missing_hardware(target: Obj, machine: Obj, source: Obj | None = None) -> st
 
 
 def cpu_refusal(target: Obj, machine: Obj, *, recreated: bool = False) -> Refusal | None:
-    """Refuses a node that lacks the machine's firmware, disk size or CPU model.
+    """Refuses a node that lacks the machine's firmware or CPU model.
 
     A node that reports no models decides on the model itself.
     """
@@ -45,6 +45,12 @@ def cpu_refusal(target: Obj, machine: Obj, *, recreated: bool = False) -> Refusa
     if model and model not in target.get("cpuModels", [model]):
         return "placement_hardware", (("missing", f"CPU model {model}"),)
     return None
+
+
+def version_refusal(node: str, offers: Obj) -> Refusal | None:
+    """Refuses a node outside the version window."""
+    why = window.problem(node, offers)
+    return ("placement_version", (("why", why),)) if why else None
 
 
 def _row(offers: Obj, backend: str) -> Obj | None:

@@ -6,7 +6,7 @@ from kairon.controller import sandboxes
 from kairon.controller.addresses import status_with_address, tap_refusal
 from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import choose, cores_for
-from kairon.controller.offers import cpu_refusal
+from kairon.controller.offers import cpu_refusal, version_refusal
 from kairon.controller.quotas import refusals
 from kairon.controller.view import View
 from kairon.kinds.device_claims import allocated_claims
@@ -164,9 +164,10 @@ class Placement:
             only=node if bound else "",
             claims=claims,
             volumes=volumes,
-            # An existing sandbox no longer depends on its template.
+            # An existing VM depends neither on its template nor on its node's version.
             more=lambda one: (
                 (None if holder_of(machine) else sandboxes.refusal(view, machine, one))
+                or (None if holder_of(machine) else version_refusal(name_of(one), view.offers(name_of(one))))
                 or tap_refusal(view, machine, one)
                 or cpu_refusal(view.offers(name_of(one)), machine)
             ),

@@ -1,7 +1,8 @@
 """A MachineSnapshot: the guest freezes its file systems, each volume gets a VolumeSnapshot, the guest goes on.
 
 The guest goes on only once the storage says that it has taken what was there (creationTime), and in any case after a
-minute. `quiesced` is what it says at its thaw: whether it was frozen until then. A machine's snapshots take turns.
+minute. `quiesced` is what it says at its thaw: whether it was frozen until then. If not, the snapshot fails.
+A machine that is paused or off is copied as it is, and must stay so. A machine's snapshots take turns.
 """
 
 import asyncio
@@ -12,7 +13,7 @@ from collections.abc import AsyncIterator
 
 from kairon.controller.snapshot_sources import source_of, why_unusable
 from kairon.controller.view import View
-from kairon.kinds.machine import attached_volumes, has_guest, holder_of, machine_of, wants_power
+from kairon.kinds.machine import attached_volumes, has_guest_agent, machine_of, may_write, wanted
 from kairon.kinds.tables import NAMES, SNAPSHOT, TEXTS, VOLUME_SNAPSHOT, move, moved, phase_of, words
 from kube32.client.api import ApiError
 from kube32.client.finalizers import add_finalizer, remove_finalizer
@@ -84,7 +85,7 @@ class Snapshots:
             step = {"Freezing": self._freeze, "Thawing": self._thaw}.get(phase_of(snapshot).name, self._wait)
             return await step(snapshot, machine)
         except Failed as error:
-            await self._go(snapshot, "failed", why=str(error))
+            await self._go(self._written.newest(snapshot), "failed", {"quiesced": False}, why=str(error))
             return 0
 
     async def _go(self, snapshot: Obj, event: str, status: Obj | None = None, **values: object) -> Obj:
@@ -102,34 +103,42 @@ class Snapshots:
             if note := self._obstacle(machine):
                 await self._go(snapshot, "waiting", ready=0, all=len(attached_volumes(machine)), note=note)
                 return _LOOK_S
-            agent = (spec_of(machine).get("guestAgent") or {}).get("enabled")
-            if agent and status_of(machine).get("phase") == "Running":
+            if has_guest_agent(machine) and status_of(machine).get("phase") == "Running":
                 return await self._ask(snapshot, machine)
+            self._check_at_rest(snapshot, machine)
             rows = await self._take(snapshot, machine)
-            snapshot = await self._tell(snapshot, rows, quiesced=False, note=_note(snapshot, machine))
+            began = {"quiesced": False, "machineGeneration": metadata_of(machine).get("generation")}
+            snapshot = await self._tell(snapshot, rows, began)
         rows = await self._take(snapshot, machine)
-        ready = sum(row["readyToUse"] for row in rows)
-        if ready < len(rows):
-            quiesced = bool(status_of(snapshot).get("quiesced"))
-            await self._tell(snapshot, rows, quiesced=quiesced, note=_note(snapshot, machine))
+        if not status_of(snapshot).get("quiesced"):
+            self._check_at_rest(snapshot, self._view.machine_for(snapshot) or machine)
+        if not all(row["readyToUse"] for row in rows):
+            await self._tell(snapshot, rows, {})
             return _LOOK_S
-        status = {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
-        await self._go(snapshot, "ready", status, note=_note(snapshot, machine))
+        await self._go(
+            snapshot, "ready", {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": True}
+        )
         return None
 
+    def _check_at_rest(self, snapshot: Obj, machine: Obj) -> None:
+        """Raises Failed if a guest can write to the disks, or may have been started since the copy began."""
+        claims = _claims(machine)
+        for other in self._view.machines():
+            if may_write(other) and claims & _claims(other):
+                raise Failed(words("why_writing", machine=name_of(other)))
+        if status_of(snapshot).get("machineGeneration") not in (None, metadata_of(machine).get("generation")):
+            raise Failed(words("why_writing", machine=name_of(machine)))
+
     def _obstacle(self, machine: Obj) -> str:
-        """Why the snapshot cannot begin yet: a guest that migrates or shuts down cannot be frozen."""
+        """Why the snapshot cannot begin yet: a guest that migrates, shuts down or pauses cannot be frozen."""
         if migration := self._view.migration_of(machine):
             return words("note_migrating", migration=name_of(migration))
-        return words("note_shutting_down") if has_guest(machine) and not wants_power(machine) else ""
+        return words("note_shutting_down") if may_write(machine) and wanted(machine) != "Running" else ""
 
-    async def _tell(self, snapshot: Obj, rows: list[Obj], *, quiesced: bool, note: str = "") -> Obj:
+    async def _tell(self, snapshot: Obj, rows: list[Obj], more: Obj) -> Obj:
         ready = sum(row["readyToUse"] for row in rows)
-        shown = [_shown(row) for row in rows]
-        status = {"volumeSnapshots": shown, "readyToUse": False, "quiesced": quiesced}
-        return await self._go(
-            snapshot, "waiting", status, ready=ready, all=len(rows), note=note + _errors(rows)
-        )
+        status = {"volumeSnapshots": [_shown(row) for row in rows], "readyToUse": False, **more}
+        return await self._go(snapshot, "waiting", status, ready=ready, all=len(rows), note=_errors(rows))
 
     async def _ask(self, snapshot: Obj, machine: Obj) -> float | None:
         """Asks the machine's node to freeze the guest, unless it is busy with another snapshot."""
@@ -142,33 +151,32 @@ class Snapshots:
         return _LOOK_S
 
     async def _freeze(self, snapshot: Obj, machine: Obj) -> float | None:
-        """Takes the snapshots while the guest stands still. Without its answer they are taken all the same."""
+        """Takes the snapshots while the guest stands still. Raises Failed if it does not."""
         answer = annotation(machine, NAMES.ann_quiesce_status)
         frozen = answer == _request_of(snapshot)
         asked = self._asked.setdefault(uid_of(snapshot), self._now())
         if not frozen and answer is None and self._now() - asked < NAMES.freeze_within_s:
             return _LOOK_S
+        if not frozen:
+            raise Failed(words("why_not_frozen"))
         rows = await self._take(snapshot, machine)
-        if frozen and not all(row["taken"] for row in rows):
+        if not all(row["taken"] for row in rows):
             message = words("snapshot_freezing") + _errors(rows)
             await self._written.change_status(snapshot, {**status_of(snapshot), "message": message})
             return _LOOK_S
         await self._mark(machine, None)
-        await self._go(snapshot, "taken", {"volumeSnapshots": [_shown(r) for r in rows], "quiesced": frozen})
+        await self._go(snapshot, "taken", {"volumeSnapshots": [_shown(r) for r in rows], "quiesced": True})
         return _LOOK_S
 
     async def _thaw(self, snapshot: Obj, machine: Obj) -> float | None:
         answer, ours = annotation(machine, NAMES.ann_quiesce_status), _request_of(snapshot)
         if answer == ours:
             return _LOOK_S
-        expired = answer == f"{NAMES.quiesce_expired}{ours}"
-        quiesced = bool(status_of(snapshot).get("quiesced")) and not expired
+        if answer == f"{NAMES.quiesce_expired}{ours}" or not status_of(snapshot).get("quiesced"):
+            raise Failed(words("why_not_frozen"))
         rows = await self._take(snapshot, machine)
         ready = sum(row["readyToUse"] for row in rows)
-        note = "" if quiesced else words("note_not_frozen")
-        await self._go(snapshot, "thawed", {"quiesced": quiesced}, ready=ready, all=len(rows), note=note)
-        if expired:
-            await self._mark(machine, None)
+        await self._go(snapshot, "thawed", ready=ready, all=len(rows), note="")
         return 0
 
     async def _release(self, snapshot: Obj, machine: Obj | None) -> float | None:
@@ -178,7 +186,10 @@ class Snapshots:
         if NAMES.finalizer_quiesce not in (metadata_of(snapshot).get("finalizers") or ()):
             return None
         if machine is not None and self._is_ours(snapshot, machine):
-            if annotation(machine, NAMES.ann_quiesce_request):
+            is_expired = (annotation(machine, NAMES.ann_quiesce_status) or "").startswith(
+                NAMES.quiesce_expired
+            )
+            if is_expired or annotation(machine, NAMES.ann_quiesce_request):
                 await self._mark(machine, None)
             return _LOOK_S
         await remove_finalizer(self._written, snapshot, NAMES.finalizer_quiesce)
@@ -186,13 +197,11 @@ class Snapshots:
 
     @staticmethod
     def _is_ours(snapshot: Obj, machine: Obj) -> bool:
-        names = (NAMES.ann_quiesce_request, NAMES.ann_quiesce_status)
-        return _request_of(snapshot) in [annotation(machine, name) for name in names]
+        return _request_of(snapshot) in _marks(machine)
 
     def _is_busy(self, snapshot: Obj, machine: Obj) -> bool:
         """Whether another snapshot has the guest. What was left by one that is gone does not count."""
-        names = (NAMES.ann_quiesce_request, NAMES.ann_quiesce_status)
-        marks = {(annotation(machine, name) or "").removeprefix(NAMES.quiesce_expired) for name in names}
+        marks = _marks(machine)
         return any(
             _request_of(other) in marks and not phase_of(other).terminal
             for other in self._view.watches["MachineSnapshot"].items.values()
@@ -303,10 +312,11 @@ def _errors(rows: list[Obj]) -> str:
     return "".join(words("note_retrying", error=row["error"]) for row in rows if row["error"])
 
 
-def _note(snapshot: Obj, machine: Obj) -> str:
-    """Returns the consistency warning, if due. Once in status.message it stays, even if the machine halts."""
-    warning = words("note_not_frozen")
-    warned = warning in (status_of(snapshot).get("message") or "")
-    is_off = status_of(machine).get("phase") == "Halted" or not holder_of(machine)
-    wrote = not is_off and not status_of(snapshot).get("quiesced")
-    return warning if warned or wrote else ""
+def _marks(machine: Obj) -> set[str]:
+    """The requests that a machine's annotations make or answer."""
+    names = (NAMES.ann_quiesce_request, NAMES.ann_quiesce_status)
+    return {(annotation(machine, name) or "").removeprefix(NAMES.quiesce_expired) for name in names}
+
+
+def _claims(machine: Obj) -> set[Key]:
+    return {(namespace_of(machine), volume["claimName"]) for volume in attached_volumes(machine)}

@@ -31,7 +31,6 @@ class Settings:
 
     migrations_per_cluster: int = 0
     migrations_per_node: int = 0
-    evacuate_cordoned: bool = False
     cilium_policy_sync: bool = False
     pause_image: str = "registry.k8s.io/pause:3.10"
 
@@ -94,7 +93,7 @@ class View:
         yield from self._made.values()
 
     async def evacuate(self, machine: Obj) -> None:
-        """Asks for a machine to be moved away from its node, as long as that is to be empty."""
+        """Asks for a machine to be live-migrated, as long as its node is cordoned."""
         namespace, name = key_of(machine)
         body = {
             "apiVersion": MIGRATION.api_version,
@@ -104,7 +103,7 @@ class View:
                 "namespace": namespace,
                 "annotations": {NAMES.ann_evacuate: node_of(machine)},
             },
-            "spec": {"machineName": name, "strategy": "auto"},
+            "spec": {"machineName": name, "strategy": "live"},
         }
         made = await self.client.create(MIGRATION, body, namespace)
         if key_of(made) not in self.watches["MachineMigration"].items:

@@ -5,6 +5,7 @@ import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
+from kairon.kinds import window
 from kairon.kinds.machine import lost_cpu_features
 from kairon.kinds.tables import NAMES
 from kube32.client.objects import Obj, annotation
@@ -18,6 +19,8 @@ def findings(leases: Mapping[str, Obj]) -> Iterator[Finding]:
     """Yields each finding's level and text. `leases` are those of the running agents, by node."""
     nodes = {node: _capabilities(lease) for node, lease in sorted(leases.items())}
     for node, offers in nodes.items():
+        if skew := window.problem(node, offers):
+            yield BROKEN, f"{skew}; until then, it keeps its machines and gets no others"
         if offers.get("accelerator") == "tcg":
             why = offers.get("emulationReason") or "see the log of kairon-runtime"
             yield WARNING, f"node {node} emulates its guests, which is slow: {why}"
@@ -50,7 +53,7 @@ def _certificate(node: str, certificate: Obj) -> Iterator[Finding]:
 
 
 def _differences(nodes: Mapping[str, Obj]) -> Iterator[Finding]:
-    """Compares the nodes that offer live migration. A value that an older runtime does not report is skipped."""
+    """Compares the nodes that offer live migration. A value that a runtime does not report is skipped."""
     for field, what in (("accelerator", "accelerators"), ("cpuVendor", "CPU vendors")):
         groups = defaultdict(list)
         for node, offers in nodes.items():

@@ -2,11 +2,11 @@
 
 import shutil
 import tempfile
-from importlib.metadata import version
 from pathlib import Path
 
 import yaml
 
+from kairon.kinds.release import VERSION
 from kairon.kinds.tables import NAMES, definitions, read
 
 _SHARED = ("kairon-machines", "kairon-view", NAMES.drain_namespace)
@@ -14,10 +14,9 @@ _SHARED = ("kairon-machines", "kairon-view", NAMES.drain_namespace)
 
 def write_chart(folder: Path) -> None:
     """Creates the chart in a new or empty directory. Raises OSError."""
-    release = version("kube32")
     about = {"apiVersion": "v2", "name": "kairon", "description": "Virtual machines with live migration"}
     generated = {
-        "Chart.yaml": [about | {"version": release, "appVersion": release}],
+        "Chart.yaml": [about | {"version": VERSION, "appVersion": VERSION}],
         "crds/kairon.yaml": definitions(),
         "files/alerts.yaml": [read("alerts.yaml")],
         "files/storage.yaml": read("storage.yaml"),

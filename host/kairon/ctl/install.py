@@ -12,8 +12,8 @@ from kairon.ctl.errors import CtlError
 from kairon.ctl.findings import BROKEN, findings
 from kairon.kinds import certificates, files
 from kairon.kinds.certificates import Pair
-from kairon.kinds.machine import ready_reason
-from kairon.kinds.tables import MACHINE, NAMES, definitions, read
+from kairon.kinds.machine import machine_of, ready_reason
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, definitions, phase_of, read, words
 from kube32.client.api import ApiError
 from kube32.client.kinds import custom
 from kube32.client.kubeconfig import render_kubeconfig
@@ -231,12 +231,16 @@ async def doctor(cluster: Cluster) -> int:
     for level, text in findings(running):
         faults += level == BROKEN
         print(f"{level:7}  {text}")
-    # The exit code covers only Kairon's components, so a stalled guest does not change it.
+    # The exit code covers only Kairon's components, so a stalled guest or a blocked drain does not change it.
     for machine in machines:
         if ready_reason(machine) == "Stalled":
             print(
                 f"STALLED  machine {namespace_of(machine)}/{name_of(machine)}: {status_of(machine).get('message')}"
             )
+    for migration in (await cluster.client.list(MIGRATION)).items:
+        if (emptied := annotation(migration, NAMES.ann_evacuate)) and phase_of(migration).name == "Blocked":
+            about = {"machine": "/".join(machine_of(migration)), "why": status_of(migration).get("message")}
+            print(f"BLOCKED  {words('evacuation_blocked', node=emptied, **about)}")
     return 1 if faults else 0
 
 

@@ -17,13 +17,14 @@ from kairon.kinds.machine import (
     memory_mib,
     node_of,
     ready_reason,
-    wanted,
+    specified_power,
 )
 from kairon.kinds.tables import (
     BUDGET,
     INSTANCE_TYPE,
     MACHINE,
     MIGRATION,
+    NAMES,
     NETWORK_POLICY,
     POLICY,
     QUOTA,
@@ -107,7 +108,7 @@ _COLUMNS: dict[str, tuple[tuple[str, str], ...]] = {
 }
 # What a power state does to what the guest has written onto its own disk.
 _KEEPS = {
-    "Stopped": "its local disk, if any, will be deleted (unlike with kaironctl halt)",
+    "Stopped": "",
     "Halted": "its local disk is kept",
     "Paused": "its memory is kept, and still counts against quotas and node capacity",
     "Running": "",
@@ -310,9 +311,23 @@ def _says(machine: Obj) -> str:
     return str(status_of(machine).get("message") or "")
 
 
-async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> int:
-    """Asks for a power state."""
+def power_patch(power: str, discard_disk: bool) -> Obj:
+    """The patch of a Machine that sets its power state. Without `discard_disk`, it withdraws an unused consent."""
+    consent = {NAMES.ann_discard_disk: "true" if discard_disk else None}
+    return {"metadata": {"annotations": consent}, "spec": {"powerState": power}}
+
+
+async def set_power(
+    cluster: Cluster, name: str, power: str, wait_s: float, discard_disk: bool = False
+) -> int:
+    """Asks for a power state. Stopping a machine that has a local disk needs `discard_disk`."""
     machine = await cluster.machine(name)
+    if power == "Stopped" and has_own_disk(machine) and not discard_disk:
+        raise CtlError(
+            f"stopping machine {name} deletes its local disk: use kaironctl halt {name} to keep the disk, "
+            "or add --discard-disk to accept its loss",
+            status=409,
+        )
     if power == "Paused" and not has_guest(machine):
         raise CtlError(f"machine {name} is not running: run kaironctl start {name} before you pause it")
     if power == "Halted" and not status_of(machine).get("runtimeID"):
@@ -320,9 +335,9 @@ async def set_power(cluster: Cluster, name: str, power: str, wait_s: float) -> i
             f"machine {name} is stopped or has not started yet, so it has no local disk to keep: "
             f"use kaironctl stop {name}"
         )
-    if wanted(machine) != power:
+    if specified_power(machine) != power or discard_disk:
         machine = await cluster.client.patch(
-            MACHINE, name, {"spec": {"powerState": power}}, cluster.namespace
+            MACHINE, name, power_patch(power, discard_disk), cluster.namespace
         )
         if _KEEPS[power] and (power != "Halted" or has_own_disk(machine)):
             print(f"machine {name}: {_KEEPS[power]}")

@@ -273,7 +273,19 @@ def _power(verb: str, power: str, text: str) -> None:
 _power("start", "Running", "Start a machine, or resume a paused one.")
 _power("pause", "Paused", "Pause a machine, keeping its memory.")
 _power("halt", "Halted", "Shut down a machine, keeping its local disk.")
-_power("stop", "Stopped", "Power off a machine and delete its local disk. PVCs are kept.")
+
+
+@main.command()
+@click.argument("name")
+@click.option("--discard-disk", is_flag=True, help="Accept the loss of the machine's local disk.")
+@_wait
+@click.pass_obj
+def stop(target: Target, name: str, discard_disk: bool, wait: float) -> None:
+    """Power off a machine, so that its next start creates it anew.
+
+    PVCs are kept. A machine with a local disk needs --discard-disk; halt keeps that disk.
+    """
+    run(target, lambda cluster: machines.set_power(cluster, name, "Stopped", wait, discard_disk))
 
 
 @main.command()
@@ -329,7 +341,7 @@ main.commands.update(sandboxes.commands.commands)
     type=click.Choice(["auto", "live", "cold"]),
     default="auto",
     help="Migration strategy: live keeps the machine running, cold restarts it on the target, and auto "
-    "prefers live.",
+    "is live, or cold for a machine that is off and loses nothing.",
 )
 @click.option(
     "--target-node",
@@ -383,8 +395,8 @@ def migrate(
 ) -> None:
     """Live-migrate a machine with its memory and local disk.
 
-    If the machine or the nodes do not support live migration, the default strategy stops a machine without a
-    local disk and restarts it on the target. The migration of a machine with a local disk is blocked instead.
+    If the machine or the nodes do not support live migration, the migration is blocked. Only --strategy cold
+    reboots a machine.
     """
     spec = {
         "strategy": strategy,
@@ -450,10 +462,10 @@ def recover(target: Target, migration: str, action: str | None, diagnosis: str |
 @_wait
 @click.pass_obj
 def evacuate(target: Target, node: str, wait: float) -> None:
-    """Cordon a node and migrate its machines, honoring disruption budgets.
+    """Cordon a node and live-migrate its machines, honoring disruption budgets.
 
-    A machine that cannot be live-migrated and has no local disk is restarted on another node. The node stays
-    cordoned until you run kubectl uncordon NODE.
+    A machine that cannot be live-migrated stays, and is named. The node stays cordoned until you run
+    kubectl uncordon NODE.
     """
     run(target, lambda cluster: migrations.evacuate(cluster, node, wait))
 
@@ -475,7 +487,7 @@ def evacuate(target: Target, node: str, wait: float) -> None:
 def snapshot(target: Target, machine: str, name: str, class_name: str, wait: float) -> None:
     """Snapshot a machine's PVCs.
 
-    The snapshot does not include the local disk or memory.
+    The snapshot does not include the local disk or memory. Pause or halt a machine that has no guest agent.
     """
     run(target, lambda cluster: snapshots.snapshot(cluster, machine, name, class_name, wait))
 

@@ -5,9 +5,9 @@ import sys
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds import _boot
-from kairon.kinds.machine import has_own_disk, is_cancellable, machine_of, node_of
-from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of
+from kairon.kinds import _boot, window
+from kairon.kinds.machine import holder_of, is_cancellable, machine_of
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of, words
 from kube32.client.api import ApiError
 from kube32.client.objects import Key, Obj, key_of, name_of, status_of
 
@@ -19,16 +19,18 @@ async def migrate(
     found = await cluster.machine(machine)
     if spec.get("targetNode"):
         await cluster.check_node(spec["targetNode"])
-    loses_disk = has_own_disk(found) and not _boot.carries_variables(found)
-    if spec.get("strategy") == "cold" and loses_disk and not discard_disk:
+    is_cold = spec.get("strategy") == "cold"
+    if discard_disk and not is_cold:
+        raise CtlError("--discard-disk needs --strategy cold: a live migration transfers the disk", 2)
+    if is_cold and _boot.cold_migration_loses_disk(found) and not discard_disk:
         raise CtlError(
             f"a cold migration deletes the local disk of machine {machine}: omit --strategy cold to "
             "transfer the disk in a live migration, or add --discard-disk to accept its loss",
             status=409,
         )
     metadata: Obj = {"generateName": f"{machine}-", "namespace": cluster.namespace}
-    if _boot.carries_variables(found) and not discard_disk:
-        metadata["annotations"] = {_boot.KEEP_VARIABLES: "true"}
+    if discard_disk:
+        metadata["annotations"] = {NAMES.ann_discard_disk: "true"}
     body = {
         "apiVersion": MIGRATION.api_version,
         "kind": MIGRATION.kind,
@@ -128,21 +130,9 @@ async def recover(cluster: Cluster, name: str, action: str, diagnosis: str, reas
     return 0
 
 
-def _announce_restarts(migrations: list[Obj], node: str, announced: set[Key]) -> None:
-    for migration in migrations:
-        status = status_of(migration)
-        is_cold = (status.get("sourceNode"), status.get("effectiveStrategy")) == (node, "cold")
-        if is_cold and status.get("powerState") == "Running" and key_of(migration) not in announced:
-            announced.add(key_of(migration))
-            print(
-                f"machine {machine_of(migration)[1]} is cold-migrated: "
-                f"it shuts down and boots on node {status.get('targetNode')}"
-            )
-
-
 async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
     """Cordons a node and has its machines moved away, as their budgets allow."""
-    patch = {"metadata": {"annotations": {NAMES.ann_evacuate: "true"}}, "spec": {"unschedulable": True}}
+    patch = {"metadata": {"annotations": window.EVACUATE}, "spec": {"unschedulable": True}}
     try:
         await cluster.client.patch("Node", node, patch)
     except ApiError as error:
@@ -155,29 +145,23 @@ async def evacuate(cluster: Cluster, node: str, wait_s: float) -> int:
     )
     left = -1
     told: set[Key] = set()
-    announced: set[Key] | None = None
     try:
         async with asyncio.timeout(wait_s or None):
             while wait_s:
                 machines = (await cluster.client.list(MACHINE)).items
-                there = {key_of(machine) for machine in machines if node_of(machine) == node}
+                there = {key_of(machine) for machine in machines if holder_of(machine) == node}
                 if len(there) != left:
                     left = len(there)
                     print(f"{left} machine{'s' * (left != 1)} remaining on node {node}")
                 migrations = (await cluster.client.list(MIGRATION)).items
-                if announced is None:
-                    announced = {key_of(one) for one in migrations if phase_of(one).terminal}
-                _announce_restarts(migrations, node, announced)
                 if not left:
                     return 0
                 for migration in migrations:
                     machine = machine_of(migration)
                     if phase_of(migration).name == "Blocked" and machine in there - told:
                         told.add(machine)
-                        print(
-                            f"migration of machine {machine[1]} is blocked: "
-                            f"{status_of(migration).get('message')}"
-                        )
+                        why = status_of(migration).get("message")
+                        print(words("evacuation_blocked", machine="/".join(machine), node=node, why=why))
                 await asyncio.sleep(0.5)
     except TimeoutError:
         print(

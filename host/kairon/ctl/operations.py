@@ -104,7 +104,7 @@ async def _download(cluster: Cluster, name: str, path: str, destination: Path) -
 def state() -> None:
     """Save and restore a machine's memory, devices and local disk.
 
-    States are stored in the local disk, so kaironctl stop deletes them. The state of a machine with PVCs
+    States are stored in the local disk, so kaironctl stop --discard-disk deletes them. The state of a machine with PVCs
     cannot be saved: use kaironctl snapshot for its PVCs.
     """
 

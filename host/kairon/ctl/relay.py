@@ -33,7 +33,7 @@ _RESTART = "then stop and start the machine (stop deletes its local disk)"
 async def execute(
     cluster: Cluster, name: str, command: Sequence[str], timeout_s: int, channel: str = "qga"
 ) -> int:
-    """Runs a program in the guest, prints what it prints, and returns its exit code."""
+    """Runs a program in the guest, prints what it prints, and returns its exit code, or 1 if output is lost."""
     machine = await cluster.machine(name)
     agents = spec_of(machine).get("guestAgent") or {}
     has_template = bool((spec_of(machine).get("sandbox") or {}).get("templateName"))
@@ -53,14 +53,17 @@ async def execute(
         raise CtlError(f"machine {name} was created without a guest agent{caveat}: {remedy}")
     body = {"path": command[0], "args": list(command[1:]), "timeout_seconds": timeout_s}
     answer = await _heard(cluster, name, body, timeout_s, "agent" if channel == "agent" else "exec")
+    code = int(answer.get("exit_code") or 0)
     for field, stream in (("stdout", sys.stdout), ("stderr", sys.stderr)):
         encoded = answer.get(f"{field}_base64")
         ProgramOutput(stream).write(
             base64.b64decode(encoded) if encoded else (answer.get(field) or "").encode()
         )
         if answer.get(f"{field}_truncated"):
-            print(f"kaironctl: warning: the guest agent truncated {field}", file=sys.stderr)
-    return int(answer.get("exit_code") or 0)
+            remedy = "write it to a file in the guest, and fetch that with kaironctl cp"
+            print(f"kaironctl: the guest agent truncated {field}: {remedy}", file=sys.stderr)
+            code = code or 1
+    return code
 
 
 async def _check_exec_access(cluster: Cluster, machine: Obj) -> str:

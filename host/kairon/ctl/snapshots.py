@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds.machine import attached_volumes
+from kairon.kinds.machine import attached_volumes, has_guest_agent, may_write, wanted
 from kairon.kinds.tables import RESTORE, SNAPSHOT, phase_of, words
 from kube32.client.objects import Obj, Resource, status_of
 
@@ -16,6 +16,8 @@ async def snapshot(cluster: Cluster, machine: str, name: str, class_name: str, w
     found = await cluster.machine(machine)
     if not attached_volumes(found):
         raise CtlError(words("why_no_volumes", machine=machine), status=409)
+    if may_write(found) and wanted(found) == "Running" and not has_guest_agent(found):
+        raise CtlError(words("why_writing", machine=machine), status=409)
     name = name or f"{machine}-{datetime.now(UTC):%Y%m%d-%H%M%S}"
     spec = {"machineName": machine, **({"volumeSnapshotClassName": class_name} if class_name else {})}
     return await _make(cluster, SNAPSHOT, name, spec, wait_s)

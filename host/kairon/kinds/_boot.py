@@ -1,20 +1,17 @@
 """A Machine's firmware and disk size, and the runtime features that they need."""
 
-from kairon.kinds.machine import Impossible, holder_of
+from kairon.kinds.machine import Impossible, has_own_disk, holder_of
 from kairon.kinds.tables import words
-from kube32.client.objects import Obj, annotation, spec_of, status_of, to_int
+from kube32.client.objects import Obj, spec_of, status_of, to_int
 
 # In `features` of a runtime's capabilities.
 UEFI = "uefi"
+# Only controllers of 0.8, in the version window, ask for this one.
 DISK_SIZE = "diskSize"
 # Also the field of a Machine's status that holds the variables during a cold migration.
 VARIABLES = "uefiVariables"
-# In a node's offers, if its agent supports that as well as its runtime.
-CARRIES_VARIABLES = "carriesUefiVariables"
-# In a Machine's status, if its node carries variables and it has no other local disk.
+# In a Machine's status, if its node can transfer variables and it has no other local disk.
 ONLY_VARIABLES = "onlyUefiVariables"
-# An annotation with which a cold migration stops a Machine. On a MachineMigration, it forbids their loss.
-KEEP_VARIABLES = "kairon.zyvor.dev/keep-uefi-variables"
 _MIB = 1 << 20
 
 
@@ -29,14 +26,9 @@ def carries_variables(machine: Obj) -> bool:
     return bool(status.get(ONLY_VARIABLES) or status.get(VARIABLES))
 
 
-def accepts_loss(migration: Obj) -> bool:
-    """Whether a migration may delete the local data that it cannot transfer."""
-    return spec_of(migration).get("strategy") == "cold" and not annotation(migration, KEEP_VARIABLES)
-
-
-def without_variables(machine: Obj) -> Obj:
-    """The machine as a node sees it after its UEFI variables have been discarded."""
-    return machine | {"status": status_of(machine) | {ONLY_VARIABLES: None, VARIABLES: None}}
+def cold_migration_loses_disk(machine: Obj) -> bool:
+    """Whether the machine has local data that a cold migration does not transfer."""
+    return has_own_disk(machine) and not carries_variables(machine)
 
 
 def disk_size_mib(machine: Obj) -> int:
@@ -54,14 +46,10 @@ def disk_size_mib(machine: Obj) -> int:
 
 
 def missing_feature(offers: Obj, machine: Obj, *, recreated: bool = False) -> str:
-    """What a runtime lacks for the existing VM, or for one `recreated` from the spec. Raises Impossible."""
+    """What a runtime lacks for the existing VM, or for one `recreated` from the spec."""
     features = offers.get("features") or ()
     exists = holder_of(machine) and not recreated
     wanted = status_of(machine).get("firmware") if exists else firmware(machine)
     if wanted == UEFI and UEFI not in features:
         return "UEFI, which needs the package ovmf"
-    if recreated and wanted == UEFI and carries_variables(machine) and not offers.get(CARRIES_VARIABLES):
-        return "the transfer of UEFI variables, which needs a newer kairon-node and kairon-runtime"
-    if not exists and disk_size_mib(machine) and DISK_SIZE not in features:
-        return "spec.image.diskSize, which needs a newer kairon-runtime"
     return ""

@@ -1,6 +1,5 @@
 """/healthz, /readyz and /metrics of controller and agents, and the measures that both keep."""
 
-import logging
 import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -13,7 +12,6 @@ from prometheus_client.registry import Collector
 from kairon.kinds.tables import read
 from kube32.client.transport import Body, ClientResponse, Query, Transport
 
-_LOG = logging.getLogger(__name__)
 _TABLE = read("metrics.yaml")
 _TYPE = "text/plain; version=0.0.4; charset=utf-8"
 Values = Iterable[tuple[Sequence[str], float]]
@@ -74,7 +72,7 @@ class Health:
                 raise
 
     async def serve(self, host: str, port: int) -> None:
-        """Listens. If the port is taken it says so: machines are more important than being watched."""
+        """Listens. Raises OSError."""
         app = web.Application()
         app.add_routes(
             [
@@ -88,13 +86,10 @@ class Health:
         try:
             await web.TCPSite(self._runner, host, port).start()
         except OSError as error:
-            _LOG.warning(
-                "cannot serve /healthz and /metrics on port %s of %s: %s; "
-                "check the address, or choose another --health-port (0 disables them)",
-                port,
-                host,
-                error.strerror,
-            )
+            raise OSError(
+                f"cannot serve /healthz and /metrics on port {port} of {host}: {error.strerror}; "
+                "check the address, or choose another --health-port (0 disables them)"
+            ) from None
 
     async def close(self) -> None:
         """Ends the listener."""

@@ -25,9 +25,21 @@ class Impossible(ValueError):
     """What a Machine asks for cannot be. str() says why, for people."""
 
 
-def wanted(machine: Obj) -> str:
-    """The power state that is asked for."""
+def specified_power(machine: Obj) -> str:
+    """The power state in the spec."""
     return str(spec_of(machine).get("powerState") or "Running")
+
+
+def discards_disk(obj: Obj) -> bool:
+    """Whether a Machine or MachineMigration has the consent to delete the local disk."""
+    return annotation(obj, NAMES.ann_discard_disk) == "true"
+
+
+def wanted(machine: Obj) -> str:
+    """The power state to reach. A stop that would delete a local disk without consent is only a halt."""
+    power = specified_power(machine)
+    is_carried = annotation(machine, NAMES.ann_keep_variables) is not None
+    return "Halted" if power == "Stopped" and has_own_disk(machine) and not is_carried else power
 
 
 def wants_power(machine: Obj) -> bool:
@@ -35,14 +47,25 @@ def wants_power(machine: Obj) -> bool:
     return wanted(machine) not in _OFF
 
 
-def has_own_disk(machine: Obj) -> bool:
-    """Whether a disk is on the machine's node, made from its image, that nobody has asked to be deleted.
+def _vm_status(machine: Obj) -> Obj:
+    """The status, with the fields that a node of an earlier release did not store. Its next write adds them."""
+    status, specified = status_of(machine), list(spec_of(machine).get("volumes") or [])
+    claims = status.get("claims", [volume["claimName"] for volume in specified])
+    volumes = [{"name": claim, "claimName": claim} for claim in claims]
+    for known in (specified, status.get("volumes") or []):
+        if [volume["claimName"] for volume in known] == claims:
+            volumes = list(known)
+    return {"ownDisk": bool(spec_of(machine).get("image")), **status, "volumes": volumes}
 
-    Its node says so: the image may have been taken out of the spec since then. Older nodes do not.
+
+def has_own_disk(machine: Obj) -> bool:
+    """Whether the machine has a local disk, and nobody has stopped it with the consent to delete that.
+
+    Its node reports the disk, because the image may have been taken out of the spec since then.
     """
-    status = status_of(machine)
-    has = status.get("ownDisk", bool(spec_of(machine).get("image")))
-    return bool(has and status.get("runtimeID")) and wanted(machine) != "Stopped"
+    if specified_power(machine) == "Stopped" and discards_disk(machine):
+        return False
+    return bool(status_of(machine).get("runtimeID") and _vm_status(machine)["ownDisk"])
 
 
 def node_of(machine: Obj) -> str:
@@ -169,14 +192,8 @@ def claims_of(machine: Obj) -> list[Key]:
 
 def attached_volumes(machine: Obj) -> list[Obj]:
     """The volumes of the existing VM, in the form of spec.volumes. Without a VM, those of the spec."""
-    status, specified = status_of(machine), list(spec_of(machine).get("volumes") or [])
-    if not holder_of(machine) or "claims" not in status:
-        return specified
-    for volumes in (status.get("volumes") or [], specified):
-        if [volume["claimName"] for volume in volumes] == status["claims"]:
-            return list(volumes)
-    # Older nodes report only the claims.
-    return [{"name": claim, "claimName": claim} for claim in status["claims"]]
+    source = _vm_status(machine) if holder_of(machine) else spec_of(machine)
+    return list(source.get("volumes") or [])
 
 
 def has_edited_volumes(machine: Obj) -> bool:
@@ -205,6 +222,17 @@ def ready_reason(machine: Obj) -> str:
 def has_guest(machine: Obj) -> bool:
     """Whether its node last reported a guest with memory, and so perhaps with unsynced writes."""
     return status_of(machine).get("phase") in ("Running", "Paused") or ready_reason(machine) == "Stalled"
+
+
+def may_write(machine: Obj) -> bool:
+    """Whether the machine's guest may be writing to its disks."""
+    rests = status_of(machine).get("phase") in ("Paused", "Halted") and wanted(machine) != "Running"
+    return bool(holder_of(machine)) and not rests
+
+
+def has_guest_agent(machine: Obj) -> bool:
+    """Whether the spec enables the agent that freezes the guest's file systems."""
+    return bool((spec_of(machine).get("guestAgent") or {}).get("enabled"))
 
 
 def has_disk_of(machine: Obj, claim: Key) -> bool:

@@ -22,6 +22,10 @@ label_snapshot_uid: kairon.zyvor.dev/snapshot-uid
 # Annotations
 ann_adopt_only: kairon.zyvor.dev/adopt-only
 ann_migration: kairon.zyvor.dev/migration
+# With the value "true" on a stopped Machine or a cold MachineMigration: the local disk may be deleted.
+ann_discard_disk: kairon.zyvor.dev/discard-disk
+# On a Machine that a cold migration stops: its node stores the UEFI variables before it deletes the VM.
+ann_keep_variables: kairon.zyvor.dev/keep-uefi-variables
 ann_quiesce_request: kairon.zyvor.dev/quiesce-request
 ann_quiesce_status: kairon.zyvor.dev/quiesce-status
 # Begins that, with the request behind it, if the guest's freeze has ended before anybody let it go.
@@ -45,7 +49,7 @@ ann_source_uid: kairon.zyvor.dev/source-uid
 ann_source_claim: kairon.zyvor.dev/source-claim
 # Starts the errors that kairon-storage reports. Unlike those of a CSI driver, they are not retried.
 storage_error_prefix: "kairon-storage: "
-# On a Node: its machines are to move away as long as it is cordoned. On a MachineMigration that was made for that: the node.
+# On a MachineMigration that empties a cordoned node: that node. For its use on a Node, see window.py.
 ann_evacuate: kairon.zyvor.dev/evacuate
 # On a node agent's Lease: what the node can do, and where kaironctl reaches it.
 ann_capabilities: kairon.zyvor.dev/capabilities

@@ -53,6 +53,11 @@ def rules_of(policy: Obj) -> Obj:
     }
 
 
+def unenforceable(rules: Iterable[Obj]) -> list[str]:
+    """The names of the policies that a machine in mode user cannot obey, because only a tap can be filtered."""
+    return [rule["name"] for rule in rules if not rule["audit"]]
+
+
 def rules_for(machine: Obj, policies: Iterable[Obj]) -> list[Obj]:
     """Returns the rules of the policies that select a machine. An invalid policy denies every destination."""
     found = []

@@ -41,6 +41,7 @@ MachineMigration:
     - {from: Blocked, event: cold, to: Stopping, by: controller, text: migration_stopping}
     - {from: Blocked, event: live, to: Starting, by: controller, text: migration_starting}
     - {from: Stopping, event: stopped, to: Restarting, by: controller, text: migration_restarting}
+    - {from: Stopping, event: failed, to: Failed, by: controller, text: migration_failed}
     - {from: Stopping, event: gone, to: Cancelled, by: controller, text: migration_machine_gone}
     - {from: Restarting, event: arrived, to: Succeeded, by: controller, text: migration_succeeded}
     - {from: Restarting, event: no_start, to: Failed, by: controller, text: migration_no_start}

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import yaml
 
@@ -13,7 +13,6 @@ from kube32.client.objects import Obj, Resource, now_rfc3339, status_of
 
 _FOLDER = Path(__file__).parent
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-_T = TypeVar("_T")
 
 
 def read(name: str) -> Any:
@@ -26,15 +25,7 @@ def definitions() -> list[Obj]:
     return [read(f"crds/{path.name}") for path in sorted((_FOLDER / "crds").glob("*.yaml"))]
 
 
-def _with_defaults(cls: type[_T]) -> type[_T]:
-    """Makes the values of names.yaml the defaults, so that a new field does not break existing callers."""
-    for name, value in read("names.yaml").items():
-        setattr(cls, name, value)
-    return cls
-
-
 @dataclass(frozen=True, slots=True)
-@_with_defaults
 class Names:
     """names.yaml, which says what each is."""
 
@@ -93,8 +84,10 @@ class Names:
     drain_guard: str
     ann_source_claim: str
     storage_error_prefix: str
-    ann_source_uid: str = ""
-    ann_exec: str = ""
+    ann_source_uid: str
+    ann_exec: str
+    ann_discard_disk: str
+    ann_keep_variables: str
 
 
 NAMES = Names(**read("names.yaml"))

@@ -6,6 +6,7 @@ ready_running: {reason: Running, message: "the machine is running on node {node}
 ready_restarted: {reason: Restarted, type: Warning, message: "the machine stopped unexpectedly and was restarted from its disk: {error}"}
 ready_paused: {reason: Paused, message: the machine is paused}
 ready_halted: {reason: Halted, message: the machine is off; its disk is kept}
+ready_disk_kept: {reason: DiskKept, type: Warning, message: "the machine is only halted, because Stopped would delete its local disk: to accept that, use kaironctl stop --discard-disk, or annotate the Machine with kairon.zyvor.dev/discard-disk=true"}
 ready_powered_off: {reason: PoweredOff, message: "the machine is off; its local disk, if it had one, was deleted"}
 ready_stalled: {reason: Stalled, type: Warning, message: "the guest has stalled on node {node}: {error}; it resumes by itself once that is resolved"}
 storage_error: {reason: StorageError, type: Warning, message: "{error}"}
@@ -29,8 +30,10 @@ node_unreachable: {reason: NodeNotReady, type: Warning, message: "node {node} is
 agent_silent: {reason: AgentLivenessStale, type: Warning, message: "the agent of node {node} is not responding; the machine may still be running there; check that kairon-node is running on the node and can reach the API server"}
 node_gone: {reason: NodeGone, type: Warning, message: "node {node} not found; if it is powered off, use kaironctl fence to start the machine elsewhere"}
 fenced: {message: "node {node} was fenced, so the machine can start elsewhere; reason: {reason}"}
+node_too_old: {message: "node {node} runs Kairon {version}, more than one minor release before {own}: update it, and restart its kairon-runtime and kairon-node"}
+node_too_new: {message: "node {node} runs Kairon {version}, more than one minor release after {own}: update kairon-controller and kaironctl"}
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
-fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (stopping deletes any local disk)"}
+fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (with any local disk, stop needs --discard-disk)"}
 limits_not_applied: {message: "cannot apply spec.resources.limits: {why}"}
 hotplug_failed: {message: "cannot resize the running machine: {why}; revert spec.resources, or make sure that any maxCpu and maxMemory allow the new size, then stop and start the machine (stopping deletes any local disk)"}
 
@@ -46,8 +49,8 @@ image_digest: {message: "image {path} has the digest {found}, not {wanted}: repl
 image_no_digest: {message: "image {url} is downloaded, so it requires a checksum: set spec.image.digest to sha256:DIGEST"}
 image_download: {message: "cannot download image {url}: {error}"}
 image_warning: {reason: ImageProblem, type: Warning, message: "{warning}"}
-variables_not_stored: {message: "the machine's UEFI variables cannot be stored for its cold migration, so it stays on this node: upgrade kairon-runtime and the CRDs"}
-boot_volume_not_raw: {reason: BootVolumeNotRaw, type: Warning, message: "the boot volume has the header of a {found} file, but volumes are raw disks, so the guest may not boot: fill it with qemu-img convert -O raw"}
+variables_not_stored: {message: "the machine's UEFI variables cannot be stored for its cold migration, so it stays on this node: see the log of kairon-runtime, and run kaironctl install"}
+boot_volume_not_raw: {message: "the boot volume has the header of a {found} file, but volumes are raw disks, so the guest cannot boot: fill it with qemu-img convert -O raw"}
 image_fetching: {message: "the image is being downloaded from {url}"}
 claim_missing: {message: "PersistentVolumeClaim {name} not found: create it in the machine's namespace, or correct spec.volumes"}
 claim_elsewhere: {message: "node {node} has no storage for unbound PVCs: start kairon-node with --claims"}
@@ -60,10 +63,14 @@ claim_deleting: {message: "PersistentVolumeClaim {name} is being deleted: use an
 claim_not_expanded: {message: "cannot resize the disks to match their PersistentVolumeClaims: {why}"}
 claim_size: {message: "PersistentVolumeClaim {name} has no storage request: recreate it with spec.resources.requests.storage"}
 fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect when spec.network.mode is user: {fields}"}
-needs_network_mode: {message: "spec.network.{field} requires spec.network.mode to be {mode}"}
+fields_refused: {message: "these fields have no effect when spec.network.mode is user: {fields}; remove them"}
+forwards_need_user_mode: {message: "spec.network.forwards requires spec.network.mode to be user"}
 tap_no_address: {message: "the machine has no tap address: stop it, then start it (stopping deletes any local disk)"}
 tap_exhausted: {message: "the tap network {subnet} has no free address: delete unused machines, or use a larger kairon-runtime --tap-network"}
-policy_needs_tap: {message: "the policy is not enforced on machines that were not started with spec.network.mode tap: {machines}"}
+policy_needs_tap: {message: "the policy cannot filter these machines, which were not created with spec.network.mode tap, so their network links are down: {machines}"}
+policy_cannot_audit: {message: "the policy cannot audit these machines, which were not created with spec.network.mode tap: {machines}"}
+policy_refuses_start: {message: "the machine is selected by MachineNetworkPolicy {policies}, which cannot filter spec.network.mode user: use mode tap (for a sandbox, unset spec.sandbox.egress), or narrow the policy's selector"}
+link_down: {reason: LinkDown, type: Warning, message: "the network link is down, because a MachineNetworkPolicy selects the machine and cannot filter spec.network.mode user: narrow the policy's selector, or recreate the machine in mode tap"}
 policy_pending: {message: "waiting for the nodes to apply the policy to these machines: {machines}"}
 policy_unused: {message: "the policy selects no running machine"}
 policy_invalid: {message: "{why}; the policy denies every destination to any machine that it selects until it is fixed, unless it is in audit mode"}
@@ -107,6 +114,7 @@ placement_hardware: {message: "{count} node(s) did not support {missing}"}
 placement_template: {message: "{count} node(s) did not have template {template}"}
 placement_template_size: {message: "{count} node(s) had template {template} with different resources ({size})"}
 no_template: {message: "no node has template {template}: run kaironctl template build, or if it is already built, check that kairon-node is running on its node"}
+placement_version: {message: "{why}"}
 placement_tap: {message: "{count} node(s) did not have the machine's tap network (kairon-runtime --tap-network)"}
 placement_live: {message: "{count} node(s) did not support live migration from the source node (check that both have certificates from kaironctl certificate)"}
 
@@ -141,7 +149,8 @@ why_not_sendable: {message: "the machine's phase is {phase}; live migration requ
 why_pending_edits: {message: "only cold migration is possible, and it would apply the pending edit of {fields}: revert the edit, or accept it with strategy cold"}
 why_snapshot: {message: "MachineSnapshot {snapshot} is being taken; the migration waits until it has finished"}
 why_stalled: {message: "{why}; the migration waits for that, unless its strategy is cold, which may lose unsynced writes"}
-why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk"}
+why_own_disk: {message: "the machine's local disk cannot be transferred, because live migration is not possible: {why}; to migrate without that disk, which deletes it, use kaironctl migrate --strategy cold --discard-disk (the annotation kairon.zyvor.dev/discard-disk=true on a cold MachineMigration)"}
+why_reboot: {message: "live migration is not possible: {why}; to reboot the machine on another node, use kaironctl migrate --strategy cold"}
 why_cold: {message: "the strategy is cold"}
 why_paused: {message: "machine {machine} is paused, and a cold migration would lose its memory state: to accept that, resume it first"}
 why_target_missing: {message: "node {node} not found: see kubectl get nodes"}
@@ -153,11 +162,12 @@ why_network: {message: "migrationNetwork {network} is not supported: migrations 
 snapshot_freezing: {reason: SnapshotFreezing, message: "freezing the guest's file systems and taking the volume snapshots"}
 snapshot_thawing: {reason: SnapshotThawing, message: "the volume snapshots were requested; thawing any frozen guest file systems"}
 snapshot_waiting: {message: "{ready} of {all} volumes are ready{note}"}
-snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved{note}"}
+snapshot_ready: {reason: SnapshotReady, message: "all volumes are saved"}
 snapshot_failed: {reason: SnapshotFailed, type: Warning, message: "{why}"}
 note_migrating: {message: "; waiting for migration {migration} to finish"}
-note_shutting_down: {message: "; waiting for the machine to shut down"}
-note_not_frozen: {message: "; the guest was not quiesced throughout, so the snapshot may be inconsistent"}
+note_shutting_down: {message: "; waiting for the machine to shut down or pause"}
+why_writing: {message: "machine {machine} can write while its disks are copied, which would corrupt the snapshot: pause or halt it until the snapshot has succeeded, or run it with a guest agent (spec.guestAgent.enabled)"}
+why_not_frozen: {message: "the guest's file systems were not frozen until its disks were copied, so the copy may be corrupt: check that qemu-guest-agent runs in the guest, or pause or halt the machine for a new snapshot, also if the copy takes more than a minute"}
 why_no_volumes: {message: "machine {machine} has no volumes, and a snapshot does not include the local disk: to save that disk, use kaironctl state save, which stores the state on the same disk"}
 why_saved_before: {message: "VolumeSnapshot {name} already exists from an earlier snapshot: take a new snapshot with another name, or delete that VolumeSnapshot (its data is lost) and this MachineSnapshot to reuse the name"}
 why_wrong_volume: {message: "VolumeSnapshot {name} was taken by a CSI driver and lacks the guest's data, which is in a file in the kairon-node --claims directory: take a new snapshot with kairon-storage instead of the CSI driver"}
@@ -176,6 +186,7 @@ why_claim_exists: {message: "PersistentVolumeClaim {claim} already exists: creat
 
 # Emptying nodes
 evacuation: {reason: Evacuating, message: "node {node} is cordoned; migrating the machine to another node"}
+evacuation_blocked: {reason: EvacuationBlocked, type: Warning, message: "machine {machine} keeps node {node} from draining: {why} (a cordon migrates only live; kaironctl migrate --strategy cold reboots a machine on another node)"}
 evacuation_held: {reason: EvacuationHeld, type: Warning, message: "node {node} is cordoned, but MachineDisruptionBudget {budget} currently allows no disruption; the machine will be migrated when the budget allows it"}
 
 # Live migration, at the source
@@ -183,6 +194,7 @@ migration_waits: {message: "node {node} is retrying a step of the migration: {wh
 why_no_address: {message: "cannot reach the agent of node {target}, because the Node has no InternalIP in status.addresses: check its kubelet, or its kairon-node --address"}
 why_saved_states: {message: "a live migration would lose the machine's saved VM states ({tags}): to accept that, start a new migration with kaironctl migrate --discard-saved-states (spec.discardSavedStates)"}
 why_vm_not_sendable: {message: "the VM on the source node is not running, paused or halted (runtime status: {status}): start a new migration when kaironctl get machines shows the machine as Running"}
+why_not_quiesced: {message: "cannot quiesce the machine's network for the transfer: {why}"}
 why_refused: {message: "node {target} rejected the machine: {why}"}
 why_silent: {message: "node {target} is not responding: {why}"}
 why_stuck: {message: "node {target} has accepted no data for {limit} s: check that node and the network to it, then start a new migration"}

@@ -3,7 +3,7 @@
 import json
 import logging
 
-from kairon.kinds import _boot
+from kairon.kinds import window
 from kairon.kinds.tables import NAMES
 from kairon.node.context import Context
 from kairon.node.runtime import RuntimeFault
@@ -17,8 +17,7 @@ async def read(context: Context) -> None:
     offers = await context.runtime.capabilities()
     if not context.options.live:
         offers["migration"] = [{**row, "live": False} for row in offers.get("migration") or []]
-    if _boot.VARIABLES in (offers.get("features") or ()):
-        offers[_boot.CARRIES_VARIABLES] = True
+    offers |= window.agent_offers(offers)
     context.told[NAMES.ann_capabilities] = json.dumps(offers, separators=(",", ":"))
 
 

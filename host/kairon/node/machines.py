@@ -12,6 +12,7 @@ from kairon.kinds.machine import (
     copy_elsewhere,
     cpu_model,
     cpus,
+    discards_disk,
     has_guest,
     has_own_disk,
     machine_of,
@@ -19,9 +20,9 @@ from kairon.kinds.machine import (
     ready_reason,
     refusal_of,
     runtime_name,
+    specified_power,
     wanted,
 )
-from kairon.kinds.network import address_of, wants_tap
 from kairon.kinds.tables import MACHINE, NAMES, TEXTS, action, phase_of, ready_text, words
 from kairon.node import _uefi_variables, network
 from kairon.node._boot_volume import misplaced_format
@@ -99,6 +100,15 @@ def _is_quiesced(machine: Obj) -> bool:
     """Whether a snapshot holds the guest's file systems frozen. That lasts a minute at most."""
     request = annotation(machine, NAMES.ann_quiesce_request)
     return request is not None and request == annotation(machine, NAMES.ann_quiesce_status)
+
+
+def _power(machine: Obj, record: Record) -> str:
+    """Like `wanted`, but by the runtime's record, because the status may not show the local disk yet."""
+    power = specified_power(machine)
+    if power != "Stopped" or discards_disk(machine):
+        return power
+    loses_variables = record.has_uefi and not annotation(machine, NAMES.ann_keep_variables)
+    return "Halted" if record.request.get("image") or loses_variables else power
 
 
 class Machines:
@@ -201,8 +211,7 @@ class Machines:
             if is_deleting(machine):
                 await self._say_held(machine, migration)
                 return
-            if address_of(machine):
-                await network.enforce(context, machine, await context.runtime.find(runtime_name(machine)))
+            await network.enforce(context, machine, await context.runtime.find(runtime_name(machine)))
             if phase_of(migration).cancellable:
                 await self._say_stalled(machine)
             return
@@ -273,8 +282,16 @@ class Machines:
         self._forced_off.pop(uid_of(machine), None)
 
     async def _carry_out(self, machine: Obj) -> None:
-        power = wanted(machine)
         record = await self._context.runtime.find(runtime_name(machine))
+        power = _power(machine, record)
+        if (
+            not record.id
+            and not adopts_only(machine)
+            and (other := copy_elsewhere(machine, self._context.node))
+        ):
+            # In any power state: once the status names this node, the other one deletes its copy.
+            await self._say_elsewhere(machine, other)
+            return
         if power in _ON:
             record = await network.enforce(self._context, machine, record)
         expansion = await self._expand_volumes(machine, record) if power != "Stopped" else ""
@@ -286,9 +303,6 @@ class Machines:
             if todo.call == "create" and adopts_only(machine):
                 text = words("ready_incoming_missing", node=self._context.node)
                 await self._tell(machine, record, "Blocked", "IncomingRuntimeMissing", text)
-                return
-            if todo.call == "create" and (other := copy_elsewhere(machine, self._context.node)):
-                await self._say_elsewhere(machine, other)
                 return
             if todo.call in _NEEDS_LEAVE and not self._may_run(machine):
                 return
@@ -308,6 +322,10 @@ class Machines:
         status = dict(status_of(machine))
         notes = changed_since(machine, record.request, record.cpu_model) if record.id else []
         failures = [expansion] if expansion else []
+        if record.link_down and power in _ON:
+            failures.append(words("link_down"))
+            if not (status.get("network") or {}).get("linkDown"):
+                self._context.events.record(machine, TEXTS["link_down"])
         if record.warning and record.state == "running":
             failures.append(record.warning)
             if status.get("phase") != "Running":
@@ -322,16 +340,22 @@ class Machines:
         reason, record = todo.reason, replace(record, error=record.stall or record.error)
         if reason == "StartFirst" and has_guest(machine):
             self._context.events.record(machine, TEXTS["ready_runtime_failed"], error=words("ended_silently"))
-        if record.forced_off and reason in ("Halted", "PoweredOff"):
+        if reason == "Halted" and specified_power(machine) == "Stopped":
+            reason = TEXTS["ready_disk_kept"].reason
+        if record.forced_off and reason in ("Halted", "DiskKept", "PoweredOff"):
             reason, record = "ForcedOff", replace(record, error=record.forced_off)
         text = words(ready_text(reason), node=self._context.node, error=record.error)
         if reason == "PoweredOff" and ready_reason(machine) == "ForcedOff":
             # The runtime has forgotten a deleted VM, so only the status still has the cause.
             reason, text = "ForcedOff", (condition(machine, "Ready") or {})["message"]
-        if reason in ("Stalled", "ForcedOff") and note:
+        if reason in ("Stalled", "ForcedOff", "DiskKept") and note:
             note = f"{text}; {note}"
-        await self._tell(machine, record, todo.phase, reason, text, status, note)
+        machine = await self._tell(machine, record, todo.phase, reason, text, status, note)
         self._forced_off.pop(uid_of(machine), None)
+        if todo.phase == "Stopped" and discards_disk(machine):
+            # The consent was for this disk, and not for the next one.
+            used = {"metadata": {"annotations": {NAMES.ann_discard_disk: None}}}
+            await self._context.written_machines.change(machine, used)
 
     async def _expand_volumes(self, machine: Obj, record: Record) -> str:
         """Returns the reason if that fails, which must not prevent a change of the power state."""
@@ -367,12 +391,15 @@ class Machines:
         if verb == "create":
             async with self._releasing:
                 pass  # the volumes of its last stay here may be in teardown
+            if fields := ", ".join(ineffective_fields(machine)):
+                # The CPU model outlasts the VM. A stored machine that has run with these fields still starts.
+                if not status_of(machine).get("cpuModel"):
+                    raise Impossible(words("fields_refused", fields=fields))
+                self._context.events.record(machine, TEXTS["fields_ignored"], fields=fields)
             request = await self._request(machine)
-            await self._confirm(machine)
-            if fields := ineffective_fields(machine):
-                self._context.events.record(machine, TEXTS["fields_ignored"], fields=", ".join(fields))
             if found := await asyncio.to_thread(misplaced_format, request):
-                self._context.events.record(machine, TEXTS["boot_volume_not_raw"], found=found)
+                raise Impossible(words("boot_volume_not_raw", found=found))
+            await self._confirm(machine)
             return await runtime.create(request)
         if verb == "delete":
             deleted = await runtime.delete(record)
@@ -392,15 +419,13 @@ class Machines:
     async def _request(self, machine: Obj) -> Obj:
         spec = spec_of(machine)
         kernel = (spec.get("runtime") or {}).get("kernel")
-        model = cpu_model(machine, recreated=True)
         parts = Parts(
-            # An older runtime has only one model, and refuses the field.
-            cpu_model=model if model and "cpuModels" in await self._context.runtime.capabilities() else "",
+            cpu_model=cpu_model(machine, recreated=True),
             image=await self._images.path(spec.get("image") or {}),
             kernel=await self._images.path({"path": kernel}),
             volumes=await self._volumes.disks(machine),
             devices=await self._devices.addresses(machine),
-            policies=tuple(await network.current_rules(self._context, machine) if wants_tap(machine) else ()),
+            policies=tuple(await network.rules_at_creation(self._context, machine)),
         )
         return request_for(machine, parts)
 
@@ -414,6 +439,9 @@ class Machines:
         has_cpus, has_mib = record.vcpus, record.memory_mib
         limits = (spec_of(machine).get("resources") or {}).get("limits") or {}
         applied = status.get("appliedResourceLimits") if same else None
+        if record.limits_error:
+            applied = None
+            failures.append(record.limits_error)
         try:
             if limits != (applied or {}):
                 await runtime.post(record, "resources", host_limits(limits))
@@ -455,7 +483,7 @@ class Machines:
         text: str,
         status: Obj | None = None,
         note: str = "",
-    ) -> None:
+    ) -> Obj:
         """Writes the status, and an Event if the phase or its reason is new. A `note` is shown instead of `text`."""
         before = status_of(machine)
         status = {**(before if status is None else status)}
@@ -500,10 +528,10 @@ class Machines:
                 status.pop(field, None)
         status = {key: value for key, value in status.items() if value is not None}
         old = condition(machine, "Ready") or {}
-        written = self._context.written_machines
-        await written.change_status(machine, status)
+        written = await self._context.written_machines.change_status(machine, status)
         if (before.get("phase"), old.get("reason"), old.get("message")) != (phase, reason, text):
             event = TEXTS[ready_text(reason)]
             about = {"node": self._context.node, "error": record.error or text}
             self._context.events.record(machine, event, **about)
             _LOG.info("machine %s (%s): %s", name_of(machine), uid_of(machine), text)
+        return written

@@ -218,9 +218,7 @@ class Move:
         try:
             await runtime.post(record, "network/migration/quiesce")
         except RuntimeFault as fault:
-            _LOG.warning(
-                "migration %s: cannot quiesce the network; continuing anyway: %s", self._key[1], fault
-            )
+            raise Stays("failed", words("why_not_quiesced", why=fault)) from None
         channels = int(spec.get("multifdChannels") or 0)
         session = Session(
             id=entry.id,

@@ -28,7 +28,6 @@ from kairon.kinds.relay import (
 )
 from kairon.kinds.self_signed import self_signed
 from kairon.kinds.tables import MACHINE, NAMES, words
-from kairon.kinds.websockets import Socket as Socket
 from kairon.kinds.websockets import splice
 from kairon.node import capabilities
 from kairon.node.catalog import Catalog

@@ -48,7 +48,7 @@ def _kept(body: Obj) -> Obj:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """What the node has found for a machine: files, PCI addresses, network policies and its former CPU model."""
+    """What the node has found for a machine: files, PCI addresses, network policies and its CPU model."""
 
     image: str = ""
     kernel: str = ""
@@ -81,7 +81,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "firmware": _boot.firmware(machine),
             "uefi_variables": status_of(machine).get(_boot.VARIABLES) if has_uefi else None,
             "kernel": parts.kernel,
-            "cpu_model": specified_cpu_model(machine) or parts.cpu_model,
+            "cpu_model": parts.cpu_model,
             "vcpus": cpus(machine),
             "memory_mib": memory_mib(machine),
             "max_vcpus": cpus(machine, "maxCpu") if resources.get("maxCpu") else None,
@@ -116,18 +116,17 @@ def _sandbox(machine: Obj) -> Obj | None:
 
 
 def ineffective_fields(machine: Obj) -> list[str]:
-    """The fields to warn about. They cannot be refused, because released versions run such machines."""
+    """The network fields that are set, and have no effect in mode user."""
     network = {} if wants_tap(machine) else spec_of(machine).get("network") or {}
     return [f"spec.network.{field}" for field in _NO_EFFECT_IN_USER_MODE if network.get(field)]
 
 
 def _tap(machine: Obj, parts: Parts) -> Obj:
     network = spec_of(machine).get("network") or {}
-    field, mode = ("forwards", "user") if wants_tap(machine) else ("dataplaneRequired", "tap")
-    if network.get(field):
-        raise Impossible(words("needs_network_mode", field=field, mode=mode))
     if not wants_tap(machine):
         return {}
+    if network.get("forwards"):
+        raise Impossible(words("forwards_need_user_mode"))
     if (dataplane := network.get("dataplaneMode", "legacy")) != "legacy":
         unsupported = words("not_offered", field=f"spec.network.dataplaneMode {dataplane}")
         raise Impossible(f"{unsupported}, or set it to legacy")

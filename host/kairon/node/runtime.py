@@ -57,6 +57,9 @@ class Record:
     cpu_vendor: str = ""
     has_uefi: bool = False
     warning: str = ""
+    # None if that is unknown.
+    link_down: bool | None = False
+    limits_error: str = ""
 
     @property
     def state(self) -> str:
@@ -76,6 +79,8 @@ class Record:
             **words,
             request=request,
             warning=str(body.get("warning") or ""),
+            link_down=body.get("link_down", False),
+            limits_error=str(body.get("limits_error") or ""),
             stall=str(body.get("stall") or ""),
             forced_off=str(body.get("forced_off") or ""),
             storage_error=str(body.get("storage_error") or ""),

@@ -18,7 +18,7 @@ from kairon.runtime import _image_checks, bases, disks, space
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotOffered, VmmFault, disk_faults
 from kube32.formats.disk import commit_file
 
-# Ends `Disk.base`, after the digest of the original file. Earlier releases took that file itself for a raw disk.
+# Ends `Disk.base`, after the digest of the original file. Without it, `base` names that file itself.
 SUFFIX = ".converted"
 _NATIVE = ("raw", "qcow2")
 _BLOCK = 1 << 20

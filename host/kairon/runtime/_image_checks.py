@@ -1,4 +1,4 @@
-"""Finds truncated images. They get a warning, because a guest may work with the part that remains."""
+"""Finds truncated images."""
 
 import json
 from pathlib import Path
@@ -17,9 +17,7 @@ async def damage(image: Path, kind: str) -> str:
             return ""
     except VmmFault:  # qemu-img has found invalid metadata
         pass
-    return (
-        "is truncated or damaged, so the guest may read wrong data: copy it again, and recreate the machine"
-    )
+    return "is truncated or damaged: copy it again"
 
 
 async def _is_whole(image: Path, kind: str) -> bool:

@@ -5,6 +5,7 @@ adapter can stand in its place.
 from aiohttp import web
 
 from kairon.runtime import routes
+from kairon.runtime.http import body, number, whole
 from kairon.runtime.migrations import Abort, Migrations, Session, Start
 from kairon.runtime.request import read
 
@@ -33,36 +34,36 @@ class _Adapter:
         self.migrations = migrations
 
     async def prepare(self, request: web.Request) -> web.Response:
-        given = await routes.body(request)
+        given = await body(request)
         session = read(Session, given.get("session") if isinstance(given, dict) else given)
-        return web.json_response(await routes.whole(self.migrations.prepare(session)))
+        return web.json_response(await whole(self.migrations.prepare(session)))
 
     async def commit(self, request: web.Request) -> web.Response:
-        await routes.whole(self.migrations.commit(request.match_info["session"]))
+        await whole(self.migrations.commit(request.match_info["session"]))
         return web.json_response({})
 
     async def abort(self, request: web.Request) -> web.Response:
-        how = read(Abort, await routes.body(request))
-        await routes.whole(self.migrations.abort(request.match_info["session"], how.force))
+        how = read(Abort, await body(request))
+        await whole(self.migrations.abort(request.match_info["session"], how.force))
         return web.json_response({})
 
     async def arrival(self, request: web.Request) -> web.Response:
-        wait_ms = routes.number(request, "wait_ms", 0)
+        wait_ms = number(request, "wait_ms", 0)
         return web.json_response(await self.migrations.arrival(request.match_info["session"], wait_ms))
 
     async def offer(self, request: web.Request) -> web.Response:
         return web.json_response(await self.migrations.offer(request.match_info["runtime"]))
 
     async def start(self, request: web.Request) -> web.Response:
-        order = read(Start, await routes.body(request))
-        return web.json_response(await routes.whole(self.migrations.start(order)))
+        order = read(Start, await body(request))
+        return web.json_response(await whole(self.migrations.start(order)))
 
     async def progress(self, request: web.Request) -> web.Response:
         session, transfer = request.match_info["session"], request.match_info["transfer"]
-        wait_ms = routes.number(request, "wait_ms", 0)
+        wait_ms = number(request, "wait_ms", 0)
         return web.json_response(await self.migrations.progress(session, transfer, wait_ms))
 
     async def stop(self, request: web.Request) -> web.Response:
-        how = read(Abort, await routes.body(request))
-        await routes.whole(self.migrations.stop(request.match_info["session"], how.fromDisk))
+        how = read(Abort, await body(request))
+        await whole(self.migrations.stop(request.match_info["session"], how.fromDisk))
         return web.json_response({})

@@ -37,17 +37,10 @@ async def attach(disk: Disk, name: str, images: Path) -> None:
         raise NotOffered(
             f"image {name} was replaced or removed after the local disk was created on it, and another image would "
             f"corrupt the disk: copy the original (sha256:{disk.base}) into {images} under any name, "
-            "or discard the disk with kaironctl stop"
+            "or discard the disk with kaironctl stop --discard-disk"
         )
     if base != backing:
         await disks.set_backing_file(disk, base)
-
-
-async def preserve(disk: Disk, pid: int = 0) -> None:
-    """Copies the image of a disk from an earlier release, before anybody replaces it. `pid` is its running QEMU."""
-    folder = Path(disk.path).parent
-    if disk.base and not _copy_in(folder, disk.base).exists() and (backing := await disks.backing_file(disk)):
-        await asyncio.to_thread(keep, disk.base, folder, [backing, *_open_files(pid, backing)])
 
 
 def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | None:
@@ -55,7 +48,7 @@ def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | N
 
     If the copy fails, as on a full disk, the result is that candidate. None means that the image is gone.
     """
-    copy = _copy_in(folder, digest)
+    copy = copy_in(folder, digest)
     with _locks.setdefault(digest, threading.Lock()):
         if copy.exists():
             return copy
@@ -82,7 +75,8 @@ def keep(digest: str, folder: Path, candidates: Iterable[Path] = ()) -> Path | N
     return None
 
 
-def _copy_in(folder: Path, digest: str) -> Path:
+def copy_in(folder: Path, digest: str) -> Path:
+    """Where the copy of an image is, or would be."""
     return folder / f"base-{digest}"
 
 
@@ -90,15 +84,6 @@ def _candidates(backing: Path, images: Path) -> Iterator[Path]:
     """The file that the disk names, then all images, because it may have been renamed."""
     yield backing
     yield from (path for path in sorted(images.rglob("*")) if path.is_file())
-
-
-def _open_files(pid: int, path: Path) -> Iterator[Path]:
-    """A process's descriptors of files that have, or last had, the directory of `path`."""
-    with suppress(OSError):
-        for descriptor in Path(f"/proc/{pid}/fd").iterdir():
-            with suppress(OSError):
-                if descriptor.readlink().parent == path.parent and descriptor.is_file():
-                    yield descriptor
 
 
 def _copy(image: Path, copy: Path, version: tuple[int, ...]) -> None:

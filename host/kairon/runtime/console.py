@@ -8,7 +8,7 @@ from pathlib import Path
 from aiohttp import WSMsgType, web
 
 from kairon.runtime.errors import VmmFault
-from kairon.runtime.machines import Held
+from kairon.runtime.held import Held
 
 _BLOCK = 64 << 10
 # A viewer who does not read loses the connection, not the others' time.

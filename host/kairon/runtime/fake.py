@@ -126,6 +126,10 @@ class FakeGuest:
     async def resume(self) -> None:
         self.become("running")
 
+    async def set_link(self, is_up: bool) -> None:
+        self.state["link_down"] = not is_up
+        self.become(self.status)
+
     async def retry(self) -> None:
         self.become("running")
 
@@ -213,7 +217,9 @@ class FakeGuest:
             reader, writer = await asyncio.open_connection(url.hostname, url.port)
             self.state["sent"] = True
             self.become("paused")
-            kept = {key: self.state[key] for key in ("count", "saved", "frozen") if key in self.state}
+            kept = {
+                key: self.state[key] for key in ("count", "saved", "frozen", "link_down") if key in self.state
+            }
             writer.write(json.dumps(kept).encode() + b"\n")
             await reader.readline()
             writer.close()

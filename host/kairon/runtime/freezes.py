@@ -8,7 +8,8 @@ from contextlib import suppress
 
 from kairon.runtime import agent
 from kairon.runtime.errors import RuntimeFault, Unheard
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.held import Held
+from kairon.runtime.machines import Machines
 
 _LOG = logging.getLogger(__name__)
 # More than a node's agent allows, which tells the snapshot of it.

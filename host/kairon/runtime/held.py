@@ -24,6 +24,8 @@ class Held:
     restoring: bool = False
     # A state was saved or restored after a migration's target was told about the machine.
     offer_is_stale: bool = False
+    # Why the running process lacks the machine's resource limits or cores.
+    limits_error: str = ""
 
     @property
     def status(self) -> str:
@@ -59,7 +61,7 @@ class Held:
         own = {disk.kind: disk.path for disk in reversed(record.hardware.disks)}
         request = records.as_json(record.request)
         for volume in request["volumes"]:
-            volume.get("chap", {}).pop("password", None)
+            (volume["chap"] or {}).pop("password", None)
         return {
             "id": record.id,
             "name": record.request.name,
@@ -81,6 +83,8 @@ class Held:
             "warning": record.warning or None,
             "forced_off": record.forced_off or None,
             "created_at": record.created_at,
+            "link_down": record.link_down,
+            "limits_error": self.limits_error or None,
             "network_quiesced": record.network_quiesced,
             "migration": {"session": record.hold.session, "role": record.hold.role} if record.hold else None,
             "arrived": {"session": record.arrived.session, "peer": record.arrived.peer}

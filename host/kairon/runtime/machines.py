@@ -14,13 +14,21 @@ from typing import Any
 from kairon.kinds import files
 from kairon.runtime import agent, console_logs, hotplug, records
 from kairon.runtime.cgroups import Groups, parse, pin
-from kairon.runtime.errors import BadRequest, Conflict, NotFound, NotOffered, RuntimeFault, VmmFault
-from kairon.runtime.errors import disk_faults as disk_faults
-from kairon.runtime.held import Held as Held
+from kairon.runtime.errors import (
+    BadRequest,
+    Conflict,
+    NotFound,
+    NotOffered,
+    RuntimeFault,
+    VmmFault,
+    disk_faults,
+)
+from kairon.runtime.held import Held
 from kairon.runtime.network.taps import Taps
 from kairon.runtime.request import Limits, VmRequest
 from kairon.runtime.stalls import Stalls
-from kairon.runtime.vmm import Template, Vmm
+from kairon.runtime.upgrade import upgrade
+from kairon.runtime.vmm import Guest, Template, Vmm
 
 _LOG = logging.getLogger(__name__)
 # Of a Unix socket's path, without the final zero.
@@ -77,6 +85,9 @@ class Machines:
             held.record.wanted = "running"
         _LOG.info("machine %s is %s", held.record.request.name, held.status)
         self._know(held)
+        if not held.record.unclaimed:
+            # In the background, because copying a large image must not delay the daemon's start.
+            self._spawn(lambda _: upgrade(held.record, folder, held.guest.pid if held.guest else 0), held)
         self._stalls.watch(held)
         await self._attach(held)
 
@@ -261,7 +272,7 @@ class Machines:
         self._groups.remove(held.record.id)  # it may still be frozen
         await self._attach(held)
         if template is None:
-            guest = await self.vmm.start(held.record, held.folder, lambda: self._changed(held), tag)
+            guest = await self._boot(held, tag)
         else:
             with disk_faults(held.folder):
                 guest = await self.vmm.clone(held.record, held.folder, lambda: self._changed(held), template)
@@ -273,9 +284,36 @@ class Machines:
         self.taps.changed()
         held.tell()
 
+    async def _boot(self, held: Held, tag: str) -> Guest:
+        """A guest whose link is down does not run before that is set. A saved state contains its own link state."""
+        is_down = bool(held.record.link_down)
+        guest = await self.vmm.start(
+            held.record, held.folder, lambda: self._changed(held), tag, still=is_down
+        )
+        try:
+            if is_down or tag:
+                await guest.set_link(not is_down)
+            if is_down:
+                await guest.resume()
+        except BaseException:
+            await guest.stop(0)
+            raise
+        return guest
+
+    async def set_link(self, held: Held, is_down: bool) -> None:
+        """Disconnects or reconnects the guest's network, also during a migration and for its next starts."""
+        async with held.lock:
+            if held.gone:
+                raise NotFound(f"machine {held.record.request.name} was deleted")
+            self.refuse_if_frozen(held)
+            if held.guest is not None:
+                await held.guest.set_link(not is_down)
+            held.record.link_down = is_down
+            held.write()
+
     def _restrict(self, held: Held) -> None:
         """What the host keeps from it, as it was before. A host that has changed is no reason not to run it."""
-        record = held.record
+        record, held.limits_error = held.record, ""
         self._groups.measure(record.id, record.pid)
         try:
             if record.request.cpuset:
@@ -283,7 +321,7 @@ class Machines:
             if record.limits != Limits():
                 self._groups.limit(record.id, record.pid, record.limits)
         except RuntimeFault as error:
-            _LOG.warning("cannot apply the resource limits of machine %s: %s", record.request.name, error)
+            held.limits_error = f"the machine started without its resource limits or cores: {error}"
 
     async def stop(self, held: Held, patience_s: float = _SHUTDOWN_S) -> None:
         """Ends the process; record and disks stay."""

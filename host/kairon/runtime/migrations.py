@@ -16,7 +16,8 @@ from kairon.kinds.naming import runtime_name
 from kairon.runtime import records
 from kairon.runtime.errors import BadRequest, Conflict, NotFound, NotOffered, RuntimeFault, Unprocessable
 from kairon.runtime.freezes import Freezes
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.held import Held
+from kairon.runtime.machines import Machines
 from kairon.runtime.network import flows as connections
 from kairon.runtime.records import Hold, Options
 from kairon.runtime.request import Name, Strict, VmRequest
@@ -132,6 +133,7 @@ class Migrations:
         record = records.new(offer.request, self._machines.vmm.backend)
         record.hardware, record.wanted = offer.hardware, offer.wanted
         record.files_frozen = offer.files_frozen
+        record.link_down = None
         record.created_at = offer.created_at or record.created_at
         record.hold = Hold(
             session=session.id,
@@ -232,19 +234,9 @@ class Migrations:
             proofs=proofs,
             files_frozen=record.files_frozen,
         )
-        # Older runtimes refuse unknown fields. The CPU model is part of the hardware.
-        unused = {"uuid", "agent", "sandbox"} - record.request.model_dump(exclude_defaults=True).keys()
-        plain = {
-            at: {"claim", "driver"} for at, volume in enumerate(record.request.volumes) if not volume.driver
-        }
-        excluded: dict[str, Any] = {**dict.fromkeys(unused, True), "cpu_model": True, "volumes": plain}
-        thawed: dict[str, Any] = {} if offer.files_frozen else {"files_frozen": True}
         if tap := record.request.network.tap:
             offer.flows = await connections.tracked(tap.address)
-            return offer.model_dump(mode="json", exclude={"request": excluded, **thawed})
-        return offer.model_dump(
-            mode="json", exclude={"request": excluded | {"network": {"tap"}}, "flows": True, **thawed}
-        )
+        return offer.model_dump(mode="json")
 
     async def start(self, order: Start) -> dict[str, Any]:
         """Begins to send the guest."""

@@ -9,8 +9,9 @@ from kairon.kinds.websockets import tunnel
 from kairon.runtime import agent, guest_files
 from kairon.runtime.cgroups import Groups
 from kairon.runtime.errors import BadRequest, NotFound, NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.held import Held
 from kairon.runtime.http import Exec, Tag, body, whole
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.machines import Machines
 from kairon.runtime.request import read
 from kairon.runtime.vmm import Channel
 

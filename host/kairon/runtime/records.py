@@ -8,7 +8,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Literal
 
-from pydantic import BaseModel, Field, SerializerFunctionWrapHandler, ValidationError, model_serializer
+from pydantic import BaseModel, Field, ValidationError
 
 from kairon.kinds import files
 from kairon.runtime.errors import RuntimeFault
@@ -30,13 +30,8 @@ class Disk(Strict):
     format: Literal["qcow2", "raw"]
     size: int = 0
     base: str = ""
-    # Empty for the machines of earlier releases, whose hardware must not change.
+    # Fixed when the machine is created, because its hardware must not change.
     serial: str = ""
-
-    @model_serializer(mode="wrap")
-    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
-        """Older runtimes refuse unknown fields."""
-        return {name: value for name, value in serialize(self).items() if value or name != "serial"}
 
     @property
     def is_iscsi(self) -> bool:
@@ -118,6 +113,8 @@ class Machine(BaseModel):
     started: int = 0
     limits: Limits = Limits()
     network_quiesced: bool = False
+    # Whether the guest's network is disconnected. None after a live migration, which brings that state along.
+    link_down: bool | None = False
     addressing: Addressing | None = None
     # From before the guest's agent is asked to freeze them until it has thawed them.
     files_frozen: bool = False
@@ -131,7 +128,7 @@ class Machine(BaseModel):
     forced_off: str = ""
     # What was wrong with its image when it was created.
     warning: str = ""
-    # By tag. States that an older release saved have no entry.
+    # By tag. A state without an entry is restored with all of the machine's hardware.
     saved_hardware: dict[str, Plugged] = Field(default_factory=dict)
 
     @property

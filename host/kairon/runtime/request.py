@@ -8,9 +8,7 @@ from pydantic import (
     BaseModel,
     ConfigDict,
     Field,
-    SerializerFunctionWrapHandler,
     ValidationError,
-    model_serializer,
     model_validator,
 )
 
@@ -137,11 +135,6 @@ class Volume(Strict):
                 raise ValueError(f"{field} requires an iscsi:// path")
         return self
 
-    @model_serializer(mode="wrap")
-    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
-        """Older runtimes refuse unknown fields, in a migration and in vm.json."""
-        return {name: value for name, value in serialize(self).items() if value is not None}
-
 
 class Limits(Strict):
     """What the host allows the machine to use."""
@@ -193,12 +186,6 @@ class VmRequest(Strict):
     firmware: Literal["", "bios", "uefi"] = ""
     # From GET uefi-variables of an earlier VM. They only fill the new store, so no record or response has them.
     uefi_variables: str = Field(default="", exclude=True, repr=False)
-
-    @model_serializer(mode="wrap")
-    def _without_unused(self, serialize: SerializerFunctionWrapHandler) -> dict[str, Any]:
-        """Older runtimes refuse unknown fields."""
-        optional = ("disk_size_mib", "firmware")
-        return {name: value for name, value in serialize(self).items() if value or name not in optional}
 
     @property
     def template(self) -> str:

@@ -8,18 +8,15 @@ from typing import Annotated, Any
 from aiohttp import web
 from pydantic import Field
 
+from kairon.kinds.release import VERSION
 from kairon.runtime import agent, console, metrics
 from kairon.runtime.cgroups import Groups
 from kairon.runtime.errors import Conflict, NotOffered, RuntimeFault
 from kairon.runtime.fake import Fake
 from kairon.runtime.freezes import Freezes
-from kairon.runtime.http import Exec as Exec
-from kairon.runtime.http import T as T
-from kairon.runtime.http import Tag as Tag
-from kairon.runtime.http import body as body
-from kairon.runtime.http import number as number
-from kairon.runtime.http import whole as whole
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.held import Held
+from kairon.runtime.http import Exec, Tag, body, number, whole
+from kairon.runtime.machines import Machines
 from kairon.runtime.network import routes as network
 from kairon.runtime.operations import Operations
 from kairon.runtime.qemu import _uefi
@@ -174,7 +171,7 @@ class Routes:
         return web.json_response(
             self.machines.vmm.capabilities()
             | self.machines.taps.capabilities()
-            | {"sandbox": self.sandboxes.capabilities()}
+            | {"sandbox": self.sandboxes.capabilities(), "version": VERSION}
         )
 
     async def metrics(self, request: web.Request) -> web.Response:
@@ -265,7 +262,7 @@ class Routes:
         held, limits = self._held(request), read(Limits, await body(request))
         async with self.machines.changing(held):
             self.groups.limit(held.record.id, held.live.pid, limits)
-            held.record.limits = limits
+            held.record.limits, held.limits_error = limits, ""
             held.write()
         return _done()
 

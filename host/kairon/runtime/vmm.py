@@ -82,6 +82,9 @@ class Guest(Channel, Protocol):
 
     async def resume(self) -> None: ...
 
+    async def set_link(self, is_up: bool) -> None:
+        """Connects or disconnects the network card. The guest cannot undo that, not even by a reboot."""
+
     async def retry(self) -> None:
         """Resumes a stalled guest, or clears `stall` if the last attempt succeeded."""
 

@@ -3,7 +3,7 @@
 import shlex
 from collections.abc import Mapping
 
-from kairon.ctl import migrations, snapshots, tickets
+from kairon.ctl import machines, migrations, snapshots, tickets
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.kinds.machine import has_own_disk
@@ -17,15 +17,14 @@ async def perform(cluster: Cluster, action: str, name: str, form: Mapping[str, s
     """Acts on an object and returns the text to show, if any. Raises CtlError, ApiError, OSError or ValueError."""
     match action:
         case _ if action in _POWER:
-            if action == "stop" and not form["discard"] and has_own_disk(await cluster.machine(name)):
+            if action == "stop" and form["discard"] != "yes" and has_own_disk(await cluster.machine(name)):
                 raise CtlError(
                     f"machine {name} was not stopped, because that deletes its local disk: "
                     "use Halt to keep the disk, or reload the page and confirm Stop",
                     status=409,
                 )
-            await cluster.client.patch(
-                MACHINE, name, {"spec": {"powerState": _POWER[action]}}, cluster.namespace
-            )
+            patch = machines.power_patch(_POWER[action], action == "stop" and form["discard"] == "yes")
+            await cluster.client.patch(MACHINE, name, patch, cluster.namespace)
         case "migrate":
             await migrations.migrate(
                 cluster, name, {"strategy": form["strategy"], "targetNode": form["node"]}, 0

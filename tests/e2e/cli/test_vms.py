@@ -1,20 +1,26 @@
 """Virtual machines as a user has them: kaironctl and kubectl against real processes. The guests are simulated."""
 
 import json
+import ssl
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from http.client import HTTPConnection, HTTPSConnection
+from urllib.parse import urlsplit
 
+import psutil
 import pytest
 
 from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
+
+PEER_PORT = 9443
 
 
 @contextmanager
 def running(tmp_path_factory):
     with closing(SimCluster(tmp_path_factory.mktemp("vms"))) as cluster:
         found = VmCluster(cluster)
-        found.controller("controller", "--evacuate-cordoned")
+        found.controller()
         found.node("vm-a", 11)
         found.node("vm-b", 12)
         cluster.until("the nodes are there", lambda: "2 nodes can run" in found.ctl("doctor", code=None))
@@ -45,10 +51,40 @@ def test_a_machine_from_its_creation_to_its_end(vms: VmCluster) -> None:
     vms.ctl("start", "web")
     assert "its local disk is kept" in vms.ctl("halt", "web")
     assert "is not running: run kaironctl start web before you pause it" in vms.ctl("pause", "web", code=1)
+    assert "kaironctl halt web" in vms.ctl("stop", "web", code=1)
+    assert "machine web is stopped" in vms.ctl("stop", "web", "--discard-disk")
     vms.ctl("delete", "web")
     vms.cluster.kubectl("wait", "--for=delete", "machine/web", "--timeout=60s")
     events = vms.cluster.kubectl("get", "events", "-o", "custom-columns=R:.reason,N:.involvedObject.name")
     assert {line.split()[0] for line in events.splitlines() if line.endswith("web")} >= {"Running", "Halted"}
+
+
+def test_every_port_of_kairon_needs_a_credential(vms):
+    """These programs have no health ports, which only read. A new listener fails this test."""
+    runtime = urlsplit(next(iter(vms.runtimes)))
+    lease = vms.cluster.get("lease", "kairon-node-vm-a", "-n", "kairon-system")
+    relay = urlsplit(f"https://{lease['metadata']['annotations']['kairon.zyvor.dev/relay'].split()[0]}")
+    listeners = {
+        name: {
+            one.laddr.port
+            for one in psutil.Process(vms.cluster.processes[name].popen.pid).net_connections()
+            if not one.raddr
+        }
+        for name in ("controller", "vm-a-runtime", "vm-a")
+    }
+    assert listeners == {"controller": set(), "vm-a-runtime": {runtime.port}, "vm-a": {relay.port, PEER_PORT}}
+
+    def status(connection, path):
+        with closing(connection):
+            connection.request("POST", path, "{}")
+            return connection.getresponse().status
+
+    anonymous = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    anonymous.check_hostname, anonymous.verify_mode = False, ssl.CERT_NONE
+    assert status(HTTPConnection(runtime.netloc), "/v1/vms") == 401
+    assert status(HTTPSConnection(relay.netloc, context=anonymous), "/node/pools") == 403
+    with pytest.raises(OSError):
+        status(HTTPSConnection(relay.hostname, PEER_PORT, context=anonymous), "/internal/v1/migrations")
 
 
 def test_a_program_in_a_guest_that_still_boots(vms: VmCluster) -> None:

@@ -165,7 +165,7 @@ def test_a_machine_without_enough_huge_pages_says_so(kairon):
 
 
 def test_a_stopped_machine_releases_its_cgroup_and_huge_pages(kairon):
-    kairon.ctl("stop", "m", "--wait", "240")
+    kairon.ctl("stop", "m", "--discard-disk", "--wait", "240")
     assert "forced off" in kairon.status("m")["message"], "this guest ignores the power button"
     assert (
         int(kairon.host.shell("cat /sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages")) == HUGE_PAGES

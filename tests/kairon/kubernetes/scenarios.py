@@ -84,7 +84,7 @@ def move_a_csi_volume(kairon, tmp_path):
         assert kairon.reach("db", "Running")["volumeDriver"] == csi_driver.NAME
         assert calls[0][1]["secrets"] == [{"key": "key", "value": "1"}]
         assert calls[1][1]["publish_context"] == [{"key": "device", "value": "a"}]
-        kairon.create("MachineMigration", "db", machineName="db")
+        kairon.create("MachineMigration", "db", machineName="db", strategy="cold")
         attach("b")
         assert kairon.reach("db", "Succeeded", "machinemigrations")["effectiveStrategy"] == "cold"
         kairon.api("/api/v1/persistentvolumes/csi", "DELETE")

@@ -1,5 +1,6 @@
 """An edit of spec.volumes waits for a restart. Until then, every operation acts on the attached disks."""
 
+import asyncio
 import json
 
 import pytest
@@ -22,7 +23,7 @@ async def edited(world, volumes, storage=True):
     await world.node("a", claims=folder, live=False)
     for volume in (DATA, LOGS, NEW):
         await world.claim(volume["claimName"])
-    await world.machine("db", image=None, volumes=[DATA, LOGS])
+    await world.machine("db", image=None, volumes=[DATA, LOGS], guestAgent={"enabled": True})
     await world.reach("db", "Running")
     if volumes is not None:
         await world.change("db", volumes=volumes)
@@ -54,6 +55,10 @@ async def test_a_snapshot_of_a_stopped_machine_follows_its_spec(world):
 async def test_a_snapshot_keeps_the_disks_that_it_started_with(world):
     await edited(world, None, storage=False)
     await make(world, SNAPSHOT, "s", machineName="db")
+    await asyncio.sleep(2)
+    for name in await saved(world):
+        taken = {"status": {"creationTime": "2026-01-01T00:00:00Z"}}
+        await world.client.patch(VOLUME_SNAPSHOT, name, taken, "default", subresource="status")
 
     async def started():
         return "volumeSnapshots" in (await world.client.get(SNAPSHOT, "s", "default")).get("status", {})
@@ -69,8 +74,10 @@ async def test_a_snapshot_keeps_the_disks_that_it_started_with(world):
     assert (status["phase"], list(await saved(world))) == ("Succeeded", ["s-data", "s-logs"])
 
 
-async def test_the_status_of_an_older_node_names_only_the_claims(world):
+async def test_a_stored_status_may_name_only_the_claims(world):
     await edited(world, [LOGS])
+    await world.change("db", powerState="Halted")
+    await world.reach("db", "Halted")
     await world.agents.pop("a").stop()
     await world.client.patch(MACHINE, "db", {"status": {"volumes": None}}, "default", subresource="status")
     await eventually(lambda: "volumes" not in world.view.machine(("default", "db"))["status"])

@@ -8,7 +8,9 @@ from types import SimpleNamespace
 import pytest
 
 from kairon.runtime import bases, disks
-from kairon.runtime.records import Disk
+from kairon.runtime.records import Disk, new
+from kairon.runtime.request import VmRequest
+from kairon.runtime.upgrade import upgrade
 
 CONTENT = bytes(3 << 20) + b"data" + bytes(2 << 20)
 DIGEST = hashlib.sha256(CONTENT).hexdigest()
@@ -42,8 +44,10 @@ async def test_a_replaced_image_is_recovered_from_the_process_that_has_it_open(t
     image = tmp_path / "os.img"
     monkeypatch.setattr(disks, "backing_file", backing_file)
     disk = Disk(name="own", kind="own", path=str(folder / "disk.qcow2"), format="qcow2", base=DIGEST)
+    record = new(VmRequest(name="m", image="os.img"), "qemu")
+    record.hardware.disks.append(disk)
     with image.open("rb"):
         image.unlink()
         image.write_bytes(b"another")
-        await bases.preserve(disk, os.getpid())
+        await upgrade(record, folder, os.getpid())
     assert bases.keep(DIGEST, folder).read_bytes() == CONTENT

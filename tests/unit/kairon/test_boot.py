@@ -5,8 +5,6 @@ import asyncio
 import pytest
 from tests.unit.kairon.world import MemoryRuntime
 
-from kairon.ctl.cluster import Cluster
-from kairon.ctl.migrations import migrate
 from kairon.kinds import disks
 from kairon.node.runtime import RuntimeFault
 from kairon.runtime.errors import BadRequest
@@ -32,18 +30,15 @@ async def capable_node(world, name, **options):
     await world.node(name, **options)
 
 
-@pytest.mark.parametrize(
-    ("spec", "cause", "field", "value"),
-    [(UEFI, "ovmf", "firmware", "uefi"), (LARGER, "spec.image.diskSize", "disk_size_mib", 2048)],
-)
-async def test_a_machine_waits_for_a_node_with_the_feature(world, spec, cause, field, value):
-    await world.node("old")
+async def test_a_machine_waits_for_a_node_with_its_firmware(world):
+    await world.node("plain")
     await world.control()
-    await world.machine("web", **spec)
-    assert cause in (await world.reach("web", "Pending"))["status"]["message"]
-    await capable_node(world, "new")
+    await world.machine("web", **UEFI, **LARGER)
+    assert "ovmf" in (await world.reach("web", "Pending"))["status"]["message"]
+    await capable_node(world, "capable")
     await world.reach("web", "Running")
-    assert world.runtimes["new"].vms["kairon-default-web"]["request"][field] == value
+    request = world.runtimes["capable"].vms["kairon-default-web"]["request"]
+    assert (request["firmware"], request["disk_size_mib"]) == ("uefi", 2048)
 
 
 async def test_edits_are_reported_as_pending(world):
@@ -78,8 +73,8 @@ class CarryingRuntime(CapableRuntime):
         return {"data": self.variables} if is_readable else {}
 
 
-async def machine_with_only_variables(world, target=CarryingRuntime):
-    world.runtimes |= {"a": CarryingRuntime(), "b": target()}
+async def machine_with_only_variables(world):
+    world.runtimes |= {"a": CarryingRuntime(), "b": CarryingRuntime()}
     await world.node("a", live=False)
     await world.control()
     await world.machine("web", image=None, runtime={"firmware": "uefi", "kernel": "disk.img"})
@@ -92,9 +87,9 @@ async def machine_with_only_variables(world, target=CarryingRuntime):
 async def test_a_cold_migration_holds_the_variables_until_the_target_starts(world, is_stopped):
     source, target = await machine_with_only_variables(world)
     target.refuses["create"] = RuntimeFault(502, "no QEMU")
-    await world.reach(await world.migrate("web"), "Failed")
+    await world.reach(await world.migrate("web", strategy="cold"), "Failed")
     if is_stopped:
-        await world.change("web", powerState="Stopped")
+        await world.stop("web")
         await world.reach("web", "Stopped")
         await world.change("web", powerState="Running")
     target.refuses.clear()
@@ -108,46 +103,12 @@ async def test_a_cold_migration_holds_the_variables_until_the_target_starts(worl
 async def test_the_source_keeps_its_vm_until_the_variables_are_stored(world):
     source, target = await machine_with_only_variables(world)
     source.variables = ""
-    migration = await world.migrate("web")
+    migration = await world.migrate("web", strategy="cold")
     assert "UEFI variables" in (await world.reach("web", "Error"))["status"]["message"]
     assert source.vms
     source.variables = "late"
     await world.reach(migration, "Succeeded")
     assert target.vms["kairon-default-web"]["request"]["uefi_variables"] == "late"
-
-
-async def migrate_by_command(world, strategy="cold", **options):
-    await migrate(Cluster(world.client, "default"), "web", {"strategy": strategy}, 0, **options)
-    migration = await world.until(lambda: next(iter(world.migrations.items.values()), None))
-    return migration["metadata"]["name"]
-
-
-@pytest.mark.parametrize(("strategy", "cause"), [("auto", "live migration"), ("cold", "UEFI variables")])
-async def test_an_older_target_does_not_get_a_machine_whose_variables_it_would_drop(world, strategy, cause):
-    await machine_with_only_variables(world, target=CapableRuntime)
-    blocked = await world.reach(await migrate_by_command(world, strategy), "Blocked")
-    assert cause in blocked["status"]["message"]
-
-
-@pytest.mark.parametrize("by_command", [False, True])
-async def test_a_migration_that_accepts_the_loss_still_reaches_an_older_target(world, by_command):
-    await machine_with_only_variables(world, target=CapableRuntime)
-    if by_command:
-        migration = await migrate_by_command(world, discard_disk=True)
-    else:
-        migration = await world.migrate("web", strategy="cold")
-    await world.reach(migration, "Succeeded")
-    assert "uefi_variables" not in world.runtimes["b"].vms["kairon-default-web"]["request"]
-
-
-@pytest.mark.parametrize("newer", ["b", "c"])
-async def test_a_migration_that_accepts_the_loss_prefers_a_target_that_avoids_it(world, newer):
-    runtimes = {"b": CapableRuntime, "c": CapableRuntime, newer: CarryingRuntime}
-    await machine_with_only_variables(world, target=runtimes["b"])
-    world.runtimes["c"] = runtimes["c"]()
-    await world.node("c", live=False)
-    await world.reach(await world.migrate("web", strategy="cold"), "Succeeded")
-    assert world.runtimes[newer].vms["kairon-default-web"]["request"]["uefi_variables"] == "saved"
 
 
 async def test_the_warning_about_an_image_is_in_the_status_and_an_event(world):
@@ -166,7 +127,7 @@ async def test_the_warning_about_an_image_is_in_the_status_and_an_event(world):
     assert "ImageProblem" in [one["reason"] for one in (await world.client.list("Event", "default")).items]
 
 
-async def test_an_image_file_as_the_boot_volume_is_reported(world):
+async def test_an_image_file_as_the_boot_volume_is_refused(world):
     claims = await world.storage()
     await world.node("a", claims=claims)
     await world.control()
@@ -175,14 +136,7 @@ async def test_an_image_file_as_the_boot_volume_is_reported(world):
     disk.parent.mkdir(parents=True, exist_ok=True)
     disk.write_bytes(b"QFI\xfb".ljust(1 << 20, b"\0"))
     await world.machine("web", image=None, volumes=[{"name": "root", "claimName": "root"}])
-    await world.reach("web", "Running")
-    await asyncio.sleep(2)
-    events = {one["reason"]: one["message"] for one in (await world.client.list("Event", "default")).items}
-    assert "qcow2" in events["BootVolumeNotRaw"]
-
-
-def test_a_request_without_these_fields_suits_an_older_runtime():
-    assert not {"firmware", "disk_size_mib"} & VmRequest(name="a", image="a").model_dump().keys()
+    assert "qcow2" in (await world.reach("web", "Error"))["status"]["message"]
 
 
 @pytest.mark.parametrize(

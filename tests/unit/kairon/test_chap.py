@@ -50,6 +50,4 @@ def test_only_the_record_has_the_password(tmp_path):
     assert '"user": "ada", "password-secret": "chap-d"' in line
     assert "s3cret" not in line + json.dumps(Held(tmp_path, record).answer())
     stored = records.as_json(record)["request"]["volumes"]
-    assert stored[0]["chap"]["password"] == "s3cret" and "chap" not in stored[1], (
-        "older runtimes refuse the field"
-    )
+    assert stored[0]["chap"]["password"] == "s3cret" and stored[1]["chap"] is None

@@ -7,14 +7,14 @@ VM = "kairon-default-web"
 
 
 class WithModels(MemoryRuntime):
-    """Supports `models`; the first is its default. An older runtime does not report them."""
+    """Supports `models`; the first is its default."""
 
-    def __init__(self, *models, reports=True):
+    def __init__(self, *models):
         super().__init__()
-        self.models, self.reports = models, reports
+        self.models = models
 
     async def capabilities(self):
-        return await super().capabilities() | ({"cpuModels": list(self.models)} if self.reports else {})
+        return await super().capabilities() | {"cpuModels": list(self.models)}
 
     def put(self, request, status="running"):
         record = super().put(request, status)
@@ -31,7 +31,7 @@ async def start(world, **runtimes):
 
 async def restart(world):
     for power in ("Stopped", "Running"):
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         machine = await world.reach("web", power)
     return machine["status"]["cpuModel"]
 
@@ -50,7 +50,7 @@ async def test_a_migration_to_a_node_without_the_model_is_blocked(world, strateg
     await start(world, a=WithModels("Haswell"), b=WithModels("Nehalem"))
     await world.machine("web", nodeName="a")
     await world.reach("web", "Running")
-    await world.migrate("web", "move", strategy=strategy)
+    await world.migrate("web", "move", strategy=strategy, discard=True)
     assert "did not support CPU model Haswell" in (await world.reach("move", "Blocked"))["status"]["message"]
     assert world.runtimes["a"].vms[VM]["status"] == "running"
 
@@ -59,7 +59,7 @@ async def test_a_machine_keeps_its_model_when_the_default_differs(world):
     await start(world, a=WithModels("qemu64"), b=WithModels("x86-64-v2", "qemu64"))
     await world.machine("web", nodeName="a")
     await world.reach("web", "Running")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     await world.reach("move", "Succeeded")
     assert await restart(world) == world.runtimes["b"].vms[VM]["hardware"]["cpu_model"] == "qemu64"
 
@@ -74,14 +74,6 @@ async def test_an_edited_model_applies_after_a_stop_and_start(world):
     assert await restart(world) == "x86-64-v2"
 
 
-async def test_an_older_runtime_is_not_sent_a_field_that_it_refuses(world):
-    await start(world, a=WithModels("qemu64", reports=False))
-    await world.machine("web")
-    await world.reach("web", "Running")
-    assert await restart(world) == "qemu64"
-    assert "cpu_model" not in world.runtimes["a"].vms[VM]["request"]
-
-
 async def test_an_edited_model_is_applied_only_by_an_explicit_cold_migration(world):
     await start(world, a=WithModels("x86-64-v3", "x86-64-v2"), b=WithModels("x86-64-v2"))
     await world.machine("web", image=None, runtime={"cpuModel": "x86-64-v3", "kernel": "disk.img"})
@@ -91,4 +83,4 @@ async def test_an_edited_model_is_applied_only_by_an_explicit_cold_migration(wor
     await world.change("web", runtime={"cpuModel": "x86-64-v2"})
     await world.until(lambda: "edit of spec.runtime.cpuModel" in world.seen("move")["status"]["message"])
     assert world.on("web") == ["a"]
-    await world.reach(await world.migrate("web", strategy="cold"), "Succeeded")
+    await world.reach(await world.migrate("web", strategy="cold", discard=True), "Succeeded")

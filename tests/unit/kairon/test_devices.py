@@ -57,7 +57,7 @@ async def test_a_machine_is_scheduled_to_its_device_and_stays_there(world, alloc
     await world.machine("web", deviceClaims=[{"name": "gpu"}])
     await world.until(lambda: world.phase("web") in ("Running", "Error"))
     assert world.runtimes["b"].vms[RUNTIME]["request"]["vfio_devices"] == [ADDRESS]
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     assert "did not have the machine's devices" in (await world.reach("move", "Blocked"))["status"]["message"]
 
 

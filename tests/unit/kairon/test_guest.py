@@ -43,16 +43,14 @@ async def test_a_command_outlasts_a_freeze(clock, error):
     assert (await run(error, error, {"exited": True, "exitcode": 3}))["exit_code"] == 3
 
 
-async def test_exec_prints_bytes_and_warns_of_truncation(world, monkeypatch, capsysbinary):
+async def test_exec_prints_bytes_and_fails_if_they_are_truncated(world, monkeypatch, capsysbinary):
     result = await run({"exited": True, "exitcode": 0, "out-data": "//4=", "out-truncated": True})
     monkeypatch.setattr(relay, "_heard", AsyncMock(return_value=result))
     await world.machine("m", guestAgent={"enabled": True})
     capsysbinary.readouterr()
-    await relay.execute(Cluster(world.client, "default"), "m", ["printf"], 30)
-    assert capsysbinary.readouterr() == (
-        b"\xff\xfe",
-        b"kaironctl: warning: the guest agent truncated stdout\n",
-    )
+    assert await relay.execute(Cluster(world.client, "default"), "m", ["printf"], 30) == 1
+    output, errors = capsysbinary.readouterr()
+    assert output == b"\xff\xfe" and b"the guest agent truncated stdout" in errors
 
 
 async def test_saved_states_are_found_beside_a_seed_disk(tmp_path):

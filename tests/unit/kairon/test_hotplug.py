@@ -50,7 +50,7 @@ async def test_a_smaller_spec_frees_no_quota_while_the_vm_keeps_its_size(limited
 async def test_a_machine_over_its_quota_is_not_stopped_for_a_cold_migration(limited):
     await limited.node("b")
     await resize(limited, "3")
-    await limited.migrate("web", "move", strategy="cold")
+    await limited.migrate("web", "move", strategy="cold", discard=True)
     assert "would use 3 CPUs" in (await limited.reach("move", "Blocked"))["status"]["message"]
 
 

@@ -19,12 +19,14 @@ from kairon.controller.migrations import Migrations
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.fencing import fence
-from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, QUOTA, phase_of
+from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, NETWORK_POLICY, QUOTA, phase_of
 from kairon.node import move
 from kairon.peer.adapter import Adapter
 from kairon.peer.client import Peer, PeerUnable
 from kairon.peer.journal import Journal
+from kairon.runtime.errors import VmmFault
 from kairon.runtime.fake import FakeGuest
+from kairon.runtime.network.taps import Taps
 from kairon.runtime.request import VmRequest, read
 
 
@@ -95,7 +97,7 @@ async def test_a_vm_lost_at_cutover_restarts_only_after_the_suggested_remedy(liv
 @pytest.mark.parametrize(("power", "status"), [("Paused", "paused"), ("Halted", "stopped")])
 async def test_a_machine_that_does_not_run_moves_as_it_is(live: LiveWorld, power: str, status: str) -> None:
     """With its memory, or at least with its own disk; nobody has to ask for a live migration."""
-    await live.world.change("web", powerState=power)
+    await live.world.power("web", power)
     await live.world.reach("web", power)
     live.most = 0
     await live.world.migrate("web", "move")
@@ -409,7 +411,7 @@ async def test_a_migration_survives_the_death_of_an_agent(
 
 
 async def recreate(live, **resources):
-    await live.world.change("web", powerState="Stopped")
+    await live.world.stop("web")
     await live.world.reach("web", "Stopped")
     await live.world.change("web", powerState="Running", resources=resources)
     await live.world.reach("web", "Running")
@@ -441,7 +443,7 @@ async def test_a_pinned_guest_runs_on_the_cores_allocated_on_its_target(live, mo
     await world.reach("move", "Succeeded")
     await offer("b", "0-1")
     for power in ("Halted", "Running"):
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         await world.reach("web", power)
     assert pinned == ["0", "1", "1"]
     assert world.seen("web")["spec"]["resources"]["allocatedCpuSet"] == [1]
@@ -467,7 +469,7 @@ async def test_saved_vm_states_are_discarded_only_on_request(live):
 
 @pytest.mark.parametrize(
     ("phase", "spec"),
-    [("Starting", {}), ("Stopping", {"strategy": "cold"}), ("Blocked", {"targetNode": "c"})],
+    [("Starting", {}), ("Stopping", {"strategy": "cold", "discard": True}), ("Blocked", {"targetNode": "c"})],
 )
 async def test_deleting_a_machine_cancels_its_migration(live, phase, spec):
     await live.world.migrate("web", "move", **spec)
@@ -476,3 +478,55 @@ async def test_deleting_a_machine_cancels_its_migration(live, phase, spec):
     await live.world.until(lambda: phase_of(live.world.seen("move")).terminal)
     assert live.world.phase("move") == "Cancelled"
     await eventually(lambda: live.a.status == live.b.status == "")
+
+
+async def test_a_cordon_live_migrates_a_machine(live):
+    await live.world.client.patch("Node", "a", {"spec": {"unschedulable": True}})
+    await live.world.until(lambda: live.world.seen("web")["status"]["nodeName"] == "b")
+    (migration,) = live.world.migrations.items.values()
+    assert migration["status"]["effectiveStrategy"] == "live"
+
+
+async def test_a_link_that_a_policy_took_down_stays_down_until_the_policy_goes(live):
+    world = live.world
+    await make(world, NETWORK_POLICY, "p", selector={}, policy={})
+    await world.until(lambda: "link is down" in world.seen("web")["status"]["message"])
+    assert live.a.machine.state["link_down"]
+    await live.a.restart_daemon()
+    for power in ("Halted", "Running"):
+        await world.change("web", powerState=power)
+        await world.reach("web", power)
+    assert live.a.machine.state["link_down"]
+    await world.reach(await world.migrate("web"), "Succeeded")
+    assert live.b.machine.state["link_down"]
+    await world.client.delete(NETWORK_POLICY, "p", "default")
+    await world.until(lambda: not world.seen("web")["status"]["message"])
+    assert not live.b.machine.state["link_down"]
+
+
+async def test_a_network_that_cannot_be_quiesced_fails_the_migration(live, monkeypatch):
+    update = Taps.update
+
+    async def refuse(taps, machine, **changes):
+        if changes.get("quiesced"):
+            raise VmmFault("nft has failed")
+        await update(taps, machine, **changes)
+
+    monkeypatch.setattr(Taps, "update", refuse)
+    assert (
+        "nft has failed"
+        in (await live.world.reach(await live.world.migrate("web"), "Failed"))["status"]["message"]
+    )
+    assert live.running() == ["a"]
+
+
+async def test_a_machine_that_starts_without_its_cores_reports_that(live, monkeypatch):
+    def refuse(pid, cores):
+        raise VmmFault("core 9 is offline")
+
+    monkeypatch.setattr("kairon.runtime.machines.pin", refuse)
+    monkeypatch.setattr("kairon.runtime.machines._check_cpuset", lambda request: None)
+    await live.world.stop("web")
+    await live.world.reach("web", "Stopped")
+    await live.world.machine("pinned", resources={"cpuSet": "9"})
+    assert "core 9 is offline" in (await live.world.reach("pinned", "Running"))["status"]["message"]

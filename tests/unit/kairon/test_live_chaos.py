@@ -134,7 +134,7 @@ async def test_one_guest_runs_whatever_dies(world: World, monkeypatch: pytest.Mo
     with tempfile.TemporaryDirectory(prefix="kairon-") as folder:
         live = await LiveWorld.make(world, Path(folder), own_port())
         power = ["Running", "Running", "Paused", "Halted"][seed % 4]
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         await world.reach("web", power)
         chaos = Chaos(live, seed)
         monkeypatch.setattr(FakeGuest, "become", live.watch(FakeGuest.become))

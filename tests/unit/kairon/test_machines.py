@@ -34,7 +34,7 @@ async def test_the_power_states(world: World) -> None:
     await world.machine("web")
     await world.reach("web", "Running")
     for power in ("Paused", "Running", "Halted", "Running", "Stopped", "Running"):
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         machine = await world.reach("web", power)
         assert machine["status"]["observedGeneration"] == machine["metadata"]["generation"]
     calls = world.runtimes["a"].calls
@@ -283,7 +283,7 @@ async def test_a_machine_given_another_node_by_hand_keeps_its_own_disk(world: Wo
     await world.node("a")
     await world.machine("web")
     await world.reach("web", "Running")
-    await world.change("web", powerState=power)
+    await world.power("web", power)
     await world.reach("web", power)
     await world.node("b")
     await world.change("web", nodeName="b", powerState="Running")
@@ -333,7 +333,7 @@ async def test_a_running_machine_grows_and_says_what_needs_a_new_one(world: Worl
     await world.until(lambda: world.seen("web")["status"]["message"])
     assert world.seen("web")["status"]["message"].startswith("the change to spec.cloudInit takes effect")
     for power in ("Stopped", "Running"):
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         await world.reach("web", power)
     assert world.seen("web")["status"]["message"] == ""
     calls = world.runtimes["a"].calls

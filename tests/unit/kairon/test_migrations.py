@@ -26,7 +26,7 @@ async def test_a_cold_migration_stops_the_machine_and_starts_it_there(world: Wor
     await world.node("a")
     await running(world, "web")
     await world.node("b")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     migration = await world.reach("move", "Succeeded")
     assert [phase for name, phase in world.history if name == "move"] == [
         "",
@@ -48,7 +48,7 @@ async def test_a_cold_migration_goes_on_without_its_source_once_a_person_says_th
     await running(world, "web")
     await world.node("b")
     world.runtimes["a"].refuses["delete"] = RuntimeFault(500, "it burns")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     await world.reach("move", "Stopping")
     await agent.stop()
     await world.client.delete("Lease", "kairon-node-a", "kairon-system")
@@ -65,7 +65,7 @@ async def test_a_machine_that_was_stopped_for_its_move_starts_although_the_migra
     await running(world, "web")
     await world.node("b")
     world.runtimes["a"].refuses["delete"] = RuntimeFault(500, "it is busy")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     await world.until(lambda: world.seen("web")["spec"]["powerState"] == "Stopped")
     await world.client.delete(MIGRATION, "move", "default")
     world.runtimes["a"].refuses.clear()
@@ -78,10 +78,10 @@ async def test_a_machine_that_is_off_is_off_after_its_move(world: World) -> None
     await world.control()
     await world.node("a")
     await running(world, "web")
-    await world.change("web", powerState="Stopped")
+    await world.stop("web")
     await world.reach("web", "Stopped")
     await world.node("b")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     await world.reach("move", "Succeeded")
     assert world.seen("web")["spec"]["powerState"] == "Stopped" and world.on("web") == []
 
@@ -90,7 +90,7 @@ async def test_a_blocked_migration_begins_once_there_is_a_target(world: World) -
     await world.control()
     await world.node("a")
     await running(world, "web")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     migration = await world.reach("move", "Blocked")
     assert migration["status"]["message"] == (
         "0/1 nodes are available: 1 node(s) were the migration's source node."
@@ -130,15 +130,20 @@ async def test_what_cannot_be_moved_says_why(world: World, spec: dict, message: 
 
 
 @pytest.mark.parametrize("both", [True, False])
-async def test_auto_is_live_only_if_both_nodes_can(world: World, both: bool) -> None:
+async def test_auto_is_live_if_both_nodes_can_and_never_reboots(world: World, both: bool) -> None:
     await world.control()
     await world.node("a")
     await running(world, "web", image=None, runtime={"kernel": "disk.img"})
     await world.node("b", live=both)
     await world.migrate("web", "move")
-    migration = await world.reach("move", "Starting" if both else "Succeeded")
-    assert migration["status"]["effectiveStrategy"] == ("live" if both else "cold")
-    assert migration["metadata"]["labels"]["kairon.zyvor.dev/migration-source-node"] == "a"
+    migration = await world.reach("move", "Starting" if both else "Blocked")
+    if both:
+        assert migration["status"]["effectiveStrategy"] == "live"
+        assert migration["metadata"]["labels"]["kairon.zyvor.dev/migration-source-node"] == "a"
+        return
+    assert "--strategy cold" in migration["status"]["message"] and world.on("web") == ["a"]
+    await world.change("web", powerState="Halted")
+    assert (await world.reach("move", "Succeeded"))["status"]["effectiveStrategy"] == "cold"
 
 
 async def test_a_machine_leaves_its_own_disk_behind_only_if_that_is_asked_for(world: World) -> None:
@@ -157,7 +162,7 @@ async def test_a_machine_leaves_its_own_disk_behind_only_if_that_is_asked_for(wo
     assert world.on("web") == ["b"]
 
 
-async def test_an_emptied_node_keeps_only_a_machine_whose_disk_would_be_lost(
+async def test_an_evacuation_keeps_and_names_each_machine_that_cannot_migrate_live(
     world: World, capsys: pytest.CaptureFixture[str]
 ) -> None:
     await world.control()
@@ -168,12 +173,9 @@ async def test_an_emptied_node_keeps_only_a_machine_whose_disk_would_be_lost(
     await world.reach("off", "Halted")
     await world.node("b", live=False)
     assert await evacuate(Cluster(world.client, "default"), "a", 100) == 1
-    assert [world.on(name) for name in ("kept", "light", "off")] == [["a"], ["b"], []]
-    assert world.seen("off")["spec"] | {"nodeName": "b", "powerState": "Halted"} == world.seen("off")["spec"]
-    assert (
-        "migration of machine kept is blocked: the machine's local disk cannot be transferred"
-        in capsys.readouterr().out
-    )
+    output = capsys.readouterr().out
+    for name in ("kept", "light", "off"):
+        assert world.on(name) == ["a"] and f"machine default/{name} keeps node a from draining" in output
 
 
 @pytest.mark.parametrize("power", ["Running", "Halted"])
@@ -260,7 +262,7 @@ async def test_fifty_migrations_at_once_keep_to_the_limits(world: World) -> None
     for runtime in world.runtimes.values():
         runtime.during = count
     for name in names:
-        await world.migrate(name, strategy="cold")
+        await world.migrate(name, strategy="cold", discard=True)
     for name in names:
         await world.reach(f"move-{name}", "Succeeded")
     assert 1 < most["cluster"] <= 4 and most["node"] <= 2
@@ -336,12 +338,12 @@ async def test_a_node_without_a_claims_disk_does_not_make_an_empty_one(world: Wo
     await world.claim("data")
     await running(world, "db", image=None, volumes=[{"name": "data", "claimName": "data"}])
     await world.node("b", claims=world.folder / "b")
-    await world.migrate("db", "move", strategy="cold")
+    await world.migrate("db", "move", strategy="cold", discard=True)
     migration = await world.reach("move", "Failed")
     assert "created by node a and is not visible on node b" in migration["status"]["message"]
     assert not list((world.folder / "b").iterdir())
     # The disk is where it was, and the machine finds it there.
-    await world.migrate("db", "back", strategy="cold", targetNode="a")
+    await world.migrate("db", "back", strategy="cold", discard=True, targetNode="a")
     await world.reach("back", "Succeeded")
     await world.reach("db", "Running")
 

@@ -12,8 +12,8 @@ from tests.unit.kairon.world import MemoryRuntime
 
 from kairon.controller.cilium import translate
 from kairon.ctl.cluster import Cluster
-from kairon.ctl.install import install
-from kairon.kinds.tables import MACHINE, NETWORK_POLICY
+from kairon.ctl.install import _DEFINITION, install
+from kairon.kinds.tables import MACHINE, NETWORK_POLICY, definitions
 from kairon.runtime import records, seed
 from kairon.runtime.network import dhcp
 from kairon.runtime.network.uplink import Uplink
@@ -26,7 +26,13 @@ ADDRESSING = Uplink.parse("eth0", "192.0.2.0/24", ["192.0.2.53"]).addressing("19
 
 class TapRuntime(MemoryRuntime):
     async def capabilities(self):
-        return await super().capabilities() | {"tapNetwork": "192.0.2.0/30"}  # one guest address
+        return await super().capabilities() | {
+            "tapNetwork": "192.0.2.0/30",
+            "sandbox": {},
+        }  # one guest address
+
+    async def templates(self):
+        return []
 
     async def post(self, record, path, body=None):
         answer = await super().post(record, path, body)
@@ -76,13 +82,13 @@ async def test_an_address_belongs_to_one_machine_until_that_is_deleted(tapped):
     await tapped.node("plain", cpu="64")
     await tapped.machine("first", network=TAP)
     await tapped.reach("first", "Running")
-    migration = await tapped.migrate("first", strategy="cold")
+    migration = await tapped.migrate("first", strategy="cold", discard=True)
     await reports(tapped, migration, "did not have the machine's tap network")
     tapped.runtimes["b"] = TapRuntime()
     await tapped.node("b")
     await tapped.reach("move-first", "Succeeded")
     assert tap_of(tapped, "first", "b")["address"] == "192.0.2.2"
-    await tapped.change("first", powerState="Stopped")
+    await tapped.stop("first")
     await tapped.reach("first", "Stopped")
     await tapped.machine("second", network=TAP)
     await reports(tapped, "second", "192.0.2.0/30 has no free address")
@@ -112,18 +118,60 @@ async def test_a_policy_applies_from_boot_and_follows_labels_edits_and_deletion(
 
 
 async def test_a_policy_reports_where_it_is_not_enforced(tapped):
-    for name, network in (("nat", {}), ("web", TAP)):
-        await tapped.machine(name, network=network)
-        await tapped.reach(name, "Running")
+    await tapped.machine("web", network=TAP)
+    await tapped.reach("web", "Running")
     await tapped.agents.pop("a").stop()
     await apply(tapped, selector={}, policy={}, cilium={"sync": True})
-    status = await policy_status(tapped, phase="Error")
-    assert (
-        status["message"].endswith("spec.network.mode tap: nat")
-        and "--cilium-policy-sync" in status["ciliumSyncMessage"]
-    )
-    await tapped.client.patch(NETWORK_POLICY, "p", {"spec": {"machineName": "web"}}, "default")
-    await policy_status(tapped, phase="Pending", effectiveSynced=False)
+    status = await policy_status(tapped, phase="Pending", effectiveSynced=False)
+    assert status["message"].endswith(": web") and "--cilium-policy-sync" in status["ciliumSyncMessage"]
+
+
+async def test_a_selected_machine_in_user_mode_loses_its_link_and_a_new_one_does_not_start(tapped):
+    vms = tapped.runtimes["a"].vms
+    await tapped.machine("old", labels={"app": "web"})
+    await tapped.reach("old", "Running")
+    await apply(tapped, selector={"app": "web"}, policy={})
+    assert (await policy_status(tapped, phase="Error"))["message"].endswith("links are down: old")
+    assert vms["kairon-default-old"]["link_down"]
+    await tapped.machine("new", labels={"app": "web"})
+    assert "MachineNetworkPolicy p" in (await tapped.reach("new", "Error"))["status"]["message"]
+    assert not tapped.on("new")
+    for name in ("old", "new"):
+        await tapped.client.patch(MACHINE, name, {"metadata": {"labels": {"app": None}}}, "default")
+    await tapped.reach("new", "Running")
+    await policy_status(tapped, phase="Applied")
+    assert not vms["kairon-default-old"]["link_down"]
+
+
+@pytest.mark.parametrize(
+    ("policy", "sandbox", "phase", "policy_phase"),
+    [
+        ({"auditMode": True}, None, "Running", "Error"),
+        ({}, {}, "Running", "Applied"),
+        ({}, {"egress": True}, "Error", "Applied"),
+    ],
+)
+async def test_a_policy_stops_only_what_it_would_filter(tapped, policy, sandbox, phase, policy_phase):
+    await apply(tapped, selector={}, policy=policy)
+    await tapped.machine("m", sandbox=sandbox, runtime={"kernel": "disk.img"})
+    await tapped.reach("m", phase)
+    await asyncio.sleep(5)
+    await policy_status(tapped, phase=policy_phase)
+    assert not tapped.runtimes["a"].calls["network/link"]
+
+
+async def test_a_machine_that_was_stored_with_a_former_field_still_starts(world):
+    crd = next(one for one in definitions() if one["spec"]["names"]["kind"] == "Machine")
+    spec = crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["spec"]
+    spec["properties"]["network"]["properties"]["dataplaneRequired"] = {"type": "boolean", "default": False}
+    await world.client.apply(_DEFINITION, crd, manager="kaironctl")
+    stored = await world.machine("web", network=TAP | {"dataplaneRequired": True})
+    assert stored["spec"]["network"]["dataplaneRequired"]
+    await install(Cluster(world.client, "default"))
+    world.runtimes["a"] = TapRuntime()
+    await world.control()
+    await world.node("a")
+    await world.reach("web", "Running")
 
 
 async def test_the_schema_rejects_malformed_and_unsupported_rules(world):
@@ -143,7 +191,7 @@ async def test_unsupported_network_fields_are_refused(tapped):
         "podUID is not supported": {**TAP, "podUID": "1"},
         "macvtapMode is not supported": {**TAP, "macvtapMode": "vepa"},
         "dataplaneMode ebpf is not supported": {**TAP, "dataplaneMode": "ebpf"},
-        "dataplaneRequired requires spec.network.mode to be tap": {"dataplaneRequired": True},
+        "no effect when spec.network.mode is user: spec.network.staticNetwork": {"staticNetwork": True},
         "forwards requires spec.network.mode to be user": {
             **TAP,
             "forwards": [{"hostPort": 1, "guestPort": 1}],
@@ -154,18 +202,22 @@ async def test_unsupported_network_fields_are_refused(tapped):
         await reports(tapped, f"m{number}", cause)
         assert not tapped.runtimes["a"].vms
         await tapped.client.delete(MACHINE, f"m{number}", "default")
-    supported = {"staticNetwork": True, "dataplaneRequired": True, "dataplaneMode": "legacy"}
+    supported = {"staticNetwork": True, "dataplaneMode": "legacy"}
     await tapped.machine("static", network=TAP | supported)
     await tapped.reach("static", "Running")
     assert tap_of(tapped, "static")["static"]
 
 
-async def test_a_user_mode_machine_runs_with_a_warning_about_ineffective_fields(tapped):
+async def test_a_machine_that_has_run_with_ineffective_fields_starts_with_a_warning(tapped):
     async def warnings():
         return [e for e in (await tapped.client.list("Event")).items if e["reason"] == "FieldsIgnored"]
 
     network = {"staticNetwork": True, "dataplaneMode": "ebpf", "podUID": "1", "macvtapMode": "vepa"}
-    await tapped.machine("old", network=network)
+    await tapped.machine("old", network=network, powerState="Stopped")
+    await tapped.client.patch(
+        MACHINE, "old", {"status": {"cpuModel": "qemu64"}}, "default", subresource="status"
+    )
+    await tapped.change("old", powerState="Running")
     assert not (await tapped.reach("old", "Running"))["status"]["message"]
     event = (await eventually(warnings))[0]
     assert event["type"] == "Warning" and all(field in event["message"] for field in network)

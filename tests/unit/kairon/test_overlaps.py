@@ -11,7 +11,7 @@ from tests.unit.controllers.peers import eventually
 from tests.unit.kairon.disks import DISK, ended, make, with_disk
 from tests.unit.kairon.live import RUNTIME, LiveWorld
 
-from kairon.ctl import machines, migrations, relay
+from kairon.ctl import machines, relay
 from kairon.ctl.cluster import Cluster
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.runtime.fake import Fake, FakeGuest
@@ -86,7 +86,9 @@ async def test_a_forced_power_off_is_reported(live, capsys, power):
     if power is None:
         await world.client.delete(MACHINE, "web", "default")
     else:
-        await machines.set_power(Cluster(world.client, "default"), "web", power, 60)
+        await machines.set_power(
+            Cluster(world.client, "default"), "web", power, 60, discard_disk=power == "Stopped"
+        )
         assert "warning: the machine was forced off" in capsys.readouterr().err
         await asyncio.sleep(10)
         assert condition(world.seen("web"), "Ready")["reason"] == "ForcedOff"
@@ -105,7 +107,9 @@ async def test_a_forced_power_off_is_reported_if_the_machine_changes_during_its_
 
     monkeypatch.setattr(FakeGuest, "stop", stop_after_an_edit)
     live.a.fake.faults.ask("stalls", 1)
-    await machines.set_power(Cluster(world.client, "default"), "web", power, 60)
+    await machines.set_power(
+        Cluster(world.client, "default"), "web", power, 60, discard_disk=power == "Stopped"
+    )
     assert world.seen("web")["metadata"]["labels"]["edited"] == "yes"
     assert condition(world.seen("web"), "Ready")["reason"] == "ForcedOff"
     assert "disk is full" in await warned(world, "ForcedOff")
@@ -183,9 +187,9 @@ async def test_a_state_restore_plugs_later_hardware_again(live, monkeypatch):
     await live.world.until(lambda: live.world.seen("web")["status"]["appliedMemoryMiB"] == 768)
     start = Fake.start
 
-    async def started(fake, machine, *arguments):
+    async def started(fake, machine, *arguments, **options):
         steps.append((machine.hardware.plugged_vcpus, list(machine.hardware.plugged_memory_mib)))
-        return await start(fake, machine, *arguments)
+        return await start(fake, machine, *arguments, **options)
 
     async def plug(guest, **more):
         steps.append(more)
@@ -201,19 +205,6 @@ async def test_the_end_of_a_console_names_the_new_node(live, capsys):
     await live.world.reach(await live.world.migrate("web", strategy="live"), "Succeeded")
     await relay.report_end(Cluster(live.world.client, "default"), before)
     assert "machine web has moved to node b" in capsys.readouterr().err
-
-
-async def test_an_evacuation_applies_no_pending_edit_and_announces_a_reboot(world, capsys):
-    disk = await with_disk(world)
-    await world.node("b", claims=disk.parent, live=False)
-    await world.change("db", cloudInit={"hostname": "new"})
-    await world.until(lambda: "spec.cloudInit" in world.seen("db")["status"]["message"])
-    evacuation = asyncio.create_task(migrations.evacuate(Cluster(world.client, "default"), "a", 100))
-    await asyncio.sleep(5)
-    assert "pending edit of spec.cloudInit" in capsys.readouterr().out and world.on("db") == ["a"]
-    await world.change("db", cloudInit=None)
-    assert await evacuation == 0
-    assert "machine db is cold-migrated" in capsys.readouterr().out
 
 
 async def test_a_blocked_migration_does_not_move_a_later_machine_of_the_same_name(world):
@@ -243,7 +234,7 @@ async def test_a_migration_stays_within_its_domains(world, label, text, source, 
     await world.node("b", {label: target} if target else {})
     await world.machine("web", nodeName="a")
     await world.reach("web", "Running")
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     if (source, target) == ("x", "y"):
         message = (await world.reach("move", "Blocked"))["status"]["message"]
         assert f"different kairon.zyvor.dev/{text} label" in message

@@ -42,7 +42,7 @@ async def test_machines_wait_for_room(world: World) -> None:
     await world.until(lambda: world.seen("two")["status"].get("message"))
     machine = world.seen("two")
     assert machine["status"]["message"] == "0/1 nodes are available: 1 Insufficient cpu."
-    await world.change("one", powerState="Stopped")
+    await world.stop("one")
     await world.reach("two", "Running")
     # Its place is taken, so it goes to another node as soon as there is one.
     await world.change("one", powerState="Running")
@@ -132,7 +132,7 @@ async def test_a_quota_holds_for_machines_that_are_made_at_once_and_for_starts(w
         == "quota small exceeded: the namespace would use 3 machines, and the limit is 2; "
         "raise the MachineQuota, or reduce the namespace's usage"
     )
-    await world.change(first, powerState="Stopped")
+    await world.stop(first)
     await world.reach(waiting, "Running")
     await world.change(first, powerState="Running")
     await world.until(lambda: "quota small" in world.seen(first)["status"]["message"])

@@ -1,12 +1,15 @@
 """Kairon's messages name the real cause, and their remedies work."""
 
 import shlex
+import socket
+from unittest.mock import AsyncMock
 
 import pytest
 
 from kairon.ctl import install
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
+from kairon.kinds.health import Health
 from kairon.node.runtime import Record, Runtime
 
 
@@ -35,6 +38,14 @@ async def test_a_guest_agent_change_is_reported_as_pending(world, channel):
     await world.until(lambda: world.seen("web")["status"]["message"])
     assert world.seen("web")["status"]["message"].startswith("the change to spec.guestAgent takes effect")
     for power in ("Stopped", "Running"):
-        await world.change("web", powerState=power)
+        await world.power("web", power)
         await world.reach("web", power)
     assert world.seen("web")["status"]["message"] == ""
+
+
+async def test_a_health_port_that_is_in_use_is_an_error():
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        health = Health(AsyncMock())
+        with pytest.raises(OSError, match="--health-port"):
+            await health.serve(*other.getsockname())
+        await health.close()

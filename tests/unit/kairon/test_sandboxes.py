@@ -159,7 +159,8 @@ async def test_scheduling_follows_templates(site):
     )
     await site.says(await site.world.migrate("s", "auto"), "did not have template later")
     await site.api("POST", "nodes/a/templates", TEMPLATE | {"name": "later"})
-    await site.world.reach("auto", "Succeeded")
+    await site.says("auto", "--strategy cold")
+    await site.world.reach(await site.world.migrate("s", "cold", strategy="cold"), "Succeeded")
 
 
 async def test_concurrent_claims_get_one_member_each_and_only_a_matching_one(site):

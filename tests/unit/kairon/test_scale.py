@@ -5,7 +5,8 @@ import asyncio
 import pytest
 from tests.unit.kairon.world import World
 
-from kairon.kinds.tables import BUDGET
+from kairon.kinds.tables import BUDGET, MIGRATION, phase_of
+from kairon.node.runtime import RuntimeFault
 
 
 @pytest.mark.nightly
@@ -32,32 +33,45 @@ async def budget(world: World, **spec: str) -> None:
 
 
 async def test_a_cordoned_node_is_emptied_one_by_one_as_the_budget_says(world: World) -> None:
-    await world.control(evacuate_cordoned=True)
-    await world.node("a", live=False)
+    await world.control()
+    await world.node("a")
     await budget(world, maxUnavailable="1")
     names = ["one", "two", "three"]
     for name in names:
-        await world.machine(name, labels={"app": "db"}, image=None, runtime={"kernel": "disk.img"})
+        await world.machine(name, labels={"app": "db"})
     for name in names:
         await world.reach(name, "Running")
     await world.node("b")
-    least = 3
-
-    def count(kind: str, machine: dict, old: dict | None) -> None:
-        nonlocal least
-        least = min(least, sum(world.phase(name) == "Running" for name in names))
-
-    world.machines.subscribe(count, replay=False)
     await world.client.patch("Node", "a", {"spec": {"unschedulable": True}})
-    await world.until(
-        lambda: all(world.on(name) == ["b"] and world.phase(name) == "Running" for name in names)
-    )
-    assert least == 2
+    for _ in names:
+        await asyncio.sleep(30)
+        (migration,) = [one for one in world.migrations.items.values() if not phase_of(one).terminal]
+        # As the agents do in a live migration.
+        vm = world.runtimes["a"].vms[f"kairon-default-{migration['spec']['machineName']}"]
+        world.runtimes["b"].put(vm["request"])
+        name, committed = migration["metadata"]["name"], {"status": {"phase": "Cutover"}}
+        await world.client.patch(MIGRATION, name, committed, "default", subresource="status")
+        await world.reach(name, "Succeeded")
     assert len(world.migrations.items) == 3
 
 
+async def test_a_cold_migration_counts_against_the_budget(world: World) -> None:
+    await world.control()
+    await world.node("a")
+    await budget(world, maxUnavailable="1")
+    for name in ("one", "two"):
+        await world.machine(name, labels={"app": "db"})
+        await world.reach(name, "Running")
+    await world.node("b")
+    world.runtimes["a"].refuses["delete"] = RuntimeFault(500, "it is busy")
+    await world.reach(await world.migrate("one", strategy="cold", discard=True), "Stopping")
+    await world.client.patch("Node", "a", {"spec": {"unschedulable": True}})
+    await asyncio.sleep(30)
+    assert len(world.migrations.items) == 1
+
+
 async def test_a_budget_without_room_keeps_the_machines(world: World) -> None:
-    await world.control(evacuate_cordoned=True)
+    await world.control()
     await world.node("a")
     await budget(world, minAvailable="100%")
     await world.machine("one", labels={"app": "db"})
@@ -82,7 +96,7 @@ async def test_the_next_controller_goes_on_where_the_first_was_stopped(world: Wo
     await world.reach("web", "Running")
     await world.node("b")
     world.runtimes["a"].calls.clear()
-    await world.migrate("web", "move", strategy="cold")
+    await world.migrate("web", "move", strategy="cold", discard=True)
     for phase in ("Stopping", "Restarting"):
         await world.reach("move", phase)
         first.cancel()

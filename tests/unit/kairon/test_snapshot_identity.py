@@ -76,7 +76,9 @@ async def test_a_snapshot_reports_a_lost_volume_and_its_other_volume_can_be_rest
     await world.node("a", claims=await world.storage())
     for name in ("data", "more"):
         await world.claim(name)
-    await world.machine("db", volumes=[*DISK, {"name": "more", "claimName": "more"}])
+    await world.machine(
+        "db", volumes=[*DISK, {"name": "more", "claimName": "more"}], guestAgent={"enabled": True}
+    )
     await world.reach("db", "Running")
     await make(world, SNAPSHOT, "n", machineName="db")
     await ended(world, SNAPSHOT, "n")
@@ -91,9 +93,9 @@ async def test_a_snapshot_reports_a_lost_volume_and_its_other_volume_can_be_rest
         assert (await ended(world, RESTORE, volume))["phase"] == phase
 
 
-async def test_a_snapshot_of_a_paused_machine_has_the_warning(world):
+async def test_a_snapshot_of_a_paused_machine_succeeds(world):
     await with_disk(world)
     await world.change("db", powerState="Paused")
     await world.reach("db", "Paused")
     await make(world, SNAPSHOT, "n", machineName="db")
-    assert "may be inconsistent" in (await ended(world, SNAPSHOT, "n"))["message"]
+    assert (await ended(world, SNAPSHOT, "n"))["phase"] == "Succeeded"

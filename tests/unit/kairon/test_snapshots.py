@@ -9,6 +9,9 @@ from tests.unit.controllers.peers import eventually
 from tests.unit.kairon.disks import DISK, ended, make, with_disk
 from tests.unit.kairon.world import World, finalizers
 
+from kairon.ctl.cluster import Cluster
+from kairon.ctl.errors import CtlError
+from kairon.ctl.snapshots import snapshot
 from kairon.kinds import disks
 from kairon.kinds.tables import MACHINE, NAMES, RESTORE, SNAPSHOT, VOLUME_SNAPSHOT
 from kairon.node.runtime import Record, RuntimeFault
@@ -50,16 +53,20 @@ async def test_the_guest_stands_still_while_its_volumes_are_saved(world: World) 
     assert copy.read_bytes()[:6] == b"before" and disk.read_bytes()[:6] == b"after-"
 
 
-async def test_only_of_a_machine_that_runs_something_may_be_saved_in_part(world: World) -> None:
+async def test_no_disk_is_copied_while_a_guest_without_an_agent_can_write_to_it(world: World) -> None:
     await with_disk(world)
+    await world.change("db", powerState="Halted")
     await world.machine("mute", image=None, volumes=DISK)
     await world.reach("mute", "Running")
-    await make(world, SNAPSHOT, "running", machineName="mute")
-    assert "may be inconsistent" in (await ended(world, SNAPSHOT, "running"))["message"]
-    await world.change("db", powerState="Halted")
-    await world.reach("db", "Halted")
-    await make(world, SNAPSHOT, "halted", machineName="db")
-    assert (await ended(world, SNAPSHOT, "halted"))["message"] == "all volumes are saved"
+    with pytest.raises(CtlError, match="pause or halt it"):
+        await snapshot(Cluster(world.client, "default"), "mute", "s", "", 60)
+    for name in ("mute", "db"):
+        await make(world, SNAPSHOT, name, machineName=name)
+        status = await ended(world, SNAPSHOT, name)
+        assert status["phase"] == "Failed" and "machine mute can write" in status["message"]
+    assert not (await world.client.list(VOLUME_SNAPSHOT)).items
+    await world.change("mute", powerState="Paused")
+    assert await snapshot(Cluster(world.client, "default"), "mute", "s", "", 60) == 0
 
 
 async def test_two_snapshots_of_a_machine_take_turns(world: World) -> None:
@@ -71,13 +78,13 @@ async def test_two_snapshots_of_a_machine_take_turns(world: World) -> None:
     assert world.runtimes["a"].calls["qga/fsfreeze"] == 2
 
 
-async def test_a_guest_that_does_not_answer_is_saved_as_it_is_and_the_snapshot_says_so(world: World) -> None:
+async def test_a_guest_that_does_not_answer_is_not_copied(world: World) -> None:
     await with_disk(world)
     world.runtimes["a"].refuses["qga/fsfreeze"] = RuntimeFault(502, "the guest agent does not answer")
     await make(world, SNAPSHOT, "first", machineName="db")
     status = await ended(world, SNAPSHOT, "first")
-    assert status["phase"] == "Succeeded" and not status["quiesced"]
-    assert "was not quiesced throughout" in status["message"]
+    assert status["phase"] == "Failed" and not status["quiesced"]
+    assert "were not frozen" in status["message"]
 
 
 async def test_a_guest_thaws_by_itself_if_nobody_lets_it_go(world: World) -> None:
@@ -97,8 +104,8 @@ async def test_a_guest_that_was_not_frozen_until_its_volumes_were_saved(world: W
     world.runtimes["a"].thawed = 0
     await make(world, SNAPSHOT, "first", machineName="db")
     status = await ended(world, SNAPSHOT, "first")
-    assert status["phase"] == "Succeeded" and not status["quiesced"]
-    assert "was not quiesced throughout" in status["message"]
+    assert status["phase"] == "Failed" and not status["quiesced"]
+    assert "were not frozen" in status["message"]
     world.runtimes["a"].thawed = 1
     await make(world, SNAPSHOT, "second", machineName="db")
     assert (await ended(world, SNAPSHOT, "second"))["quiesced"]
@@ -112,42 +119,38 @@ async def test_a_storage_that_needs_more_than_a_minute_does_not_hold_the_guest(w
     saved = {"status": {"readyToUse": True, "creationTime": "2026-01-01T00:00:00Z", "restoreSize": "1Mi"}}
     await world.client.patch(VOLUME_SNAPSHOT, "first-data", saved, "default", subresource="status")
     status = await ended(world, SNAPSHOT, "first")
-    assert status["phase"] == "Succeeded" and not status["quiesced"]
+    assert status["phase"] == "Failed" and not status["quiesced"]
 
 
-@pytest.mark.parametrize("guest", ["no agent", "freeze refused", "thawed early", "quiesced"])
-async def test_the_warning_survives_a_halt_and_a_controller_restart(world: World, guest: str) -> None:
+@pytest.mark.parametrize("power", ["Running", "Halted"])
+async def test_a_run_during_the_copy_is_noticed_unless_the_guest_was_frozen(world: World, power: str) -> None:
     controller = await world.control()
     await world.node("a", claims=world.folder)
     await world.claim("data")
-    await world.machine("db", image=None, volumes=DISK, guestAgent={"enabled": guest != "no agent"})
+    await world.machine("db", image=None, volumes=DISK, guestAgent={"enabled": True})
     await world.reach("db", "Running")
-    if guest == "freeze refused":
-        world.runtimes["a"].refuses["qga/fsfreeze"] = RuntimeFault(502, "the guest agent does not answer")
-    world.runtimes["a"].thawed = int(guest != "thawed early")
+    await world.change("db", powerState=power)
+    await world.reach("db", power)
 
     async def report(**status: object) -> None:
         await world.client.patch(
             VOLUME_SNAPSHOT, "first-data", {"status": status}, "default", subresource="status"
         )
 
-    async def waits_for_storage() -> bool:
-        status = (await world.client.get(SNAPSHOT, "first", "default"))["status"]
-        return status["phase"] == "Pending" and "quiesced" in status
-
     await make(world, SNAPSHOT, "first", machineName="db")
     await eventually(lambda: world.client.find(VOLUME_SNAPSHOT, "first-data", "default"))
     await report(creationTime="2026-01-01T00:00:00Z")
-    await eventually(waits_for_storage)
-    await world.change("db", powerState="Halted")
-    await world.reach("db", "Halted")
+    await asyncio.sleep(5)
     controller.cancel()
     await asyncio.gather(controller, return_exceptions=True)
+    for later in ("Running", "Halted"):
+        await world.change("db", powerState=later)
     await report(readyToUse=True, restoreSize="1Mi")
     await world.control()
     status = await ended(world, SNAPSHOT, "first")
-    assert (status["phase"], status["quiesced"]) == ("Succeeded", guest == "quiesced")
-    assert status["message"].count("was not quiesced throughout") == (guest != "quiesced")
+    assert (status["phase"], status["quiesced"]) == (
+        ("Succeeded", True) if power == "Running" else ("Failed", False)
+    )
 
 
 async def test_what_was_saved_before_is_not_taken_for_a_new_snapshot(world: World) -> None:
@@ -169,7 +172,7 @@ async def test_each_volume_is_saved_however_alike_their_names_are(world: World) 
     for claim in names.values():
         await world.claim(claim)
     volumes = [{"name": name, "claimName": claim} for name, claim in names.items()]
-    await world.machine("db", image=None, volumes=volumes)
+    await world.machine("db", image=None, volumes=volumes, guestAgent={"enabled": True})
     await world.reach("db", "Running")
     # Longer than the value of a label may be.
     name = "before-the-upgrade-of-everything-that-runs-in-the-cellar-of-this-house"

@@ -27,6 +27,7 @@ from kube32.client.informer import Informer
 Obj = dict[str, Any]
 # By the clock that does not wait.
 _LONG_S = 1000
+DISCARD = {"annotations": {"kairon.zyvor.dev/discard-disk": "true"}}
 _AFTER = {"start": "running", "resume": "running", "pause": "paused", "stop": "stopped"}
 
 
@@ -68,6 +69,8 @@ class MemoryRuntime(Runtime):
         if verb == "hotplug/cpu":
             record["hardware"]["vcpus"] += body["add_vcpus"]
             return {"vcpus": record["hardware"]["vcpus"]}
+        if verb == "network/link":
+            record["link_down"] = body["down"]
         if verb == "qga/fsthaw":
             return {"thawed": self.thawed}
         record["status"] = _AFTER.get(verb, record["status"])
@@ -171,12 +174,26 @@ class World:
         """Changes a Machine's spec."""
         await self.client.patch(MACHINE, name, {"spec": spec}, "default")
 
-    async def migrate(self, machine: str, name: str = "", **spec: Any) -> str:
+    async def stop(self, name: str) -> None:
+        """Stops a Machine, and discards its local disk."""
+        await self.client.patch(
+            MACHINE, name, {"metadata": DISCARD, "spec": {"powerState": "Stopped"}}, "default"
+        )
+
+    async def power(self, name: str, power: str) -> None:
+        """Sets a power state. Stopped discards the local disk."""
+        await (self.stop(name) if power == "Stopped" else self.change(name, powerState=power))
+
+    async def migrate(self, machine: str, name: str = "", discard: bool = False, **spec: Any) -> str:
         """Makes a MachineMigration; its name."""
         body = {
             "apiVersion": MIGRATION.api_version,
             "kind": "MachineMigration",
-            "metadata": {"name": name or f"move-{machine}", "namespace": "default"},
+            "metadata": {
+                "name": name or f"move-{machine}",
+                "namespace": "default",
+                **(DISCARD if discard else {}),
+            },
             "spec": {"machineName": machine, **spec},
         }
         await self.client.create(MIGRATION, body, "default")

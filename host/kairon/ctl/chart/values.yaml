@@ -6,7 +6,6 @@ uid: 10032
 
 controller:
   replicas: 1
-  evacuateCordoned: true
   # The image of the placeholder pods that make kubectl drain wait. The default is Kubernetes' own pause image.
   pauseImage: ""
   resources: {requests: {cpu: 50m, memory: 96Mi}, limits: {cpu: "1", memory: 512Mi}}

@@ -33,7 +33,7 @@ spec:
               required: [machineName]
               properties:
                 machineName: {type: string, minLength: 1, description: "Name of a Machine in the same namespace."}
-                strategy: {type: string, default: auto, enum: [auto, live, cold], description: "live keeps the machine running, cold restarts it on the target, and auto uses live migration if both nodes support it."}
+                strategy: {type: string, default: auto, enum: [auto, live, cold], description: "live keeps the machine running. cold restarts it on the target, and needs the annotation kairon.zyvor.dev/discard-disk=true if it has a local disk. auto is live, or cold for a machine that is off and loses nothing."}
                 targetNode: {type: string, description: "Target node. If omitted, the controller chooses."}
                 mode: {type: string, default: pre-copy, enum: [pre-copy, post-copy], description: "Memory transfer mode. Only pre-copy is supported."}
                 discardSavedStates: {type: boolean, description: "Live-migrate even if VM states saved in the local disk are lost."}

@@ -86,16 +86,15 @@ spec:
                   properties:
                     mode: {type: string, default: user, enum: [user, tap, macvtap], description: "Network mode: user (NAT) or tap; macvtap is not supported. Fixed at creation."}
                     netns: {type: boolean, default: false, description: "Not supported: a machine that sets it is not started."}
-                    staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. In mode user it only causes a warning."}
-                    dataplaneRequired: {type: boolean, default: false, description: "Start only if network policies can be enforced, which needs mode tap."}
-                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Only legacy, which means nftables, is supported. In mode user it only causes a warning."}
+                    staticNetwork: {type: boolean, default: false, description: "Configure the address through cloud-init instead of DHCP. Needs mode tap."}
+                    dataplaneMode: {type: string, enum: [legacy, ebpf, cilium], description: "Only legacy, which means nftables, is supported. Needs mode tap."}
                     ciliumAttach: {type: boolean, description: "Not supported: a machine that sets it is not started."}
                     bridge: {type: string, description: "Not supported: a machine that sets it is not started."}
                     parent: {type: string, description: "Not supported: a machine that sets it is not started."}
                     mac: {type: string, pattern: "^([0-9A-Fa-f]{2}:){5}[0-9A-Fa-f]{2}$", description: "MAC address of the guest."}
                     tapName: {type: string, description: "Not supported: a machine that sets it is not started."}
-                    podUID: {type: string, description: "Not supported: refused in mode tap; a warning in mode user."}
-                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Not supported: refused in mode tap; a warning in mode user."}
+                    podUID: {type: string, description: "Not supported: a machine that sets it is not started."}
+                    macvtapMode: {type: string, enum: [bridge, vepa, private, passthru], description: "Not supported: a machine that sets it is not started."}
                     forwards:
                       type: array
                       description: "Node ports forwarded to the guest in mode user. Fixed at creation."
@@ -129,7 +128,7 @@ spec:
                   type: string
                   default: Running
                   enum: [Running, Stopped, Paused, Halted]
-                  description: "Desired power state. Stopped deletes the local disk; Halted keeps it. Put persistent data on a PVC."
+                  description: "Desired power state. Halted keeps the local disk. Stopped deletes it if the annotation kairon.zyvor.dev/discard-disk is true, and otherwise only halts a machine that has one. Put persistent data on a PVC."
                 tenant: {type: string, description: "Opaque label passed to the runtime."}
                 ttlSeconds: {type: integer, format: int64, minimum: 0, description: "Delete the machine this many seconds after its creation; 0 means never."}
                 placement:
@@ -295,4 +294,4 @@ spec:
                       message: {type: string, description: "Human-readable detail."}
                       lastTransitionTime: {type: string, format: date-time, description: "Time at which status last changed."}
                       observedGeneration: {type: integer, format: int64, description: "The metadata.generation on which this status is based."}
-                network: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "In mode tap: the allocated guestIP, tapName and dataplane.policyFingerprint."}
+                network: {type: object, x-kubernetes-preserve-unknown-fields: true, description: "In mode tap: the allocated guestIP, tapName and dataplane.policyFingerprint. In mode user: linkDown, while a network policy selects the machine."}

@@ -37,10 +37,11 @@ spec:
               properties:
                 phase: {type: string, description: "Current lifecycle phase."}
                 machineUID: {type: string, description: "UID of the Machine."}
+                machineGeneration: {type: integer, format: int64, description: "The metadata.generation of a paused or powered-off Machine when the copy began. A change before the snapshot has succeeded fails it."}
                 phaseSince: {type: string, format: date-time, description: "Time of the last phase change."}
                 message: {type: string, description: "Human-readable detail."}
                 readyToUse: {type: boolean, description: "Whether all volumes can be restored."}
-                quiesced: {type: boolean, description: "Whether the guest's file systems stayed frozen for the whole snapshot."}
+                quiesced: {type: boolean, description: "Whether the guest's file systems stayed frozen for the whole copy. Otherwise a successful snapshot is of a paused or powered-off machine."}
                 lostVolumes: {type: array, items: {type: string}, description: "Volumes whose VolumeSnapshots were deleted after the snapshot had succeeded. The others can still be restored."}
                 volumeSnapshots:
                   type: array

@@ -8,8 +8,9 @@ from pydantic import BaseModel
 
 from kairon.kinds.network_values import fingerprint
 from kairon.runtime.errors import Conflict, NotFound
+from kairon.runtime.held import Held
 from kairon.runtime.http import body, whole
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.machines import Machines
 from kairon.runtime.network import firewall, flows
 from kairon.runtime.network.flows import Flow
 from kairon.runtime.network.tools import run
@@ -20,6 +21,12 @@ class Policies(Strict):
     """All policies of a machine."""
 
     policies: list[Policy]
+
+
+class Link(Strict):
+    """Whether a guest's network is disconnected."""
+
+    down: bool
 
 
 class Exported(BaseModel):
@@ -51,7 +58,7 @@ async def restore(held: Held, exported: Any) -> None:
 
 
 class NetworkRoutes:
-    """The handlers for machines with a tap."""
+    """The handlers. All but the link's need a machine with a tap."""
 
     def __init__(self, machines: Machines) -> None:
         self._machines = machines
@@ -61,6 +68,7 @@ class NetworkRoutes:
         network = "/v1/vms/{id}/network"
         return [
             web.post(f"{network}/policy", self._set_policies),
+            web.post(f"{network}/link", self._set_link),
             web.get(f"{network}/effective", self._effective),
             web.get(f"{network}/stats", self._stats),
             web.get(f"{network}/flows", self._flows),
@@ -79,6 +87,11 @@ class NetworkRoutes:
     async def _set_policies(self, request: web.Request) -> web.Response:
         held, _ = self._find(request)
         await whole(update(self._machines, held, policies=read(Policies, await body(request)).policies))
+        return web.json_response(held.answer())
+
+    async def _set_link(self, request: web.Request) -> web.Response:
+        held = self._machines.get(request.match_info["id"])
+        await whole(self._machines.set_link(held, read(Link, await body(request)).down))
         return web.json_response(held.answer())
 
     async def _effective(self, request: web.Request) -> web.Response:

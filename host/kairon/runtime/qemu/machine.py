@@ -215,6 +215,10 @@ class QemuGuest:
         await self.monitor.ask((await self._run_state()).resume)
         await self.look()
 
+    async def set_link(self, is_up: bool) -> None:
+        # That of the backend also sets the card's, which is part of the guest's state.
+        await self.monitor.give("set_link", {"name": "net0", "up": is_up})
+
     async def retry(self) -> None:
         if (await self._run_state()).cause:
             await self.resume()

@@ -11,7 +11,7 @@ from typing import Any
 
 from kairon.kinds import _boot
 from kairon.runtime import _conversion, bases, disks, seed
-from kairon.runtime.errors import BadRequest, NotOffered, RuntimeFault, VmmFault
+from kairon.runtime.errors import BadRequest, NotOffered, VmmFault
 from kairon.runtime.qemu import _uefi, cpus, microvm, process, tls, transfer
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
@@ -37,7 +37,6 @@ class Qemu:
         forced = {"tcg": "kairon-runtime has --accelerator tcg", "kvm": ""}
         self._why_emulated = forced[host.accelerator] if host.accelerator else hosts.why_not_kvm()
         self._accelerator = "tcg" if self._why_emulated else "kvm"
-        self._tasks: set[asyncio.Task[None]] = set()
         self._conversions = _conversion.Conversions(host.max_image_gib << 30)
 
     @functools.cached_property
@@ -123,12 +122,12 @@ class Qemu:
             own = await disks.overlay("own", image, folder / "disk.qcow2", request.disk_size_mib << 20, base)
             hardware.disks.append(own)
             if damage := await self._conversions.damage(image, base):
-                machine.warning = f"image {request.image} {damage}"
+                raise BadRequest(f"image {request.image} {damage}")
             if not request.kernel:
                 tables = await _uefi.partition_tables(own)
                 if not request.firmware:
                     has_uefi = _uefi.is_required(tables)
-                if not damage and not _uefi.may_boot(tables):
+                if not _uefi.may_boot(tables):
                     machine.warning = (
                         f"image {request.image} has neither a boot signature nor an EFI system partition, so the "
                         "guest may not boot: check that it is a disk image, and not a CD image or a failed download"
@@ -192,14 +191,6 @@ class Qemu:
             if disk.kind == "own":
                 await bases.attach(disk, machine.request.image, self.host.images.resolve())
 
-    async def _preserve_image(self, machine: Machine, pid: int) -> None:
-        try:
-            for disk in machine.hardware.disks:
-                if disk.kind == "own":
-                    await bases.preserve(disk, pid)
-        except (RuntimeFault, OSError) as error:
-            _LOG.warning("cannot copy the image of machine %s: %s", machine.request.name, error)
-
     async def clone(self, machine: Machine, folder: Path, changed: Changed, template: Template) -> Guest:
         hardware = template.record.hardware.model_copy(update={"uuid": machine.hardware.uuid}, deep=True)
         stale = f"template {template.folder.name} must be rebuilt"
@@ -212,10 +203,6 @@ class Qemu:
             digest = await asyncio.to_thread(disks.digest, self.host.image(machine.request.image))
             if digest != disk.base.removesuffix(_conversion.SUFFIX):
                 raise NotOffered(f"{stale}: image {machine.request.image} has changed")
-            # A template from an earlier release has no copy of its image yet.
-            await asyncio.to_thread(
-                bases.keep, disk.base, template.folder, [self.host.image(machine.request.image)]
-            )
             saved = template.folder / Path(disk.path).name
             disk.path = str(await asyncio.to_thread(microvm.copy, saved, folder))
         machine.hardware = hardware
@@ -244,11 +231,6 @@ class Qemu:
     async def find(self, machine: Machine, folder: Path, changed: Changed) -> Guest | None:
         guest = QemuGuest(machine, folder, self.host, changed)
         found = process.find(machine.pid, machine.started, machine.hardware.uuid, guest.ended)
-        if machine.wanted != "creating" and not machine.unclaimed:
-            # In the background, because copying a large image must not delay the daemon's start.
-            task = asyncio.create_task(self._preserve_image(machine, found.pid if found else 0))
-            self._tasks.add(task)
-            task.add_done_callback(self._tasks.discard)
         if found is None:
             process.end_lost(own_option(folder))
             return None

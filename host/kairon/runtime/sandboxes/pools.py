@@ -11,8 +11,8 @@ from typing import Annotated, Any
 from pydantic import Field, ValidationError
 
 from kairon.kinds import files
-from kairon.runtime.errors import Conflict, NoRoom, NotFound, RuntimeFault
-from kairon.runtime.machines import Held, disk_faults
+from kairon.runtime.errors import Conflict, NoRoom, NotFound, RuntimeFault, disk_faults
+from kairon.runtime.held import Held
 from kairon.runtime.request import Sandbox, ShortName, Strict, VmRequest
 from kairon.runtime.sandboxes.templates import Templates
 

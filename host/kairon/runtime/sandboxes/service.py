@@ -9,12 +9,14 @@ from aiohttp import web
 
 from kairon.kinds.websockets import tunnel
 from kairon.runtime.errors import BadRequest, Conflict
+from kairon.runtime.held import Held
 from kairon.runtime.http import body, number, whole
-from kairon.runtime.machines import Held, Machines
+from kairon.runtime.machines import Machines
 from kairon.runtime.request import ShortName, Strict, VmRequest, read
 from kairon.runtime.sandboxes import _evidence, guest
 from kairon.runtime.sandboxes.pools import PoolRequest, Pools
 from kairon.runtime.sandboxes.templates import TemplateRequest, Templates
+from kairon.runtime.upgrade import upgrade
 
 
 class _Named(Strict):
@@ -42,7 +44,12 @@ class Sandboxes:
 
     async def _start(self, _: web.Application) -> None:
         await self._discard_unclaimed()  # a crash may have interrupted their preparation
-        self._refill = asyncio.create_task(self._pools.run())
+        self._refill = asyncio.create_task(self._upgrade_and_refill())
+
+    async def _upgrade_and_refill(self) -> None:
+        for template in list(self._templates.items.values()):
+            await upgrade(template.record, template.folder)
+        await self._pools.run()
 
     async def _stop(self, _: web.Application) -> None:
         self._refill.cancel()

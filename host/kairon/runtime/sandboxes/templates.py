@@ -13,8 +13,9 @@ from pydantic import Field
 
 from kairon.kinds import files
 from kairon.runtime import records
-from kairon.runtime.errors import BadRequest, Conflict, NotFound, RuntimeFault, Unheard, VmmFault
-from kairon.runtime.machines import Held, Machines, disk_faults
+from kairon.runtime.errors import BadRequest, Conflict, NotFound, RuntimeFault, Unheard, VmmFault, disk_faults
+from kairon.runtime.held import Held
+from kairon.runtime.machines import Machines
 from kairon.runtime.request import Agent, ShortName, Strict, VmRequest, read
 from kairon.runtime.sandboxes import _evidence, guest
 from kairon.runtime.vmm import Template

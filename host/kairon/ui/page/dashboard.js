@@ -25,7 +25,7 @@ const BUTTONS = {
       ["halt", "Halt", on, ask({}, "The guest shuts down, and its disks are kept.")],
       ["stop", "Stop", row.phase !== "Stopped", ask({}, warning, { discard: row.localDisk ? "yes" : "" })],
       ["migrate", "Migrate", row.node, (...target) =>
-        ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Leave Node empty to let the controller choose.")(...target)],
+        ask({ node: ["", ...nodes()], strategy: ["auto", "live", "cold"] }, "Leave Node empty to let the controller choose. The strategy cold reboots the machine.")(...target)],
       ["snapshot", "Snapshot", row.volumes, ask({ name: "" }, "The name is optional.")],
       ["logs", "Logs", row.node, async (action) => sheet(`Logs of ${row.name}`, el("pre", {}, await send(action, row)))],
       ["network", "Network", on && row.address, showNetwork],
@@ -52,7 +52,7 @@ const BUTTONS = {
   ],
   policies: () => [],
   nodes: (row) => [
-    ["evacuate", "Drain", cluster.admin, ask({}, "Cordons the node and migrates its machines.")],
+    ["evacuate", "Drain", cluster.admin, ask({}, "Cordons the node and live-migrates its machines.")],
     ["uncordon", "Uncordon", cluster.admin && row.cordoned],
   ],
 };

@@ -6,7 +6,7 @@
   (print "--max-migrations=" .Values.migration.maxConcurrentCluster)
   (print "--max-migrations-per-node=" .Values.migration.maxConcurrentPerNode)
 }}
-{{- if .Values.controller.evacuateCordoned }}{{ $args = append $args "--evacuate-cordoned" }}{{ end }}
+{{- if not (dig "evacuateCordoned" true .Values.controller) }}{{ fail "controller.evacuateCordoned is not a value of this chart: a cordon always live-migrates machines" }}{{ end }}
 {{- with .Values.controller.pauseImage }}{{ $args = append $args (print "--pause-image=" .) }}{{ end }}
 {{- if .Values.network.ciliumPolicySync.enabled }}
   {{- $args = append $args "--cilium-policy-sync" }}
@@ -21,7 +21,7 @@
   "kairon.zyvor.dev machineinstancetypes,migrationpolicies,machinenetworkpolicies list,watch"
   "kairon.zyvor.dev machines/status,machinemigrations/status,machinesnapshots/status,machinenetworkpolicies/status patch"
   "kairon.zyvor.dev machinesnapshotrestores/status,machinequotas/status,machinedisruptionbudgets/status patch"
-  "core nodes list,watch,patch"
+  "core nodes list,watch"
   "core persistentvolumeclaims get,list,watch,create,patch"
   "core persistentvolumes get"
   "core events create,patch"
