@@ -210,7 +210,7 @@ API = """
     discovery metrics streams
     subresources
     verbs
-    apply
+    apply ingress_rules
     call
     cluster
     data computed

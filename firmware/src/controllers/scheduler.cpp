@@ -34,7 +34,7 @@ class Scheduler final : public PlacementController {
     }
 
   private:
-    static constexpr uint32_t capacity_poll_ms = 3000, vacancy_poll_ms = 250;
+    static constexpr uint32_t capacity_poll_ms = 3000, vacancy_poll_ms = 250, refused_retry_ms = 5000;
 
     void changed(Kind kind, const Value &old, const Value &now) override {
         const bool is_new_spec = uid_of(old) != uid_of(now) || old["spec"] != now["spec"];
@@ -85,7 +85,12 @@ class Scheduler final : public PlacementController {
                     return poll(key, vacancy_poll_ms);
                 }
             }
-            return bind(pod, node);
+            Failure failure = bind(pod, node);
+            if (failure.code() != 403) { // which means that the node cannot enforce a NetworkPolicy
+                return failure;
+            }
+            reason = failure.message();
+            add_after(key, refused_retry_ms);
         }
         // Missing claims are about to be created, so the pod waits for them without an event.
         if (condition(pod, "PodScheduled").is("message", reason) ||

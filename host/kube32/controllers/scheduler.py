@@ -4,6 +4,7 @@ It polls only for saved pods that a node could not restore: no object shows when
 """
 
 import asyncio
+from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.events import EventRecorder
@@ -36,6 +37,7 @@ from kube32.formats.releases import node_version
 from kube32.formats.rule_sets import is_rules_pod
 from kube32.formats.times import now_rfc3339
 
+_REFUSED_RETRY_S = 5.0
 # If this many pods fit nowhere, they are not tried again for every single change.
 _CROWD = 100
 _CROWD_S = 1.0
@@ -189,7 +191,10 @@ class Scheduler:
         try:
             await self._schedule(key, pod)
         except ApiError as error:
-            if not error.is_not_found:  # else the pod is gone, and the watch will say so
+            if error.code == HTTPStatus.FORBIDDEN:  # the node cannot enforce a NetworkPolicy
+                await self._explain(pod, error.message)
+                self._queue.add_after(key, _REFUSED_RETRY_S)
+            elif not error.is_not_found:  # else the pod is gone, and the watch will say so
                 raise
 
     async def _schedule(self, key: Key, pod: Obj) -> None:

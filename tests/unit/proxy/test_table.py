@@ -38,7 +38,8 @@ TABLE = {
 def test_a_table_is_read() -> None:
     wanted = ServicePort("default", "echo", "http", 80, 30080, (Endpoint("echo-1", "a"),), True)
     table = parse(orjson.dumps(TABLE))
-    assert table == RouteTable((wanted,), (PathRule("web.example", "/", "Prefix", "default", "echo", 80),))
+    rule = PathRule("web.example", "/", "Prefix", "default", "echo", 80)
+    assert table == RouteTable((wanted,), (rule,), ingress_policies=())
     assert table.node_ports == {30080: wanted}
     assert table.find("default", "echo", 80) == wanted
     assert table.find("default", "echo", 81) is None

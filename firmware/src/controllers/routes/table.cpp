@@ -196,7 +196,8 @@ class RouteWriter {
     bool is_full_ = false;
 };
 
-// Nodes apply these to host ports. A policy that was stored before a node could do so gets an Event.
+// Nodes apply these to host ports. On a node that cannot, only the end of a selected pod closes
+// them. A pod without a controller stays, because nothing would recreate it.
 Value ingress_policies(Cluster &cluster) {
     Value found;
     for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
@@ -212,6 +213,9 @@ Value ingress_policies(Cluster &cluster) {
         const std::string why = egress::why_unenforceable(cluster, pod);
         if (!why.empty() && egress::is_isolated(cluster, pod)) {
             cluster.event(pod, names::event_component_routes, events::PolicyNotEnforced, why);
+            if (controller_of(pod) && !is_deleting(pod)) {
+                (void)cluster.remove(pod); // the next table tries again
+            }
         }
     }
     return found;

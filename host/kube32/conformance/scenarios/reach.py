@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable
 from functools import partial
+from typing import Any
 
 from kube32.conformance import _peers, agent, containers, listeners, outside, pods, stand_ins
 from kube32.conformance.agent import Agent, Errors
@@ -15,7 +16,7 @@ from kube32.conformance.scenarios.egress import _needs_this_computer
 from kube32.conformance.scenarios.ingress import _expose as _add_ingress
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj
+from kube32.formats.objects import Obj, is_deleting, node_of, uid_of
 
 _ON = b'{"action":"set","on":true}'
 _RULES = {NAMES.label_rules: "home", NAMES.label_component: NAMES.component_rules}
@@ -283,10 +284,11 @@ async def host_ports_of_older_nodes(s: Session) -> None:
     (node,) = await stand_ins.stand_ins(s, "a")
 
     async def set_version(version: str) -> None:
-        status = {"nodeInfo": {"kubeletVersion": version}}
+        status = {"nodeInfo": {"kubeletVersion": version}, "allocatable": {NAMES.resource_sockets: "8"}}
         await s.call("PATCH", s.path("Node", node.name, "status"), {"status": status})
+        await s.patch("Node", node.name, metadata={"annotations": {NAMES.ann_sockets: version}})
 
-    def server(app: str, port: int, **spec: str) -> Obj:
+    def server(app: str, port: int, **spec: Any) -> Obj:
         container = _sockets._container(2, ports=[{"containerPort": 21, "hostPort": port}])
         return stand_ins.template(app, container, **spec)
 
@@ -302,9 +304,26 @@ async def host_ports_of_older_nodes(s: Session) -> None:
     await s.create("Pod", "guarded", **server("guarded", 2123))
     binding = {"metadata": {"name": "guarded"}, "target": {"name": node.name}}
     await s.compare("a binding", 403, "POST", s.path("Pod", "guarded", "binding"), binding)
-    await set_version("v0.10.0")
+    placed = {"schedulerName": "default-scheduler", "tolerations": stand_ins.tolerations(s)}
+    await s.create(
+        "Pod", "waiting", **server("guarded", 2124, **placed, nodeSelector={"conformance": s.namespace})
+    )
+    await s.wait("Pod", "waiting", "to name the policy", lambda pod: "NetworkPolicy" in str(pod["status"]))
+    await set_version("v0.9.0")
+    await s.wait("Pod", "waiting", "to be bound", node_of)
+    owner = await s.create("ConfigMap", "owner")
+    reference = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "name": "owner",
+        "uid": uid_of(owner),
+        "controller": True,
+    }
+    await s.patch("Pod", "waiting", metadata={"ownerReferences": [reference]})
     await s.call("POST", s.path("Pod", "guarded", "binding"), binding)
 
     await set_version("v0.8.0")
     await _expose(s, "later", "guarded")  # the route table is built again
     s.observe("a policy that is already stored", (await s.event("guarded", "PolicyNotEnforced"))["message"])
+    await s.wait("Pod", "waiting", "to be deleted, because it has a controller", is_deleting)
+    s.expect("a pod without a controller is deleted", is_deleting(await s.get("Pod", "guarded")), False)

@@ -24,7 +24,10 @@ from kube32.formats.objects import (
     Obj,
     annotation,
     condition,
+    controller_of,
+    is_deleting,
     is_true,
+    key_of,
     labels_of,
     name_of,
     node_of,
@@ -82,6 +85,7 @@ class RoutesController:
         self._digest = ""
         self._senders: dict[str, _Sender] = {}
         self._addresses: WorkQueue[Key] = WorkQueue()
+        self._unprotected: WorkQueue[Key] = WorkQueue()
         self._tasks = Tasks()
 
     async def run(self) -> None:
@@ -103,6 +107,7 @@ class RoutesController:
             async with asyncio.TaskGroup() as group:
                 group.create_task(self._follow())
                 group.create_task(self._addresses.run(self._tell_addresses))
+                group.create_task(self._unprotected.run(self._stop_unprotected))
                 group.create_task(self._ports.run())
         finally:
             for end in ends:
@@ -187,13 +192,30 @@ class RoutesController:
         return () if self._policies is None else self._policies.items.values()
 
     def _report_unprotected_ports(self) -> None:
-        """The API server refuses new cases, but a policy may have been stored before it did."""
-        policies = self._network_policies()
-        for pod in self._pods.items.values() if policies else ():
-            node = self._nodes.get("", node_of(pod)) or {}
-            if has_unprotected_ports(pod, node) and is_isolated(policies, pod):
+        """The API server refuses new cases, but a policy may have been stored before it did.
+
+        Only the end of the pod closes its ports. A pod without a controller stays, because nothing would recreate it.
+        """
+        for pod in self._pods.items.values() if self._network_policies() else ():
+            if self._is_unprotected(pod):
                 cause = text.egress.old_node(pod=name_of(pod), node=node_of(pod))
                 self._events.event(pod, "PolicyNotEnforced", cause=cause)
+                if controller_of(pod) and not is_deleting(pod):
+                    self._unprotected.add(key_of(pod))
+
+    async def _stop_unprotected(self, key: Key) -> None:
+        pod = self._pods.get(*key)
+        if pod is None or not self._is_unprotected(pod):
+            return
+        try:
+            await self._client.delete("Pod", key[1], key[0], uid=uid_of(pod))
+        except ApiError as error:
+            if not error.is_outdated:
+                raise
+
+    def _is_unprotected(self, pod: Obj) -> bool:
+        node = self._nodes.get("", node_of(pod)) or {}
+        return has_unprotected_ports(pod, node) and is_isolated(self._network_policies(), pod)
 
     def _report_closed(self, kind: str, objects: Iterable[Obj]) -> None:
         for obj in objects:
