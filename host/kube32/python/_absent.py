@@ -1,15 +1,12 @@
-"""Finds the attributes of built-in modules that a program uses without a guard, and that a pod lacks.
-
-They get notes, not warnings, because the program may never reach them.
-"""
+"""Finds the attributes of built-in modules that a program uses without a guard, and that a pod lacks."""
 
 import ast
 import difflib
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 
-from kube32.formats._findings import Note
 from kube32.python._module_names import canonical, names_of
+from kube32.python.certainty import Failure
 from kube32.sdk._loader import imports_in, is_main_test
 
 _CATCH_ALL = {"Exception", "BaseException"}
@@ -29,7 +26,7 @@ _ADVICE = {
 }
 
 
-def notes(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collection[str]) -> Iterator[Note]:
+def findings(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collection[str]) -> Iterator[Failure]:
     """One for the first use of each name in a file. The installed packages in `lib` are not the user's to fix."""
     provided = {name for tree in trees.values() for name in _tested_or_set(tree)}
     for file, tree in trees.items():
@@ -40,7 +37,7 @@ def notes(trees: Mapping[Path, ast.Module], main: Path, own_modules: Collection[
             if name.rpartition(".")[2] not in provided:
                 lines.setdefault(name, line)
         yield from (
-            Note(f"{file}:{line}: a pod has no {name}{_remedy(name)}") for name, line in lines.items()
+            Failure(f"{file}:{line}: a pod has no {name}{_remedy(name)}") for name, line in lines.items()
         )
 
 

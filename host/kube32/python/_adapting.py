@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from kube32.python import _library
 from kube32.python._features import viper
 from kube32.python._references import references_of
+from kube32.python.certainty import Failure
 from kube32.sdk import _loader
 
 _MACHINE_CODE = re.compile(r"viper|asm_\w+")
@@ -15,7 +16,7 @@ _LAZY_PACKAGES = ("machine", "kube32")
 
 
 def adapt(sources: Mapping[str, _loader.Source]) -> list[str]:
-    """Changes the text and the tree of a program's files. Returns warnings."""
+    """Changes the text and the tree of a program's files. Returns the findings."""
     warnings: list[str] = []
     has_own_hashlib = "hashlib" in map(_library.module_name, sources)
     needs_sha1 = not has_own_hashlib and any("sha1" in each.text for each in sources.values())
@@ -24,7 +25,9 @@ def adapt(sources: Mapping[str, _loader.Source]) -> list[str]:
             continue
         lines = source.text.split("\n")
         _expand_stars(source.tree, lines, sources)
-        warnings += [f"{source.file}:{warning}" for warning in _replace_machine_code(source.tree, lines)]
+        warnings += [
+            Failure(f"{source.file}:{warning}") for warning in _replace_machine_code(source.tree, lines)
+        ]
         if needs_sha1:
             _rename_uhashlib(source.tree, lines)
         if (text := "\n".join(lines)) != source.text:

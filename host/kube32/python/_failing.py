@@ -1,26 +1,23 @@
-"""Finds calls and imports that fail whenever they run in a pod.
-
-They get notes, not warnings, because the program may never reach them, or may catch the exception.
-"""
+"""Finds calls and imports that fail whenever they run in a pod."""
 
 import ast
 from collections.abc import Collection, Iterator
 from functools import cache
 from pathlib import Path
 
-from kube32.formats._findings import Note
 from kube32.python import _library
 from kube32.python._advice import advice_for
 from kube32.python._values import Call, Named, Values, one
+from kube32.python.certainty import Failure
 
 _LEAST_PERIOD_MS = 1  # as in machine/_timer.py
 _PERIODIC: tuple[Values, ...] = (frozenset(), one(1), one(Named("machine.Timer.PERIODIC")))
 
 
-def call_note(name: str, call: Call, *, is_driver: bool) -> Note | None:
-    """`name` is that of the function, as `Flow.calls` has it."""
+def of_call(name: str, call: Call, *, is_driver: bool) -> str:
+    """The finding, or "". `name` is that of the function, as `Flow.calls` has it."""
     if not call.is_live or name == "machine.RTC":
-        return None
+        return ""
     if name.startswith("machine.") and (advice := _missing_from_machine().get(name.removeprefix("machine."))):
         cause = f"a pod has no {name}: {advice}"
     elif name == "_thread.start_new_thread" and is_driver:
@@ -28,8 +25,9 @@ def call_note(name: str, call: Call, *, is_driver: bool) -> Note | None:
     elif name in ("machine.Timer", "?.init") and _is_too_fast(call):
         cause = f"a periodic Timer needs a period of at least {_LEAST_PERIOD_MS} ms"
     else:
-        return None
-    return Note(f"{call.place}: this call always fails, because {cause}")
+        return ""
+    kind = str if name == "?.init" else Failure  # the object may be no Timer
+    return kind(f"{call.place}: this call always fails, because {cause}")
 
 
 @cache
@@ -51,13 +49,13 @@ def _is_too_fast(call: Call) -> bool:
     return is_short and call.get(None, "mode") in _PERIODIC
 
 
-def import_notes(file: Path, tree: ast.Module, modules: Collection[str]) -> Iterator[Note]:
-    """For each top-level `try` whose import and whose fallback both name none of the `modules`."""
+def of_imports(file: Path, tree: ast.Module, modules: Collection[str]) -> Iterator[str]:
+    """A message for each top-level `try` whose import and whose fallback both name none of the `modules`."""
     for node in tree.body:
         match node:
             case ast.Try(body=[first, *_], handlers=[ast.ExceptHandler(body=[fallback, *_])]):
                 if _missing_in(first, modules) and (name := _missing_in(fallback, modules)):
-                    yield Note(f"{file}:{fallback.lineno}: there is no module {name}; {advice_for(name)}")
+                    yield (f"{file}:{fallback.lineno}: there is no module {name}; {advice_for(name)}")
 
 
 def _missing_in(statement: ast.stmt, modules: Collection[str]) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from kube32.formats._findings import Note
 from kube32.python import _library
+from kube32.python.certainty import Failure
 
 
 def package_names(package: str) -> list[str]:
@@ -30,17 +30,17 @@ def unknown_names(file: Path, tree: ast.Module) -> Iterator[str]:
                     advice = "".join(
                         f"; did you mean {close}?" for close in difflib.get_close_matches(name, known, 1)
                     )
-                    yield f"{file}:{node.lineno}: kube32 has no {name}{advice}"
+                    yield Failure(f"{file}:{node.lineno}: kube32 has no {name}{advice}")
 
 
 def stars_after_keywords(file: Path, tree: ast.Module) -> Iterator[str]:
-    """A note for each call like `f(key=1, *items)`, in which MicroPython 1.25 takes the keyword for a value."""
+    """A finding for each call like `f(key=1, *items)`, in which MicroPython 1.25 takes the keyword for a value."""
     for call in ast.walk(tree):
         if not (isinstance(call, ast.Call) and call.keywords and call.args):
             continue
         star, keyword = call.args[-1], call.keywords[0]
         if (star.lineno, star.col_offset) > (keyword.lineno, keyword.col_offset):
-            yield Note(
+            yield Failure(
                 f"{file}:{star.lineno}: MicroPython passes wrong arguments if {ast.unparse(star)} follows a "
                 "keyword argument; put it before the keywords"
             )
@@ -84,4 +84,5 @@ def routes_without_request(file: Path, tree: ast.Module) -> Iterator[str]:
                 wanted = ["request", *(part[1:-1] for part in path.split("/") if part.startswith("<"))]
                 given = node.args
                 if not (given.vararg or given.kwarg) and len(given.args + given.kwonlyargs) < len(wanted):
-                    yield f"{file}:{node.lineno}: each request will fail: write def {node.name}({', '.join(wanted)})"
+                    header = f"def {node.name}({', '.join(wanted)})"
+                    yield Failure(f"{file}:{node.lineno}: each request will fail: write {header}")

@@ -80,7 +80,7 @@ class Needs:
     pwm: tuple[int, frozenset[int]] = (0, frozenset())
     """The number of PWM outputs that it certainly uses, and their known frequencies."""
     failing_calls: dict[str, None] = field(default_factory=dict)
-    """A note for each call that always fails, except in the installed packages."""
+    """A finding for each call that always fails, except in the installed packages."""
     sockets: SocketUse = field(default_factory=SocketUse)
     has_default_spi_pins: bool = False
     """Whether it opens an SPI bus without naming the clock's pin."""
@@ -133,7 +133,7 @@ def needs_of(
                 needs.opens += _opens.opens_of(name, call)
         if _urls.is_request(name) and call.is_live:
             needs.requests += _urls.requests_of(name, call, assignments_in(call.file))
-        note = _failing.call_note(name, call, is_driver="kube32.driver" in needs.names)
+        note = _failing.of_call(name, call, is_driver="kube32.driver" in needs.names)
         if note and not call.file.is_relative_to(main.parent / "lib"):
             needs.failing_calls[note] = None
     hardware.finish()

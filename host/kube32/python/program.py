@@ -31,6 +31,7 @@ from kube32.python import (
     _undefined,
     _variables,
     archive,
+    certainty,
     runtime,
 )
 from kube32.python._advice import advice_for
@@ -89,6 +90,8 @@ class Program:
     """The names in its code that may stand for a function."""
     has_sockets: bool = False
     """Whether it can import the socket library."""
+    certain_places: frozenset[str] = frozenset()
+    """As certainty.places_in."""
     header_reads: dict[str, str] = field(default_factory=dict)
     """Where it may first read each request header that a Service drops."""
 
@@ -180,13 +183,16 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         if source.file:
             trees[source.file] = source.tree
         if source.file and path in always_run:
-            warnings += _failing.import_notes(source.file, source.tree, importable)
+            for problem in _failing.of_imports(source.file, source.tree, importable):
+                _findings.report(SdkError(problem, 1))
         for problem in _missing_modules(source, built_in):
             if path in always_run:
                 _findings.report(SdkError(problem, 1))
             else:
                 warnings.append(f"{problem}. The program fails only if it imports this file.")
-    warnings += _undefined_names(trees, file, boot)
+    warnings += _undefined_names(trees, file, boot, references)
+    started = {each.file: each.tree for path, each in sources.items() if each.file and path in must_compile}
+    certain = certainty.places_in(started, [file, boot or file])
     if boot:  # both files have the same variables
         trees[file].body[:0] = [
             node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
@@ -200,7 +206,8 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     has_sockets = _has_sockets(sources, references, needs, settings)
     without = frozenset() if has_sockets else _socket_imports.PATHS
     library = _library.modules_for(references, without)
-    notes = _checked(file, trees) if "kube32/__init__.py" in library else ()
+    if "kube32/__init__.py" in library:
+        warnings += _misuses_of_kube32(trees)
     heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = features.compiled(replaced)
     heap_bytes += _memory.code_heap_bytes(replacements.values())
@@ -213,7 +220,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     ]
     warnings += needs.failing_calls
     warnings += [note for each, tree in trees.items() for note in _mistakes.stars_after_keywords(each, tree)]
-    warnings += _absent.notes(trees, file, set(map(_library.module_name, references)))
+    warnings += _absent.findings(trees, file, set(map(_library.module_name, references)))
     warnings += stored_modules.notes(needs)
     if stored_modules.is_checked(needs, settings):
         library |= stored_modules.module(
@@ -227,7 +234,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         needs,
         library,
         heap_bytes,
-        (*warnings, *notes),
+        tuple(certainty.graded(warnings, certain)),
         files=tuple(trees),
         unused_heap_bytes=_memory.unused_output_bytes(trees.values()) + body_bytes,
         words=_words_in(references),
@@ -235,6 +242,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
         declared_outputs=_declared.outputs_in(trees.values()),
         has_sockets=has_sockets,
+        certain_places=certain,
         header_reads=_headers.dropped_in(trees) if has_sockets else {},
     )
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
@@ -318,13 +326,19 @@ def _extended(program: Program, added: dict[str, bytes]) -> Program:
     )
 
 
-def _undefined_names(trees: dict[Path, ast.Module], main: Path, boot: Path | None) -> list[str]:
+def _undefined_names(
+    trees: dict[Path, ast.Module], main: Path, boot: Path | None, references: dict[str, References]
+) -> list[str]:
     """The installed packages in `lib` are not the user's to fix."""
     first = [tree for file, tree in trees.items() if file in (main, boot)]
+    imported = {name for file in references.values() for name, _ in file.imports}
+    kind = (
+        str if imported & {"builtins", "__main__"} else certainty.Failure
+    )  # another file may define the name
     found: list[str] = []
     for file, tree in trees.items():
         if not file.is_relative_to(main.parent / "lib"):
-            found += _undefined.names_in(file, tree, first if tree in first else [], available())
+            found += map(kind, _undefined.names_in(file, tree, first if tree in first else [], available()))
     return found
 
 
@@ -347,12 +361,9 @@ def _compacted(whole: Program, references: dict[str, References], trees: list[as
     return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 
-def _checked(main: Path, trees: dict[Path, ast.Module]) -> tuple[str, ...]:
-    """Returns warnings. Raises SdkError only for the main file, because another one may never run."""
-    for message in _mistakes.unknown_names(main, trees[main]):
-        _findings.report(SdkError(message, 1))
+def _misuses_of_kube32(trees: dict[Path, ast.Module]) -> list[str]:
     checks = (_mistakes.unknown_names, _mistakes.routes_without_request)
-    return tuple(message for file, tree in trees.items() for check in checks for message in check(file, tree))
+    return [message for file, tree in trees.items() for check in checks for message in check(file, tree)]
 
 
 def _check_integers(source: _loader.Source) -> None:

@@ -7,10 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 
 from kube32.cli import manifests
+from kube32.cli.python import installing
 from kube32.contract import NAMES
 from kube32.formats.objects import Obj, name_of
 from kube32.python import _optional
 from kube32.python._opens import Open
+from kube32.python.certainty import Failure
 from kube32.python.program import Program
 from kube32.sdk.projects import DEVICES
 
@@ -55,21 +57,24 @@ def _paths_of(pod: Obj, name: str) -> tuple[list[str], str]:
 
 
 def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
-    """For a workload or Device of the project in `folder`."""
+    """For a workload or Device of the project in `folder`. Raises CliError for a call that is certain to fail."""
     pod = manifests.pod_of(obj)
     mounts, root = _paths_of(pod, name_of(obj)) if pod else ([_PROGRAM], "")
     remedy = f'add the line "storage: true" to {DEVICES}' if pod else "a Device can only read data files"
-    found = {}
+    found: dict[str, str] = {}
     for call in program.needs.opens:
         if any(map(call.is_below, mounts)) or _may_read_deployed(call, program, mounts):
             continue
         is_plain = not call.path.startswith("/")
         has_storage = root and (is_plain or _optional.FILESYSTEM in program.library)
         if call.only_reads and call.is_known and _is_file(folder / call.name):
-            found[call.place] = f'{call.name} is not deployed; add "files: [{call.name}]" to {DEVICES}'
+            problem = f'{call.name} is not deployed; add "files: [{call.name}]" to {DEVICES}'
+            kind = str if has_storage else Failure  # the program may have stored a copy
+            found[call.place] = kind(f"{call.place}: {problem}")
         elif not has_storage and program.settings.storage is not False:
-            found.setdefault(call.place, f"{call.text} has no storage; {remedy}")
-    return [f"{place}: {problem}" for place, problem in found.items()]
+            kind = Failure if call.path else str  # a computed path may be in a volume
+            found.setdefault(call.place, kind(f"{call.place}: {call.text} has no storage; {remedy}"))
+    return installing.graded(program, found.values())
 
 
 def _is_file(path: Path) -> bool:

@@ -7,7 +7,6 @@ from pathlib import Path
 from kube32.cli import manifests
 from kube32.cli.errors import CliError
 from kube32.contract import NAMES
-from kube32.formats.devices import variable_name
 from kube32.formats.hardware.requests import ANNOTATION_PREFIX, FAMILIES
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python._hardware import PIN_ROLES
@@ -66,9 +65,10 @@ def wire_pod(pod: Obj, name: str, needs: Needs, undo: ExitStack) -> None:
         if resource not in asked:
             resources.setdefault("requests", {})[_PREFIX + resource] = "1"
             undo.callback(resources["requests"].pop, _PREFIX + resource, None)
-    # The library compares a call with these where the node cannot change the wiring.
-    variables = {variable_name("WIRING_", resource): _text(fields) for resource, fields in deployed.items()}
-    variables["WIRING_EDGES"] = ",".join(sorted(needs.timed_pins))
+    variables = {
+        "WIRING_RMT_TX": _text(deployed["rmt-tx"]),
+        "WIRING_EDGES": ",".join(sorted(needs.timed_pins)),
+    }
     kept = [entry for entry in container.pop("env", None) or () if entry.get("name") not in variables]
     if entries := kept + [{"name": name, "value": value} for name, value in variables.items() if value]:
         container["env"] = entries

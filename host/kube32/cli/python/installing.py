@@ -2,7 +2,7 @@
 
 import re
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from http import HTTPStatus
 from pathlib import Path
@@ -27,7 +27,7 @@ from kube32.formats.objects import (
     status_of,
 )
 from kube32.formats.quantity import whole_quantity
-from kube32.python import _limits, archive, program, runtime
+from kube32.python import _limits, archive, certainty, program, runtime
 from kube32.python.program import Program
 from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
@@ -61,6 +61,14 @@ def read(file: Path, folder: Path | None = None) -> Program:
             1,
         )
     return found
+
+
+def graded(found: Program, findings: Iterable[str]) -> list[str]:
+    """As certainty.graded, for the findings that depend on more than the code. Raises CliError."""
+    try:
+        return certainty.graded(findings, found.certain_places)
+    except SdkError as error:
+        raise CliError(str(error), error.code) from None
 
 
 def default_memory(found: Program, *, is_device: bool) -> str:
