@@ -9,25 +9,25 @@ from tests.support.checking import assert_marked
 UNGUARDED = """\
 import gc, machine, os, utime
 import uasyncio as asyncio
-from hashlib import md5, sha256  # note: a pod has no hashlib.md5: use sha256
+from hashlib import md5, sha256  # error: a pod has no hashlib.md5: use sha256
 from os import path
-os.mount(None, "/sd")  # note: a pod has no os.mount: the node mounts
+os.mount(None, "/sd")  # error: a pod has no os.mount: the node mounts
 os.mount(None, "/flash")
-utime.sleep_m(1)  # note: a pod has no time.sleep_m; did you mean sleep_ms?
-os.path.abspath("a")  # note: a pod has no os.path.abspath
-path.realpath("a")  # note: a pod has no os.path.realpath
-asyncio.Queue()  # note: a pod has no asyncio.Queue: use a list
-machine.mem32[0] = 1  # note: a pod has no machine.mem32
+utime.sleep_m(1)  # error: a pod has no time.sleep_m; did you mean sleep_ms?
+os.path.abspath("a")  # error: a pod has no os.path.abspath
+path.realpath("a")  # error: a pod has no os.path.realpath
+asyncio.Queue()  # error: a pod has no asyncio.Queue: use a list
+machine.mem32[0] = 1  # error: a pod has no machine.mem32
 try:
-    gc.freeze()  # note: a pod has no gc.freeze, so this line fails if it runs
+    gc.freeze()  # warning: a pod has no gc.freeze, so this line fails if it runs
 except OSError:
     pass
 try:
     def later():
-        return machine.rng()  # note: a pod has no machine.rng
+        return machine.rng()  # warning: a pod has no machine.rng
     utime.monotonic()
 except AttributeError:
-    utime.clock()  # note: a pod has no time.clock
+    utime.clock()  # warning: a pod has no time.clock
 print(os.statvfs, os.uname, path.exists, asyncio.Lock, asyncio.sleep_ms, machine.RTC, gc.__name__)
 """
 GUARDED = """\
@@ -59,7 +59,7 @@ def describe(errno, when: time.struct_time) -> time.struct_time:
 HELPER = "import time\nif __name__ == '__main__':\n    time.process_time()\n"
 
 
-def test_each_absent_name_gets_one_note(tmp_path):
+def test_each_absent_name_gets_one_finding(tmp_path):
     assert_marked(tmp_path / "app", {"main.py": UNGUARDED}, "--strict")
 
 

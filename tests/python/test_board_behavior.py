@@ -328,7 +328,7 @@ def test_viper_runs_with_its_casts_and_wraps_at_32_bits(read):
     [("return bool(a)", "a cast of an integer to bool"), ("print(ptr8(a))", "the pointer ptr8(a)")],
 )
 def test_viper_that_is_not_translated_is_refused_by_name(read, line, subject):
-    wanted = read(f"@micropython.viper\ndef f(a: int):\n    {line}\nf(1)")
+    wanted = read(f"@micropython.viper\ndef f(a: int):\n    {line}\nfor a in [1]: f(a)")
     assert f"cannot run @micropython.viper with {subject}" in notes(wanted)
     assert subject in start(wanted).log[-1]
 

@@ -27,14 +27,14 @@ spec:
       value: 1  # error: put it in quotes
 """
 MAIN = """
-import threading  # error: a pod has no threads
+import threading  # error: use asyncio, or _thread
 import helper
 from kube32 import Device, env, rout  # error: did you mean route?
 air = Device("aire")  # warning: did you mean 'air'?
 Device("gone").read()
-time.sleep(from_boot)  # warning: add: import time
-print(Pin)  # warning: add: from machine import Pin
-print(airr)  # warning: did you mean air?
+time.sleep(from_boot)  # error: add: import time
+print(Pin)  # error: add: from machine import Pin
+print(airr)  # error: did you mean air?
 print(env("NTFY_URL", ""))  # warning: did you mean 'NOTIFY_URL' of secrets.yaml?
 print(env("KEY"))  # warning: add it to secrets.yaml
 """
@@ -144,7 +144,7 @@ def test_a_refused_call_does_not_hide_the_rest_of_the_program(tmp_path, setting,
         "from kube32 import env, route",
         "open('settings.json')  # error: files: [settings.json]",
         "print(env('LOG_TOKN'))  # warning: did you mean 'LOG_TOKEN'",
-        "name = time.strftime('%F')  # warning: add: import time",
+        "name = time.strftime('%F')  # error: add: import time",
         f"open(name, 'a')  {mark}",
         "@route('/')",
         "async def index(request): pass  # error: cannot be async",
@@ -198,10 +198,10 @@ def test_a_built_module_takes_precedence_over_the_one_beside_the_source(tmp_path
         ("pump", "Device('pump').read()", "flags: [dry]", "pump-program"),
         ("pump", "", "flags: [dry]\nrules: [{while: dry, then: block pump}]", "pump-program"),
         ("dry", "", "flags: [dry]", "dry-program"),
-        ("pump", "", "name: pump\nflags: [dry]  # for the pump", "pump"),
+        ("pump", "", "name: pump\nflags: [dry]  # for the pump", "pump-program"),
     ],
 )
-def test_a_device_that_is_in_use_keeps_its_service(tmp_path, name, code, rules, service):
+def test_a_device_keeps_its_service(tmp_path, name, code, rules, service):
     files = {
         "devices.yaml": "node: shed\ndevices: {pump: {driver: switch, pins: {pin: 4}}}",
         "main.py": f"from kube32 import Device, route\nroute('/')(str)\n{code}",
@@ -211,4 +211,4 @@ def test_a_device_that_is_in_use_keeps_its_service(tmp_path, name, code, rules, 
     done = run("deploy", folder, "--dry-run", "-o", "json")
     services = [obj for obj in json.loads(done.stdout)["items"] if obj["kind"] == "Service"]
     assert [obj["metadata"]["name"] for obj in services] == [service]
-    assert len(findings(folder)) == done.stderr.count("cannot reach") == (service == name)
+    assert (findings(folder), done.stderr) == ([], "")

@@ -100,7 +100,10 @@ def test_a_stored_file_wins_until_it_is_removed(tmp_path):
     "path", ["name + '.txt'", "f'{name}.csv'", "'/a.txt'", "'/sd/a.txt'", "'/%s' % name"]
 )
 def test_an_open_without_storage_names_its_line_and_the_setting(tmp_path, path):
-    main, folder = f"def save(name):\n open({path}, 'w').close()\nsave(str(id(1)))", tmp_path / "app"
+    main, folder = (
+        f"def save(name):\n open({path}, 'w').close()\nif id(1): save(str(id(1)))",
+        tmp_path / "app",
+    )
     wanted = project(folder, main)
     (note,) = wanted.notes
     assert "main.py:2: open(" in note and '"storage: true"' in note and not has_claim(wanted)
@@ -121,6 +124,9 @@ def test_a_program_that_has_its_volumes_gets_no_warning_and_no_further_code(tmp_
 
 def test_unlisted_files_are_named(tmp_path):
     main = "def load(path):\n open(path)\nload('settings.json')"
+    with pytest.raises(CliError, match=r"main\.py:2: settings\.json is not deployed"):
+        project(tmp_path, main, files=DATA)
+    main = main.replace("\nload", "\nif id(1): load")
     read, others = project(tmp_path, main, files=DATA | {"README.md": ""}).notes
     assert 'main.py:2: settings.json is not deployed; add "files: [settings.json]"' in read
     assert others.startswith(f"{tmp_path}/www/empty, {tmp_path}/www/index.html are left out")

@@ -246,11 +246,11 @@ def test_the_pin_of_an_adc_can_be_made_an_input(read):
     assert (reading, "no permission for gpio-4" in traceback[-1]) == ("103", True)
 
 
-def test_a_call_that_micropython_compiles_wrongly_gets_a_note(read, tmp_path):
+def test_a_call_that_micropython_compiles_wrongly_is_named(read, tmp_path):
     code = "def f(*a, **k):\n    print(a, k)\nf(*[1], k=2, **{})\n"
     assert not built(tmp_path, code).warnings
-    code += "f(k=2, *[1])"
+    code += "if id(f): f(k=2, *[1])"
     right, wrong = start(read(code)).log
-    assert right == "(1,) {'k': 2}" != wrong, "this MicroPython compiles it correctly, so remove the note"
+    assert right == "(1,) {'k': 2}" != wrong, "this MicroPython compiles it correctly, so remove the check"
     (note,) = built(tmp_path, code).warnings
     assert "main.py:4: MicroPython passes wrong arguments if *[1] follows a keyword argument" in note

@@ -138,9 +138,9 @@ def test_codeberg_gives_every_file_in_the_same_version(site, monkeypatch):
             None,
         ),
         ("time", b"def strftime(): pass\ndef strptime(): pass", "the built-in time has no strptime\n"),
-        ("a", b"\nimport threading", "a.py:2: there is no module threading; a pod has no threads"),
+        ("a", b"\nimport threading", "a.py:2: there is no module threading; use asyncio, or _thread"),
         ("a", b"import uos\ndef f(): uos.mount()", "uses os.mount will fail"),
-        ("a", b"@micropython.viper\ndef f(): pass", "a.py:2: a call of f will fail"),
+        ("a", b"@micropython.asm_thumb\ndef f(): pass", "a.py:2: a call of f will fail"),
         ("a", b"def f(:", "a.py:1: SyntaxError"),
     ],
 )

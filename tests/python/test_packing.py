@@ -38,9 +38,9 @@ def started(program, **options):
     [
         ("import time", "time.py", "_denied.py"),
         ("import utime\nutime.localtime()", "_calendar.py", "kube32/__init__.py"),
-        ("import kube32 as k\nk.every, lamp.on()", "kube32/_timers.py", "kube32/_events.py"),
+        ("import kube32 as k\nk.every, object().on()", "kube32/_timers.py", "kube32/_events.py"),
         ("import uasyncio\nuasyncio.Lock()", "asyncio/lock.py", "asyncio/stream.py"),
-        ("import machine\ngetattr(machine, name)", "machine/_uart.py", "requests.py"),
+        ("import machine\ngetattr(machine, str(1))", "machine/_uart.py", "requests.py"),
         ("from kube32 import driver\ndriver.uart()", "machine/_uart.py", "machine/_i2c.py"),
     ],
 )

@@ -180,8 +180,10 @@ def test_rules_reach_a_device_that_has_the_name_of_the_program(house, tmp_path):
         return house.items(f"{CORE}/services")[service]["spec"]["ports"][0].get("nodePort")
 
     cli, folder = house.cluster.cli, project(tmp_path / "fan", "node: control")
-    assert "cannot reach fan" in cli("deploy", folder, code=None)
+    devices = (tmp_path / "fan/devices.yaml").read_text()
+    cli("deploy", write(tmp_path / "fan", {"devices.yaml": "node: control"}), code=None)
     port = node_port("fan")
+    write(tmp_path / "fan", {"devices.yaml": devices})
     cli("deploy", write(tmp_path / "fan", {"rules.yaml": RULES}))
     assert node_port("fan-program") == port and ask(house.cluster, "fan-program") == [1, None, 1]
     house.act("level", action="set", value=9)

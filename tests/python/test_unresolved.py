@@ -95,14 +95,14 @@ motor(4)
     assert "esp32.io/gpio-4" in printed and "gpio-255" not in printed
 
 
-def test_code_that_always_fails_gets_a_note_that_passes_a_strict_check(tmp_path):
+def test_code_that_always_fails_is_named(tmp_path):
     code = """\
 import asyncio, machine, sensor
 from machine import Timer, WDT
 try:
     import ubluetooth as bluetooth
 except ImportError:
-    import bluetooth  # note: there is no module bluetooth; a pod has no radio
+    import bluetooth  # error: there is no module bluetooth; a pod has no radio
 try:
     import ulab
 except ImportError:
@@ -113,14 +113,14 @@ except ImportError:
     import simplejson as json
 def unused():
     machine.lightsleep(1)
-Timer(0).init(period=0, callback=print)  # note: a periodic Timer needs a period of at least 1 ms
-Timer(1, mode=Timer.PERIODIC, period=0, callback=print)  # note: always fails
+Timer(0).init(period=0, callback=print)  # warning: a periodic Timer needs a period of at least 1 ms
+Timer(1, mode=Timer.PERIODIC, period=0, callback=print)  # error: always fails
 Timer(2, mode=Timer.ONE_SHOT, period=0, callback=print)
 Timer(3, period=1, callback=print)
 Timer(4, period=5, tick_hz=1, callback=print)
 asyncio.run(asyncio.start_server(print, "0.0.0.0", 80))
-WDT(timeout=5000)  # note: a pod has no machine.WDT: use a liveness probe
-machine.deepsleep(1000)  # note: a pod has no machine.deepsleep: use time.sleep
+WDT(timeout=5000)  # error: a pod has no machine.WDT: use a liveness probe
+machine.deepsleep(1000)  # error: a pod has no machine.deepsleep: use time.sleep
 """
     files = {"main.py": code, "lib/sensor.py": "import machine\nif input(): machine.deepsleep()"}
     assert_marked(tmp_path / "app", files, "--strict")

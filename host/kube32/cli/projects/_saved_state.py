@@ -115,7 +115,7 @@ def _compare(choice: Choice, missed: list[tuple[str, str]]) -> list[str]:
             choice.node = node
         else:
             rivals.add(node)
-    # Neither kubectl nor an earlier release records that a copy was left on the target.
+    # A move with kubectl does not record that a copy was left on the target.
     present = choice.copies[choice.target]
     if present and choice.record is None:
         choice.node = choice.target

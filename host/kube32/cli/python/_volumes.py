@@ -72,7 +72,8 @@ def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
             kind = str if has_storage else Failure  # the program may have stored a copy
             found[call.place] = kind(f"{call.place}: {problem}")
         elif not has_storage and program.settings.storage is not False:
-            kind = Failure if call.path else str  # a computed path may be in a volume
+            may_be_mounted = not call.is_known and any(mount.startswith(call.path) for mount in mounts)
+            kind = str if may_be_mounted else Failure
             found.setdefault(call.place, kind(f"{call.place}: {call.text} has no storage; {remedy}"))
     return installing.graded(program, found.values())
 
