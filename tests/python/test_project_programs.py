@@ -237,8 +237,11 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
     house.cluster.kubectl(
         "create", "secret", "generic", "safe-secrets", "--from-literal=TOKEN=real", "--from-literal=B=b"
     )
-    said = cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"}), code=None)
-    assert "secret/safe-secrets is used as it is" in said and ask(house.cluster, "safe")[1] == "real"
+    said = house.refusal("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"}))
+    assert "secret/safe-secrets has other values than secrets.yaml" in said and "add --force" in said
+    cli("deploy", write(tmp_path / "safe", {"secrets.yaml": "TOKEN: real"}))
+    assert ask(house.cluster, "safe")[1] == "real"
+    write(tmp_path / "safe", {"secrets.yaml": "TOKEN: mine"})
     assert "secret/" not in cli("remove", folder, "--plan")
     assert "--force takes over secret/safe-secrets" in cli("deploy", folder, "--force", code=None)
     assert ask(house.cluster, "safe")[1] == "mine"
@@ -254,8 +257,8 @@ def test_a_secret_is_deleted_only_on_purpose(house, tmp_path):
         "deploy", folder, "--prune", "--plan", code=None
     )
     (tmp_path / "safe/main.py").write_bytes(bytes(100))
-    said = cli("deploy", folder, "--prune", code=None)
-    assert "deployment/safe is kept, because" in said and " deleted" not in said and uids(house) == pods
+    assert "main.py:1: found a NUL character" in house.refusal("deploy", folder, "--prune")
+    assert uids(house) == pods
 
 
 def test_a_secret_is_adopted_if_the_file_has_all_its_values(house, tmp_path):

@@ -9,7 +9,7 @@ from kube32.cli.projects import planning
 from kube32.formats import _findings
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj, spec_of
-from kube32.sdk.projects import DEVICES, MISNAMED, RULES, Project
+from kube32.sdk.projects import DEVICES, RULES, Project
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,11 +31,6 @@ class DeviceProject:
 def read(folder: Path, node: str = "") -> DeviceProject:
     """With `node`, all Devices are on that node. Raises CliError."""
     files = Project(folder)
-    for wrong, right in MISNAMED.items():
-        if files.uses(wrong):
-            _findings.report(
-                CliError(f"{folder / wrong}: rename it to {right}, which is the file that a project uses")
-            )
     entries: list[device_file.Entry] = []
     if files.uses(DEVICES):
         with _findings.within(folder / DEVICES), _findings.tolerated():

@@ -16,21 +16,13 @@ import yaml
 from kube32.contract.data import load
 from kube32.formats import _user_files
 from kube32.formats._user_files import UserFile, members_of
-from kube32.formats.names import is_dns_label, is_dns_subdomain
+from kube32.formats.names import is_dns_subdomain
 from kube32.formats.yaml_io import scalars
 from kube32.sdk._languages import LANGUAGES
 
 MANIFEST = "pod.yaml"
-DEVICES, RULES = "devices.yaml", "rules.yaml"
+DEVICES, RULES, SECRETS = "devices.yaml", "rules.yaml", "secrets.yaml"
 PYTHON_MAIN, PYTHON_BOOT = "main.py", "boot.py"
-MISNAMED = {"devices.yml": DEVICES, "rules.yml": RULES}  # refused, so that they are not ignored
-# Each valid file has one of these keys at some depth, or only top-level fields that list nothing.
-_OWN_KEYS = {
-    DEVICES: ("driver", "kind", "defaults"),
-    RULES: ("when", "while", "then", "numbers", "flags", "interlocks"),
-}
-
-_COLLECTIONS: dict[str, type[yaml.Node]] = {"array": yaml.SequenceNode, "object": yaml.MappingNode}
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,34 +62,17 @@ class ProjectFiles:
         return ""
 
     def uses(self, name: str) -> bool:
-        """Whether the folder has this file for Kube32. Beside compiled code, it may be another tool's."""
-        if not (self.folder / name).exists():
-            return False
-        if not self.language:
-            return True
-        return self._has_own_keys(name) if name in _OWN_KEYS else name not in MISNAMED
+        """Whether the folder has this file."""
+        return (self.folder / name).exists()
 
-    def _has_own_keys(self, name: str) -> bool:
-        file, keys = self[name], _OWN_KEYS[name]
-        if file.documents is None:
-            return bool(re.search(rf"""\b(?:{"|".join(keys)})["']?\s*:""", file.text))
-        if any(key in keys for node in file.nodes() for key in members_of(node)):
-            return True
-        if listed := file.fields.get(name.removesuffix(".yaml")):
-            empty = yaml.MappingNode if name == DEVICES else yaml.SequenceNode
-            return isinstance(listed, empty) and not listed.value
-        return name == DEVICES and self._has_only_settings and not self.foreign_setting
-
-    @property
-    def _has_only_settings(self) -> bool:
-        given = self[DEVICES].fields
-        return bool(given) and given.keys() <= _schemas().keys()
-
-    @cached_property
-    def foreign_setting(self) -> str:
-        """If devices.yaml has only keys that Kube32 also has, the first whose value it cannot have; or ""."""
-        given = self[DEVICES].fields if self._has_only_settings else {}
-        return next((name for name, node in given.items() if not _may_be_setting(name, node)), "")
+    def unusable(self) -> Iterator[str]:
+        """A message for each of the project's files that is misnamed or a broken link, so that none is ignored."""
+        for name in (DEVICES, RULES, MANIFEST, SECRETS):
+            file = self.folder / name
+            if file.is_symlink() and not file.exists():
+                yield f"{file}: it is a link to {file.readlink()}, which does not exist"
+            if (misnamed := file.with_suffix(".yml")).exists():
+                yield f"{misnamed}: rename it to {name}, or move it out of the folder if it is another tool's"
 
     @cached_property
     def settings(self) -> dict[str, Setting]:
@@ -133,7 +108,7 @@ class ProjectFiles:
 
     @property
     def _has_rules(self) -> bool:
-        return any(map(self.uses, (RULES, *MISNAMED)))
+        return any(map(self.uses, (RULES, "rules.yml", "devices.yml")))
 
     @cached_property
     def lists_devices(self) -> bool:
@@ -177,19 +152,6 @@ def _schemas() -> dict[str, Any]:
     return schemas
 
 
-def _may_be_setting(name: str, node: yaml.Node) -> bool:
-    """Whether the value is of the setting's kind. Its reader finds the other mistakes."""
-    schema, setting = _schemas()[name], _setting(name, node, "")
-    if setting.problem:
-        return False
-    if name in ("name", "node", "programNode"):
-        return is_dns_label(setting.value) if name == "name" else is_dns_subdomain(setting.value)
-    kinds = {
-        _COLLECTIONS.get(str(each.get("type")), yaml.ScalarNode) for each in schema.get("anyOf", [schema])
-    }
-    return isinstance(node, tuple(kinds))
-
-
 def _setting(name: str, node: yaml.Node, place: str) -> Setting:
     """Text is taken as it is written, so `007` keeps its zeros."""
     schema = _schemas()[name]
@@ -204,6 +166,8 @@ def _setting(name: str, node: yaml.Node, place: str) -> Setting:
     elif schema.get("type") == "string":
         value = node.value if is_scalar and node.value else None
         problem = "is empty; quote text that starts with #" if is_scalar else "must be text; put it in quotes"
+        if value and name in ("node", "programNode") and not is_dns_subdomain(value):
+            value, problem = None, "must be the name of a node, such as shed"
     else:
         return Setting(node, place)
     return Setting(node, place, value, f"{name} {problem}" if value is None else "")

@@ -9,7 +9,6 @@ from kube32.sdk._languages import LANGUAGES as LANGUAGES
 from kube32.sdk._languages import Language as Language
 from kube32.sdk._project_files import DEVICES as DEVICES
 from kube32.sdk._project_files import MANIFEST as MANIFEST
-from kube32.sdk._project_files import MISNAMED as MISNAMED
 from kube32.sdk._project_files import PYTHON_MAIN as PYTHON_MAIN
 from kube32.sdk._project_files import RULES as RULES
 from kube32.sdk._project_files import files_of

@@ -200,19 +200,13 @@ def test_a_driver_gets_the_default_pins_too(house, tmp_path):
     assert house.cluster.cli("repl", "meter", stdin="driver.pin('gpio17')\n") == "17\n"
 
 
-def test_the_secrets_of_another_tool_are_left_out(house, project):
-    assert "secrets.yaml is left out" in deploy(house, project("esph"))
-    assert not house.items(f"{CORE}/secrets")
-
-
-def test_the_rules_of_another_tool_are_left_out_unless_they_replace_deployed_ones(house, tmp_path):
+def test_the_rules_of_another_tool_are_refused(house, tmp_path):
     alerts = {"rules.yaml": "groups: [{name: pods, rules: [{alert: Down, expr: up == 0}]}]"}
     new_project(folder := tmp_path / "counter", "c")
     (folder / "build").mkdir()
     shutil.copy(ROOT / "examples/counter/counter.wasm", folder / "build")
-    assert "rules.yaml is left out" in deploy(house, write(folder, alerts))
     deploy(house, write(folder, {"rules.yaml": "flags: [away]"}))
-    assert "the project has deployed one" in house.refusal("deploy", write(folder, alerts), "--prune")
+    assert "rules.yaml:1: " in house.refusal("deploy", write(folder, alerts), "--prune")
 
 
 def test_a_request_for_all_pins_gets_gpio_43_with_a_warning(own_cluster):

@@ -1,5 +1,6 @@
 """kube32-cli deploy --dry-run: the objects that a module and the options make, without a cluster."""
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -155,14 +156,12 @@ def test_a_deployment_with_a_device_is_recreated(file, hardware, strategy):
     "text",
     ["name: Lab bench", "name: bench\nnode: Rack 1", "storage: 4 MB", "files: a.bin", "connect: {usb: 1}"],
 )
-def test_another_tools_devices_yaml_with_only_our_keys_is_left_out(file, text):
+def test_another_tools_devices_yaml_is_refused_with_its_line(file, text):
     folder = file.parents[1]
     (folder / "pod.yaml").write_text(POD_YAML)
     (folder / "main.c").write_text("")
-    alone = planned(str(folder))
     (folder / "devices.yaml").write_text(text)
     done = CliRunner().invoke(app, ["deploy", "--dry-run", str(folder)])
-    assert done.exit_code == 0 and list(yaml.safe_load_all(done.stdout)) == alone
-    assert "devices.yaml is left out: it seems to be another tool's" in done.stderr
+    assert done.exit_code == 2 and re.search(r"devices.yaml:\d: ", done.stderr)
     (folder / "devices.yaml").write_text("name: bench")
     assert planned(str(folder))[0]["metadata"]["labels"]["kube32.io/project"] == "bench"

@@ -1,4 +1,4 @@
-"""Each file of a project is deployed or named as left out, and no output has a secret's value."""
+"""Each file of a project is deployed or refused, other files are named, and no output has a secret's value."""
 
 import json
 import shutil
@@ -50,9 +50,7 @@ def test_main_py_is_the_program_unless_the_project_has_none(tmp_path, main, sett
     ("name", "text", "cause"),
     [
         ("tool.py", "", "no program or driver imports"),
-        ("pod.yml", "", "end in .yaml"),
         ("night.yaml", "rules: []", "rules apply"),
-        ("secrets.yaml", "A: b", "no program or driver"),
     ],
 )
 def test_a_file_that_is_not_deployed_is_named(tmp_path, name, text, cause):
@@ -82,9 +80,34 @@ def test_compiled_code_has_devices_and_secrets_too(compiled, line, node):
 
 
 @pytest.mark.parametrize("name", ["secrets.yaml", "devices.yaml"])
-def test_a_manifest_for_kubectl_is_still_left_alone(compiled, name):
+def test_a_manifest_for_kubectl_in_the_place_of_a_projects_file_is_refused(compiled, name):
     done = dry_run(compiled, {name: "apiVersion: v1\nkind: Secret\nmetadata: {name: a}"})
-    assert done.exit_code == 0 and f"{name} is left out" in done.stderr
+    assert done.exit_code == 2 and f"{compiled / name}:" in done.stderr
+
+
+@pytest.mark.parametrize("stem", ["devices", "rules", "pod", "secrets"])
+def test_a_misnamed_file_or_a_broken_link_is_refused(compiled, stem):
+    done = dry_run(compiled, {f"{stem}.yml": "A: b"})
+    assert done.exit_code == 2 and f"{stem}.yml: rename it to {stem}.yaml" in done.stderr
+    (compiled / f"{stem}.yml").unlink()
+    (compiled / f"{stem}.yaml").unlink(missing_ok=True)
+    (compiled / f"{stem}.yaml").symlink_to("gone.yaml")
+    done = dry_run(compiled, {})
+    assert done.exit_code == 2 and "it is a link to gone.yaml, which does not exist" in done.stderr
+
+
+def test_a_device_that_two_files_list_is_refused(compiled):
+    device = "{apiVersion: kube32.io/v1, kind: Device, metadata: {name: fan}, spec: {driver: own}}"
+    shutil.copy(compiled / "build/attic.wasm", compiled / "build/fan.wasm")
+    done = dry_run(compiled, {"devices.yaml": DEVICES, "pod.yaml": device})
+    assert done.exit_code == 2 and "devices.yaml:2: pod.yaml also lists the Device fan" in done.stderr
+
+
+def test_secrets_without_values_or_readers_are_no_mistake(tmp_path):
+    done = dry_run(tmp_path, {"devices.yaml": DEVICES, "secrets.yaml": "# none yet"})
+    assert done.exit_code == 0 and not done.stderr
+    done = dry_run(tmp_path, {"secrets.yaml": "A: b"})
+    assert done.exit_code == 0 and "no program, driver or page that reads it" in done.stderr
 
 
 @pytest.mark.parametrize("has_git", [False, pytest.param(True, marks=pytest.mark.long)])
@@ -150,11 +173,12 @@ def test_secrets_that_git_would_commit_get_a_warning(compiled):
         "A: 'hunter2",
         "A=hunter2: x",
         "A: x\nA: hunter2",
+        "A:\n  B: hunter2",
     ],
 )
 def test_a_mistake_in_the_secrets_is_named_without_its_value(compiled, text):
     done = dry_run(compiled, {"secrets.yaml": text})
-    assert done.exit_code == 0 and f"is left out: {compiled}/secrets.yaml" in done.stderr
+    assert done.exit_code == 2 and f"{compiled}/secrets.yaml:" in done.stderr
     assert "secretRef" not in done.stdout
     assert "hunter2" not in done.output.replace(str(compiled), "")
 

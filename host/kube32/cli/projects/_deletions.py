@@ -1,8 +1,5 @@
 """Decides what becomes of the objects that a project no longer lists."""
 
-from collections.abc import Sequence
-from pathlib import Path
-
 from kube32.cli import manifests
 from kube32.cli.projects import _secrets
 from kube32.cli.projects._objects import short_title
@@ -29,7 +26,7 @@ def kept_for(obj: Obj, project: str) -> str:
     return f"kept for project {', '.join(other_owners(obj, project))}"
 
 
-def add(plan: Plan, rules: str, *, prune: bool, unreadable: Sequence[Path] = ()) -> None:
+def add(plan: Plan, rules: str, *, prune: bool) -> None:
     """`rules` is the name of the wanted rules, or "". Their unused numbers and earlier names need no `prune`."""
     wanted = [*(step.manifest for step in plan.steps), *(change.manifest for change in plan.changes)]
     listed = {
@@ -43,9 +40,7 @@ def add(plan: Plan, rules: str, *, prune: bool, unreadable: Sequence[Path] = ())
         is_unused_number = is_of_rules and rules_of(obj) == rules
         if title(obj) in listed or not (is_unused_number or plan.project in owners_of(obj)):
             continue
-        if not is_of_rules and unreadable:
-            plan.warnings.append(f"{title(obj)} is kept, because {unreadable[0]} cannot be read")
-        elif not (prune or is_of_rules):
+        if not (prune or is_of_rules):
             plan.unlisted.append(title(obj))
         elif other_owners(obj, plan.project) and not is_unused_number:
             plan.released.append(obj)

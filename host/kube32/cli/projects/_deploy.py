@@ -10,7 +10,6 @@ from kube32.cli import _entity_checks, manifests, rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import (
-    _adoption,
     _homing,
     _lock,
     _objects,
@@ -66,10 +65,8 @@ def reporter(*, quiet: bool) -> deploying.Report:
 
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
-    await _adoption.check_foreign_files(home(cluster, wanted), wanted)
-    # The planner may refuse a faulty secrets.yaml instead of leaving it out, and finds out which Notes are new.
-    deferred = [note for note in wanted.notes if wanted.secrets_error and note.endswith(wanted.secrets_error)]
-    deferred += [note for note in wanted.notes if isinstance(note, Note)]
+    # The planner finds out which Notes are new.
+    deferred = [note for note in wanted.notes if isinstance(note, Note)]
     for note in wanted.notes:
         if note not in deferred:
             _objects.warn(note)

@@ -18,7 +18,7 @@ def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
     objects = {(obj["kind"], name_of(obj)): obj for obj in stored}
     read = {each.name for _, program in wanted.python_programs for each in program.variable_reads}
     unread = sorted((wanted.secrets or {}).keys() - read)
-    has_file = wanted.secrets or wanted.has_unusable_secrets or wanted.secrets_file != _secrets.FILE
+    has_file = wanted.secrets or wanted.secrets_file != _secrets.FILE
     remedy = f"add it to {wanted.secrets_file}" if has_file else f"create {_secrets.FILE} with it"
     for manifest, program in wanted.python_programs:
         obj = objects.get((manifest["kind"], name_of(manifest)))

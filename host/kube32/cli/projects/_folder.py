@@ -1,6 +1,5 @@
 """Reads a project's folder, or a module, into what it asks for. Nothing here contacts a cluster."""
 
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
@@ -32,10 +31,9 @@ from kube32.cli.projects._ownership import label
 from kube32.cli.projects._wanted import Wanted
 from kube32.formats import _findings
 from kube32.formats._user_files import read_once
-from kube32.formats.objects import Obj, name_of, namespace_of, node_of
-from kube32.sdk import _left_out, manifests
+from kube32.formats.objects import Obj, name_of, node_of
+from kube32.sdk import _left_out
 from kube32.sdk._project_files import DEVICES, MANIFEST, RULES, ProjectFiles, files_of
-from kube32.sdk.errors import SdkError
 
 
 @read_once()
@@ -56,14 +54,15 @@ def read(
         alone.notes += _socket_findings.about(alone, _socket_settings.SocketSettings())
         return alone
     files = files_of(source)
+    for problem in files.unusable():
+        _findings.report(CliError(problem))
     used = {MANIFEST, _secrets.FILE}
     devices = device_project.DeviceProject([], None)
-    if files.has_devices and not _is_for_kubectl(files):
+    if files.has_devices:
         devices = device_project.read(source, flags.node)
         used.update(filter(files.uses, (DEVICES, RULES)))
     own_name = device_file.project_name(source) if files.has_devices else ""
     wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
-    wanted.foreign_files, wanted.unreadable = _left_out.foreign(files), _left_out.unreadable(files)
     wanted.home = "" if files.lists_devices else files.value("node")
     if not files.has_only_devices:
         node = flags.node or files.value("programNode")
@@ -80,7 +79,8 @@ def read(
         if DEVICES in used:
             _add_page(wanted, files)
     if secrets is None:
-        _add_secrets(wanted, source / _secrets.FILE)
+        with _findings.within(source / _secrets.FILE), _findings.tolerated():
+            _add_secrets(wanted, source / _secrets.FILE)
     else:
         wanted.secrets, wanted.secrets_file = secrets or None, "the secrets of test.yaml"
     with _findings.tolerated():
@@ -111,7 +111,10 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
     wanted.project = wanted.project or _placement.project_for(program.main)
     in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
-        wanted.notes.append(f"{entry.place}: {name_of(entry.device)} is left out: {MANIFEST} also lists it")
+        name = name_of(entry.device)
+        _findings.report(
+            CliError(f"{entry.place}: {MANIFEST} also lists the Device {name}; remove one of them")
+        )
         wanted.entries.remove(entry)
 
 
@@ -126,35 +129,19 @@ def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
         _page_content.check_names(wanted)
 
 
-def _is_for_kubectl(files: ProjectFiles) -> bool:
-    """Beside compiled code, devices.yaml could be any manifest until 0.4.0."""
-    with suppress(SdkError):
-        if not (files.program or files.has_only_devices):
-            objects = manifests.read(files.folder / DEVICES)
-            return any(obj["kind"] != "Device" or namespace_of(obj) for obj in objects)
-    return False
-
-
 def _add_secrets(wanted: Wanted, file: Path) -> None:
-    """A faulty file may be another tool's, so the planner refuses it only if the project already has its Secret."""
-    if not (file.exists() or file.is_symlink()):
-        wanted.has_unusable_secrets = file.with_suffix(".yml").exists()
+    """A file without values counts as absent. Raises CliError."""
+    values = _secrets.read(file) if file.exists() else {}
+    if not values:
         return
-    cause = "it is empty or has nested values; write NAME: 'VALUE' on each line"
-    values, fault = None, ""
-    try:
-        values = _secrets.read(file) or None
-    except CliError as error:
-        cause = fault = str(error)
     has_code = wanted.program or any(map(drivers.has_own_driver, wanted.objects))
     if has_code or wanted.has_private_page or _findings.error_count():
-        wanted.secrets, wanted.secrets_error = values, fault
+        wanted.secrets = values
     else:
-        cause = "the project has no program or driver that could read it"
-    wanted.has_unusable_secrets = values is None
-    if wanted.secrets is None:
-        wanted.notes.append(f"{file} is left out: {cause}")
-    elif warning := _git.exposure_of(file):
+        wanted.notes.append(
+            _findings.Note(f"{file}: the project has no program, driver or page that reads it")
+        )
+    if warning := _git.exposure_of(file):
         wanted.notes.append(warning)
 
 

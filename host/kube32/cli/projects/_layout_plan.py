@@ -45,7 +45,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             place = next(iter(wanted.layout.places.values()))
             raise CliError(f"{place}: the layout needs the name {title}; rename that or the project", 1)
         plan.changes.append(await _workloads.change_for(cluster, plan, manifest, before))
-    if not (wanted.layout.settings or wanted.unreadable):  # it holds no data, so it needs no --prune
+    if not wanted.layout.settings:  # it holds no data, so it needs no --prune
         unused = list(filter(is_layout, plan.inventory.objects_of(plan.project)))
         plan.deleted_others += unused
         plan.kept.update(map(_objects.short_title, unused))

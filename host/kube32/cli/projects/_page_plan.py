@@ -29,7 +29,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     if (settings := wanted.page) is None:
         return
     if not (settings.is_public or settings.password):
-        raise CliError(wanted.secrets_error or settings.missing_password)
+        raise CliError(settings.missing_password)
     if settings.node:
         await cluster.check_node(settings.node)
     devices, summary = _devices_of(plan), plan.rules.summary if plan.rules else {}

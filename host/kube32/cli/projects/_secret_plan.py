@@ -14,9 +14,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted, options: Options) ->
     deployed = _deployed(plan, wanted)
     if wanted.secrets is not None:
         await _add_from_file(cluster, plan, wanted, wanted.secrets, deployed)
-    elif deployed and wanted.secrets_error:
-        raise CliError(wanted.secrets_error)
-    elif deployed and (wanted.has_unusable_secrets or not options.prune):
+    elif deployed and not options.prune:
         await _keep(cluster, plan, wanted, deployed)
     elif deployed and (readers := _readers(wanted, deployed)):
         plan.warnings.append(
@@ -48,17 +46,14 @@ def _readers(wanted: Wanted, secret: Obj) -> str:
 
 
 async def _keep(cluster: Cluster, plan: Plan, wanted: Wanted, secret: Obj) -> None:
-    """Without a usable file, as in a new clone, the project keeps using its Secret."""
+    """Without the file, as in a new clone, the project keeps using its Secret."""
     subject, readers = _objects.short_title(secret), _readers(wanted, secret)
-    if wanted.has_unusable_secrets:
-        plan.warnings.append(f"{subject} is kept as it is, because {_secrets.FILE} is left out")
-    elif readers:
-        plan.prune_hazard = f"{subject} would be deleted too, because there is no {_secrets.FILE}"
-        plan.warnings.append(
-            f"there is no {_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
-        )
-    else:
+    if not readers:
         return
+    plan.prune_hazard = f"{subject} would be deleted too, because there is no {_secrets.FILE}"
+    plan.warnings.append(
+        f"there is no {_secrets.FILE}, so {subject} is kept for {readers}; restore the file before you prune"
+    )
     plan.kept.add(subject)
     if plan.project not in owners_of(secret):
         manifest = _secrets.manifest(name_of(secret), secret.get("data", {}), secret)
@@ -76,9 +71,10 @@ async def _add_from_file(
     needs_force = is_foreign and not before.get("data", {}).items() <= data.items()  # a value could be lost
     if needs_force and not plan.force:
         if not data.items() <= before.get("data", {}).items():
-            plan.warnings.append(
-                f"{_secrets.FILE} is left out, and secret/{name} is used as it is, because deploy did not create "
-                "it; to take it over and overwrite its values, add --force"
+            raise CliError(
+                f"secret/{name} has other values than {_secrets.FILE}, and deploy did not create it; add --force "
+                f"to overwrite them, or delete {_secrets.FILE} and name the Secret in pod.yaml",
+                1,
             )
         _secrets.attach(wanted, before)
         return

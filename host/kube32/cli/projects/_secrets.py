@@ -23,8 +23,9 @@ from kube32.formats.objects import Obj, annotation, name_of, spec_of
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import compose_all
 from kube32.formats.yaml_io.scalars import PREFIX
+from kube32.sdk._project_files import SECRETS
 
-FILE = "secrets.yaml"
+FILE = SECRETS
 REVISION = NAMES.ann_secret_revision
 """Changes with the values, so that their readers restart. It is random, because a hash would reveal weak passwords.
 
@@ -35,8 +36,8 @@ _FILE_BYTES = 16 << 10
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
 
 
-def read(file: Path) -> dict[str, str] | None:
-    """The values as typed. None for a file with nested values, which is meant for another tool. Raises CliError."""
+def read(file: Path) -> dict[str, str]:
+    """The values as typed. Raises CliError."""
     try:
         text = file_at(file).read_text(_FILE_BYTES)
     except OSError as error:
@@ -50,11 +51,6 @@ def read(file: Path) -> dict[str, str] | None:
     if not all(isinstance(document, yaml.MappingNode) for document in documents):
         raise CliError(f"{file}: write NAME: 'VALUE' on each line")
     pairs = [pair for document in documents for pair in document.value]
-    if any(
-        isinstance(value, yaml.CollectionNode) and (not value.flow_style or key.value == "metadata")
-        for key, value in pairs
-    ):
-        return None
     return values_of(pairs, text, file)
 
 
@@ -67,6 +63,8 @@ def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, 
             raise CliError(f'{place}: a name has letters, digits and "_", and does not start with a digit')
         if key.value in values:
             raise CliError(f"{place}: this name is already defined")
+        if isinstance(value, yaml.CollectionNode) and not value.flow_style:
+            raise CliError(f"{place}: values cannot be nested; write NAME: 'VALUE' on each line")
         is_text = isinstance(value, yaml.ScalarNode) and value.tag.startswith(PREFIX)
         has_mark = text.startswith(("&", "!"), value.start_mark.index)  # YAML would drop the first word
         if (

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 class Wanted:
     """`project` is "" for a module or a rules file that is deployed by itself.
 
-    `node` is "" or the user's choice for everything. `secrets` is None without a usable secrets.yaml.
+    `node` is "" or the user's choice for everything. `secrets` is None without a secrets.yaml that has values.
     `notes` are warnings about the files, such as those that are left out.
     """
 
@@ -35,12 +35,6 @@ class Wanted:
     program: Program | None = None
     secrets: dict[str, str] | None = field(default=None, repr=False)
     notes: list[str] = field(default_factory=list)
-    has_unusable_secrets: bool = False
-    secrets_error: str = ""
-    unreadable: list[Path] = field(default_factory=list)
-    """Files that seem absent or unrelated only because they cannot be read."""
-    foreign_files: list[Path] = field(default_factory=list)
-    """Those that have the name of a project's file, but seem to be another tool's."""
     zone: ZoneInfo | None = None
     """That of devices.yaml, or else that of the rules."""
     page: PageSettings | None = None
@@ -103,17 +97,12 @@ class Wanted:
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
         """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
-        return self._rule_objects(others, self.descriptions)
+        compiled = self.compiled_rules(others)
+        return [label(obj, self.project) for obj in compiled.objects] if compiled else []
 
     def printed_rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
-        """As `rule_objects`, for kubectl. Rules that 0.5.0 printed get only a note if they do not fit a driver."""
-        try:
-            objects = self.rule_objects(others)
-        except CliError as mismatch:
-            objects = self._rule_objects(others, {})
-            if _named_outputs(objects):
-                raise
-            self.notes.append(str(mismatch))
+        """As `rule_objects`, for kubectl."""
+        objects = self.rule_objects(others)
         for name in _named_outputs(objects):
             if name.endswith(".all"):
                 raise CliError(
@@ -121,22 +110,15 @@ class Wanted:
                 )
         return objects
 
-    def _rule_objects(self, others: list[Obj] | None, descriptions: dict[str, Obj]) -> list[Obj]:
-        compiled = self._compiled(others, descriptions)
-        return [label(obj, self.project) for obj in compiled.objects] if compiled else []
-
-    def compiled_rules(self) -> Compiled | None:
-        """The rules, as far as the project's own Devices tell. Raises CliError."""
-        return self._compiled(None, self.descriptions)
-
-    def _compiled(self, others: list[Obj] | None, descriptions: dict[str, Obj]) -> Compiled | None:
+    def compiled_rules(self, others: list[Obj] | None = None) -> Compiled | None:
+        """The rules, as far as the project's own Devices and `others` tell. Raises CliError."""
         if not self.rules:
             return None
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), self.home)
         try:
             return compile_text(
-                self.rules_text, self.rules, list(known.values()), descriptions, self.node, home
+                self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
             )
         except RulesError as error:
             raise CliError(str(error)) from None

@@ -44,7 +44,7 @@ from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespac
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
-from kube32.sdk.projects import DEVICES, MANIFEST, RULES
+from kube32.sdk.projects import DEVICES, MANIFEST
 
 
 async def make(
@@ -87,7 +87,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     await _layout_plan.add(cluster, plan, wanted)
     await _page_plan.add(cluster, plan, wanted)
     await _service_name.warn_of_conflicts(cluster, plan)
-    _deletions.add(plan, rules, prune=options.prune, unreadable=wanted.unreadable)
+    _deletions.add(plan, rules, prune=options.prune)
     owners.check_deletions(plan, rules, options)
     joins = bool(plan.program and await _workloads.add_changes(cluster, plan, plan.program, options))
     node_releases.check(cluster, plan)
@@ -289,7 +289,6 @@ def _node_for(device: Obj, before: Obj, nodes: dict[str, Obj] | None) -> str:
 
 async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) -> None:
     file = plan.rules_file
-    _adopt_unnamed_rules(plan, name)
     devices = _as_the_rules_see_them(plan, name, options)
     changed = {step.name for step in plan.steps if step.restarts}
     described = await rules_files.describe(cluster, list(plan.inventory.devices.values()), plan.text)
@@ -313,19 +312,6 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
             raise CliError(f"{taken} exists and is not part of these rules; set another 'name'", 1)
         if current is None or obj is plan.rules.summary:
             await _validate(cluster, obj)
-
-
-def _adopt_unnamed_rules(plan: Plan, name: str) -> None:
-    """Rules without an owner are an earlier version of the file if they have its default name and its numbers."""
-    found, default = plan.inventory, Path(RULES).stem
-    summary = found.summaries.get(default)
-    if not plan.project or summary is None or name in found.summaries or project_of(summary):
-        return
-    numbers = [device for device in found.devices.values() if rules_of(device) == default]
-    is_related = not owners.is_unrelated(summary, {step.name for step in plan.steps})
-    if is_related and set(map(name_of, numbers)) & set(re.findall(r"([\w-]+)[\"']?\s*:", plan.text)):
-        for obj in (summary, *numbers):
-            label(obj, plan.project)
 
 
 async def _validate(cluster: Cluster, obj: Obj) -> None:
