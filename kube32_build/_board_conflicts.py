@@ -19,7 +19,7 @@ _OTHER_TABLE = re.compile(r"CONFIG_PARTITION_TABLE_(SINGLE_APP|TWO_OTA)\w*")
 
 @dataclass(frozen=True, slots=True)
 class Conflict:
-    """One finding. A fatal one gives an image that cannot boot."""
+    """One finding. A fatal one stops the build."""
 
     board: str
     text: str
@@ -42,8 +42,8 @@ def find(board: Board) -> list[Conflict]:
         if fatal := _prevents_boot(board, table, option, value):
             found.append(Conflict(board.id, f"remove the sdkconfig option {option}: {fatal}", is_fatal=True))
         elif field := _field_to_use(board, option, value):
-            text = f"the sdkconfig option {option} contradicts the board's fields, which the tools go by"
-            found.append(Conflict(board.id, f"{text}. Remove it, and use {field}"))
+            text = f"remove the sdkconfig option {option}: it contradicts the board's fields, which the tools go by"
+            found.append(Conflict(board.id, f"{text}. Use {field}", is_fatal=True))
     return found
 
 

@@ -67,19 +67,24 @@ def test_a_storage_row_that_stays_unused_is_named(tmp_path, parent, row, cause):
 @pytest.mark.parametrize(
     ("text", "field"),
     [
-        ("sdkconfig: {CONFIG_SPIRAM_MODE_OCT: y}", "use psram_mode: octal"),
-        ("sdkconfig: {CONFIG_SPIRAM: n}", "use psram_bytes: 0"),
-        ("sdkconfig: {CONFIG_ESPTOOLPY_FLASHSIZE_16MB: y}", "use flash_bytes: 16MB"),
-        ("sdkconfig: {CONFIG_ESPTOOLPY_FLASHMODE_DIO: y}", "use flash_mode: dio"),
-        ("sdkconfig: {CONFIG_PARTITION_TABLE_CUSTOM_FILENAME: mine.csv}", "use the field partitions"),
-        ("sdkconfig: {CONFIG_ESP32S3_INSTRUCTION_CACHE_16KB: y}", "use large_instruction_cache: false"),
-        ("network: ethernet", "Use network: wifi"),
+        ("sdkconfig: {CONFIG_SPIRAM_MODE_OCT: y}", "psram_mode: octal"),
+        ("sdkconfig: {CONFIG_SPIRAM: n}", "psram_bytes: 0"),
+        ("sdkconfig: {CONFIG_ESPTOOLPY_FLASHSIZE_16MB: y}", "flash_bytes: 16MB"),
+        ("sdkconfig: {CONFIG_ESPTOOLPY_FLASHMODE_DIO: y}", "flash_mode: dio"),
+        ("sdkconfig: {CONFIG_PARTITION_TABLE_CUSTOM_FILENAME: mine.csv}", "the field partitions"),
+        ("sdkconfig: {CONFIG_ESP32S3_INSTRUCTION_CACHE_16KB: y}", "large_instruction_cache: false"),
     ],
 )
-def test_a_contradiction_is_a_warning_that_names_the_field(tmp_path, text, field):
+def test_a_contradiction_is_refused_and_names_the_field(tmp_path, text, field):
     done = render(tmp_path, f"extends: devkit\n{text}")
+    assert done.exit_code == 2 and not (tmp_path / "out").exists()
+    assert "board loft: remove the sdkconfig option" in done.stderr and f"Use {field}" in done.stderr
+
+
+def test_the_emulated_network_card_on_a_real_board_is_a_warning(tmp_path):
+    done = render(tmp_path, "extends: devkit\nnetwork: ethernet")
     assert done.exit_code == 0
-    assert "warning: board loft: " in done.stderr and field in done.stderr
+    assert "warning: board loft: " in done.stderr and "Use network: wifi" in done.stderr
 
 
 @pytest.mark.parametrize(
