@@ -72,7 +72,7 @@ def _warn(message: str) -> None:
 
 
 def is_safe_boot(status: Mapping[str, str]) -> bool:
-    """Released firmware reports this only as text."""
+    """The firmware reports this only as text."""
     return status.get("state") == text.board.safe(count=_CRASHES)
 
 

@@ -11,7 +11,7 @@ Summary = tuple[frozenset[str], tuple[str | None, ...]]
 
 
 def is_complete(facts: Mapping[str, str]) -> bool:
-    """Whether it has the fields that every released firmware reports."""
+    """Whether it has the fields that every firmware reports."""
     if not facts.keys() >= _ALWAYS:
         return False
     if _OF_KUBELET.isdisjoint(facts):

@@ -22,7 +22,7 @@ from kube32_build.link import _control
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
-# Refusals that do not name the command. Released firmware has only their text.
+# Refusals that do not name the command. Only their text identifies them.
 _UNKNOWN = re.compile(r'K32_ERR:unknown command "(.*?)"(?:;|$)')
 _NO_COMMAND, _TOO_LONG = "K32_ERR:commands begin with", "K32_ERR:a line may have at most"
 # Not K32_CMD, which other firmware may echo.

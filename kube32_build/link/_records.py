@@ -7,7 +7,7 @@ import secrets
 import socket
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass, field, replace
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from kube32.contract import CONSTANTS
@@ -26,8 +26,6 @@ _FILE = "link.json"
 _MOST_BYTES = 1 << 16
 _PORTS_TRIED = 400
 _NODE_PORTS = range(CONSTANTS.node_port_min, CONSTANTS.node_port_max + 1)
-# A running link of 0.7.0 accepts no other fields in "port".
-_PORT_FIELDS = ("path", "vendor", "serial", "description", "product", "shares_serial")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +51,7 @@ class Record:
             return mac == self.port.mac
         if self.node and facts.get("node") == self.node:
             return True
-        # A record of 0.7.0 has neither address nor name, but the board was given its port numbers.
+        # A stored record may have neither address nor name, but the board was given its port numbers.
         has_role = (facts.get("role") == CONTROL_PLANE) == (not self.server)
         return has_role and f"{NAMES.kind}:{facts.get('linkPorts')}" == self.setting
 
@@ -80,13 +78,16 @@ class Record:
 
     def save(self) -> None:
         """A running link follows it from its next connection on. Raises DeviceError."""
+        port = asdict(self.port)
+        del port["device"], port["appearance"]  # these hold only until the board is unplugged
+        mac, location = port.pop("mac"), port.pop("location")
         stored = {
-            "port": {name: getattr(self.port, name) for name in _PORT_FIELDS},
+            "port": port,
             "numbers": self.numbers,
             "server": self.server,
             "allow": self.allow,
-            "mac": self.port.mac,
-            "location": self.port.location,
+            "mac": mac,
+            "location": location,
             "node": self.node,
             "key": self.key,
         }
