@@ -7,6 +7,7 @@
 #include "usb_link.hpp"
 
 #include "kube32/base/words.hpp"
+#include "kube32/formats/crc32.hpp"
 #include "kube32/formats/sha256.hpp"
 #include "kube32/formats/utf8.hpp"
 #include "kube32/generated/limits.hpp"
@@ -27,6 +28,8 @@ constexpr std::string_view line_end = "\r\n";
 constexpr std::string_view restart = "REBOOT";
 constexpr std::string_view forced_restart = "REBOOT:force";
 constexpr std::string_view get_kubeconfig = "KUBECONFIG";
+constexpr std::string_view checked_setting = "SET";
+constexpr size_t checksum_digits = 8;
 
 // What was typed, with "?" for what would control a terminal.
 std::string printable(std::string_view raw) {
@@ -69,6 +72,7 @@ std::string all_commands() {
         add(std::string(setting.command) + ":" + std::string(setting.value));
     }
     add("TIME:<Unix seconds>");
+    add("SET:<CRC-32>:<setting>");
     add(get_kubeconfig);
     add("KEY:<text>");
     add("SELFTEST");
@@ -93,6 +97,27 @@ Error set_time(Machine &machine, std::string_view digits) {
     }
     machine.set_clock(seconds);
     return {};
+}
+
+bool can_store(std::string_view command) {
+    return is_setting(command) || command == "TIME";
+}
+
+// The setting of "<CRC-32>:<setting>". Empty unless it matches the checksum.
+std::string_view intact_setting(std::string_view request) {
+    if (request.find(':') != checksum_digits) {
+        return {};
+    }
+    const std::string_view setting = request.substr(checksum_digits + 1);
+    const char *end = request.data() + checksum_digits;
+    uint32_t checksum = 0;
+    const bool is_number = std::from_chars(request.data(), end, checksum, 16).ptr == end;
+    return is_number && checksum == crc32(as_bytes(setting)) ? setting : std::string_view();
+}
+
+// A setting's value is not repeated, because it may be a password.
+std::string outcome(std::string_view command, const Error &error) {
+    return error ? words(text::console::refused, command, error.text()) : words(text::console::ok, command);
 }
 
 } // namespace
@@ -139,6 +164,7 @@ std::string Commands::facts_of(std::string_view command) const {
         for (auto &fact : state_facts()) {
             facts.push_back(std::move(fact));
         }
+        facts.emplace_back("settings", "checked");
         if (network != nullptr) {
             facts.emplace_back("networkState", Network::name_of(network->state()));
         }
@@ -180,14 +206,21 @@ std::string Commands::greeting() const {
     return words(text::console::boot, name_, names::version) + std::string(line_end);
 }
 
-// Keeps a setting. Its value is not repeated: it may be a password.
-std::string Commands::store(std::string_view command, std::string_view value) {
+Error Commands::store(std::string_view command, std::string_view value) {
     if (command == "ROLE" && is_on_trial_ && (value == control_plane_role) != wants_control_plane(machine_)) {
-        return words(text::console::refused, command, text::roles::on_trial.text);
+        return Error::of(ErrorKind::argument, text::roles::on_trial);
     }
-    const Error error =
-        command == "TIME" ? set_time(machine_, value) : keep_setting(machine_, command, value);
-    return error ? words(text::console::refused, command, error.text()) : words(text::console::ok, command);
+    return command == "TIME" ? set_time(machine_, value) : keep_setting(machine_, command, value);
+}
+
+std::string Commands::store_checked(std::string_view request) {
+    const std::string_view setting = intact_setting(request);
+    const size_t colon = setting.find(':');
+    const std::string_view name = setting.substr(0, colon);
+    if (colon == setting.npos || !can_store(name)) {
+        return outcome(checked_setting, Error::of(ErrorKind::argument, text::roles::damaged));
+    }
+    return outcome("SET:" + std::string(name), store(name, setting.substr(colon + 1)));
 }
 
 std::string Commands::answer(std::string_view line) {
@@ -222,8 +255,11 @@ std::string Commands::answer(std::string_view line) {
     const std::string_view name = command.substr(0, colon);
     // Up to the end of the line: a password may end with a blank.
     const std::string_view value = line.substr(size_t(command.data() - line.data()) + colon + 1);
-    if (colon != command.npos && (is_setting(name) || name == "TIME")) {
-        return store(name, value);
+    if (name == checked_setting) {
+        return store_checked(value);
+    }
+    if (colon != command.npos && can_store(name)) {
+        return outcome(name, store(name, value));
     }
     if (name == (colon == command.npos ? "SELFTEST" : "KEY")) {
         kubelet::Facts report;

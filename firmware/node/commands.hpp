@@ -56,7 +56,8 @@ class Commands {
     bool is_departure_wanted() const { return departs_; }
 
   private:
-    std::string store(std::string_view command, std::string_view value);
+    Error store(std::string_view command, std::string_view value);
+    std::string store_checked(std::string_view request);
     std::string_view reason() const;
     kubelet::Facts state_facts() const;
     std::string kubeconfig() const;

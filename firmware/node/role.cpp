@@ -34,7 +34,7 @@ Error check_control_plane(const Machine &machine) {
 
 Error set_role(Machine &machine, std::string_view role) {
     const bool is_control_plane = role == control_plane_role;
-    if (!is_control_plane && !role.empty() && role != worker_role) {
+    if (!is_control_plane && role != worker_role) {
         return Error::of(ErrorKind::argument, text::roles::unknown);
     }
     Error error = is_control_plane ? check_control_plane(machine) : Error();

@@ -30,7 +30,7 @@ inline constexpr Setting settings[] = {
 inline constexpr std::string_view wifi_password = "wifi_pass";
 
 bool is_setting(std::string_view command);
-// Checks a value and keeps it; an empty one is forgotten.
+// Checks a value and keeps it; an empty one is forgotten. The role must not be empty.
 Error keep_setting(Machine &machine, std::string_view command, std::string_view value);
 
 // The node's name: the one that was set, or that of `options`.

@@ -31,6 +31,14 @@ def ask(port: Port, *commands: str) -> dict[str, Facts]:
     return found
 
 
+def store(port: Port, *settings: str) -> None:
+    """Raises DeviceError unless the board has stored them all."""
+    with _connection(port) as console:
+        provisioning.store_commands(
+            console, settings, provisioning.await_status(console, provisioning.ANSWER_S)
+        )
+
+
 def started(port: Port, status: Facts, patience_s: float) -> Facts:
     """`status`, or a later one if the board is still starting, since it does not yet tell whether it has a cluster."""
 
@@ -59,7 +67,7 @@ def release(port: Port, patience_s: float) -> None:
     def has_left(status: Facts) -> bool:
         return status.get("role") != CONTROL_PLANE and "tls" not in status and "link" not in status
 
-    ask(port, *_RELEASE)
+    store(port, *_RELEASE)
     with _connection(port) as console:
         console.ask(
             "REBOOT:force", provisioning.ANSWER_S

@@ -9,7 +9,7 @@ from kube32.system import files
 from kube32_build import esp
 from kube32_build._conformance import cable, ownership
 from kube32_build.boards import Board
-from kube32_build.device import _identity, _ports, firmware, flashing, matching, provisioning
+from kube32_build.device import _identity, _ports, firmware, flashing, matching, provisioning, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import connected
@@ -85,6 +85,8 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
             note = ownership.note_of(notes, loader.facts.mac)
             if not erases and (cause := ownership.content_of(loader, was_tested=note.exists())):
                 raise ownership.refusal(cause)
+            if not erases and (loss := stored_data.loss(loader, image.partitions)):
+                raise ownership.refusal(f"would lose {loss} under this image's partition table")
         screen.say(f"Flashing {port.path}: {matching.describe(loader.facts)}...")
         flashing.install(loader, image, port, wishes, screen)
     if request.take and (link := _lookup.known(replace(port, mac=_ports.digits(loader.facts.mac)))):
@@ -99,4 +101,4 @@ def install(request: Request, port: Port, image: Firmware, notes: Path, screen: 
     if ownership.is_left_by_a_run(status):
         cable.release(port, request.wait_s)
     if board.hardware:
-        cable.ask(port, f"BOARD:{board.hardware[0].name}")
+        cable.store(port, f"BOARD:{board.hardware[0].name}")

@@ -2,18 +2,15 @@
 
 from pathlib import Path
 
-from kube32.contract import CONSTANTS, K32L, text
+from kube32.contract import CONSTANTS, text
 from kube32.formats.components import CONTROL_PLANE
-from kube32.formats.k32l import Geometry, resolve, scan
-from kube32_build.device import journals
+from kube32_build.device import journals, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Loader
 from kube32_build.link._provisioning import is_linked
 
 NODE_NAME = "conformance-board"
 """A board has this name only during a run, or after a run that did not finish."""
-_FILE_SYSTEMS = ((1, 0x81), (1, 0x82), (1, 0x83))  # the partition types of FAT, SPIFFS and LittleFS
-_EMPTY_VOLUME_BYTES = 64  # the firmware's header on a storage partition without files
 
 
 def refusal(cause: str, state: str = "Nothing was written") -> DeviceError:
@@ -52,21 +49,14 @@ def content_of(loader: Loader, *, was_tested: bool = False) -> str:
     journal = journals.journal_of(partitions)
     if was_tested and journal is not None:
         return ""
-    if journal is not None and _has_records(loader.read(journal.offset, journal.size)):
+    if journal is not None and stored_data.records(loader.read(journal.offset, journal.size)):
         return "holds the objects of a cluster"
     for one in partitions:
-        if (one.type, one.subtype) in _FILE_SYSTEMS:
+        if (one.type, one.subtype) in stored_data.FILE_SYSTEMS:
             start = loader.read(one.offset, min(one.size, CONSTANTS.flash_storage_partition_bytes))
-            if len(start) - start.count(0xFF) > _EMPTY_VOLUME_BYTES:
+            if not stored_data.is_blank(start):
                 return f"may hold files, in its partition {one.name}"
     return ""
-
-
-def _has_records(image: bytes) -> bool:
-    """A journal has a revision from the first boot on, so that alone shows nothing."""
-    if not journals.revision(image):
-        return False
-    return bool(resolve(scan(image, Geometry(len(image) // K32L.sector_bytes))).live)
 
 
 def note_of(folder: Path, mac: str) -> Path:

@@ -1,4 +1,4 @@
-"""The way of a firmware into a board: look, save what would be lost, write, verify, start, and see it run."""
+"""The way of a firmware into a board: look, refuse what would lose data, write, verify, start, and see it run."""
 
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from kube32_build.boards import Board
-from kube32_build.device import _identity, journals, matching
+from kube32_build.device import _identity, journals, matching, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
@@ -69,6 +69,12 @@ def flash(
             if warning := check_board(board, loader.facts, wishes, known):
                 screen.say(warning)
             check_size(firmware.flash_bytes, loader.facts)
+            if not wishes.erase and (loss := stored_data.loss(loader, firmware.partitions)):
+                raise DeviceError(
+                    f"this image has another partition table, so the board would lose {loss}. Save what you need, "
+                    f"and add --erase to erase the whole flash. {_UNTOUCHED}",
+                    Exit.BOARD,
+                )
         screen.say(f"{port.path}: {matching.describe(loader.facts)}")
         result = install(loader, firmware, port, wishes, screen)
     if not wishes.dry_run:
@@ -87,28 +93,19 @@ def restarted_on_error(loader: Loader) -> Iterator[None]:
 
 
 def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen) -> Result:
-    """Writes a firmware to a chip that has been checked, and resets it. Raises DeviceError."""
+    """Writes a firmware, and resets the chip. Check the chip and `stored_data.loss` first. Raises DeviceError."""
     facts = loader.facts
     result = Result(port.path, facts.chip, facts.mac)
     there = [] if wishes.erase else journals.layout(loader)
     old = None if wishes.erase else _old_journal(loader, there)
     outdated = firmware.to_erase(there)
-    displaced = _displaced_journal(loader, there, outdated) if old is None else None
     if wishes.dry_run:
-        if displaced is not None:
-            screen.say("would save the board's journal to a file, because the new layout does not keep it")
         _tell_plan(firmware, outdated, old, wishes, screen)
         loader.start()
         return result
     if old is not None:
         result.journal = str(journals.save(old, facts.mac))
         screen.say(f"the journal of the old firmware is saved in {result.journal}")
-    if displaced is not None:
-        result.journal = str(journals.save(displaced, facts.mac))
-        screen.say(
-            "the new partition table moves the journal, so the node starts without its saved state. "
-            f"The old journal is saved in {result.journal}"
-        )
     if wishes.erase:
         with _guarded(_PARTLY_ERASED), screen.progress("erasing the flash", 0):
             loader.erase_all()
@@ -180,15 +177,6 @@ def _old_journal(loader: Loader, there: list[Partition]) -> bytes | None:
     place = journals.journal_of(there)
     now = loader.read(place.offset, place.size) if place is not None else b""
     return old if journals.revision(old) > journals.revision(now) else None
-
-
-def _displaced_journal(loader: Loader, there: list[Partition], outdated: list[Partition]) -> bytes | None:
-    """The board's journal, if it holds anything and the new table gives it another offset or size."""
-    place = journals.journal_of(there)
-    if place is None or journals.journal_of(outdated) is None:
-        return None
-    image = loader.read(place.offset, place.size)
-    return image if journals.revision(image) else None
 
 
 def _tell_plan(

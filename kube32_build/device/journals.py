@@ -1,4 +1,4 @@
-"""The journal in a board's flash: where it lies, how old it is, and the one that early boards had in a file."""
+"""The journal in a board's flash: where it lies, how old it is, and the one that upstream Kube32 may keep in a file."""
 
 import os
 from functools import partial
@@ -37,11 +37,11 @@ def revision(image: bytes) -> int:
 
 
 def in_storage(loader: Loader, partitions: list[Partition]) -> bytes | None:
-    """The journal that early firmware kept in a file of its FAT partition, None if there is none."""
+    """The journal that upstream Kube32 has in a file of its FAT partition, None if there is none."""
     for one in partitions:
         if (one.type, one.subtype) == _FAT:
             try:
-                return read_file(partial(_read, loader, one), one.size, FILE)
+                return read_file(partial(read_within, loader, one), one.size, FILE)
             except NoFileSystem:
                 continue
     return None
@@ -52,7 +52,13 @@ def size(loader: Loader) -> int:
     return _place(loader).size
 
 
-def _read(loader: Loader, partition: Partition, at: int, size: int) -> bytes:
+def is_journal_file(path: str) -> bool:
+    """Whether a file of a FAT partition is the one that `in_storage` takes over."""
+    return path.rpartition("/")[2].lower() == FILE
+
+
+def read_within(loader: Loader, partition: Partition, at: int, size: int) -> bytes:
+    """Bytes of a partition."""
     return loader.read(partition.offset + at, size)
 
 

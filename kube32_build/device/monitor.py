@@ -5,7 +5,9 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
-from kube32_build.device import _identity, _ports
+from kube32.contract import text as texts
+from kube32.formats.components import CONTROL_PLANE
+from kube32_build.device import _identity, _ports, provisioning, storing
 from kube32_build.device._diagnosis import Diagnosis
 from kube32_build.device.console import Answer, Console, opened
 from kube32_build.device.errors import DeviceError, Exit
@@ -35,7 +37,13 @@ def ask(
 
 
 def _response(console: _identity.Connection, command: str) -> Answer | None:
-    """A query is repeated if its response is lost. Any other command may have taken effect, and is sent once."""
+    """A query or a setting is repeated if it is lost. Any other command may have taken effect, and is sent once."""
+    verb, colon, value = command.partition(":")
+    if colon and verb in storing.VERBS:
+        status = provisioning.await_status(console, ANSWER_S)
+        if verb == "ROLE":
+            _check_role(value, status)
+        return storing.store(console, command, status, ANSWER_S)
     if command not in _QUERIES:
         return console.ask(command, ANSWER_S)
     for _ in range(_ATTEMPTS):
@@ -48,6 +56,12 @@ def _response(console: _identity.Connection, command: str) -> Answer | None:
         if answer is not None or console.diagnosis.is_looping:
             break
     return answer
+
+
+def _check_role(role: str, status: dict[str, str]) -> None:
+    if role not in ("worker", CONTROL_PLANE):
+        raise DeviceError(texts.roles.unknown(), Exit.INPUT)
+    provisioning.check_role(role == CONTROL_PLANE, status)
 
 
 def _silence(console: _identity.Connection, command: str) -> str:

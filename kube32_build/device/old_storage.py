@@ -1,9 +1,10 @@
-"""Reads a file out of the FAT partition that boards of the public Kube32 have, through ESP-IDF's wear levelling.
+"""Reads files out of the FAT partition that boards of the public Kube32 have, through ESP-IDF's wear levelling.
 
 Only what the file needs is read: over a serial line the whole partition takes a minute.
 """
 
 import struct
+from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
@@ -29,19 +30,16 @@ class _Entry:
     size: int
 
 
+def paths(read: Read, size: int) -> list[str]:
+    """The paths of all files. `read` gives bytes of the partition, which has `size`. Raises NoFileSystem."""
+    return [path for path, _ in _Volume(_levelled(read, size)).files()]
+
+
 def read_file(read: Read, size: int, name: str) -> bytes | None:
-    """The file of that name in the top folder or one below, None without it. `read` gives bytes of the partition, which
-    has `size`. Raises NoFileSystem.
-    """
+    """The first file of that name in any folder, None without one. Raises NoFileSystem."""
     volume = _Volume(_levelled(read, size))
-    entries = list(volume.top())
-    folders = [
-        list(volume.entries(one.cluster))
-        for one in entries
-        if one.attributes & _FOLDER and one.name[0] != "."
-    ]
-    for entry in [*entries, *(entry for folder in folders for entry in folder)]:
-        if entry.name.lower() == name.lower() and not entry.attributes & (_FOLDER | _LABEL):
+    for _, entry in volume.files():
+        if entry.name.lower() == name.lower():
             return volume.content(entry)
     return None
 
@@ -96,13 +94,19 @@ class _Volume:
         clusters = ((small or large) - self._data // self._sector) // self._per_cluster
         self._is_narrow = clusters < 4085
 
-    def top(self) -> Iterator[_Entry]:
-        """What the top folder has."""
-        return _entries(self._read(*self._top))
-
-    def entries(self, cluster: int) -> Iterator[_Entry]:
-        """What the folder at a cluster has."""
-        return _entries(self._chain(cluster, _MOST_ENTRIES * _ENTRY))
+    def files(self) -> Iterator[tuple[str, _Entry]]:
+        """Each file with its path, those of the top folder first."""
+        folders = deque([("", self._read(*self._top))])
+        seen = set()  # a damaged folder may contain itself
+        while folders:
+            prefix, folder = folders.popleft()
+            for entry in _entries(folder):
+                if not entry.attributes & (_FOLDER | _LABEL):
+                    yield prefix + entry.name, entry
+                elif entry.attributes & _FOLDER and entry.name.strip(".") and entry.cluster not in seen:
+                    seen.add(entry.cluster)
+                    content = self._chain(entry.cluster, _MOST_ENTRIES * _ENTRY)
+                    folders.append((f"{prefix}{entry.name}/", content))
 
     def content(self, entry: _Entry) -> bytes:
         """The bytes of a file."""

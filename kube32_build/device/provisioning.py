@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from kube32.contract import NAMES, limits_for
 from kube32.formats.components import CONTROL_PLANE
 from kube32.system import shell
+from kube32_build.device import storing
 from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device._identity import Connection, wsl_advice
 from kube32_build.device.console import Answer, Console, shown
@@ -30,7 +31,7 @@ _NODE_NAME = re.compile(r"[a-z0-9]([a-z0-9.-]*[a-z0-9])?")
 _SERVER = re.compile(r"https?://[\w.-]+(?::(\d{1,5}))?(?:/[!-~]*)?", re.ASCII)
 _UNTYPABLE = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff]")
 _ATTEMPTS = 3
-# States that waiting does not change. Released firmware has no `reason`, and reports them only as text.
+# States that waiting does not change. Firmware without `reason` reports them only as text.
 _FINAL_REASONS = (NAMES.console_wrong_cluster, NAMES.console_wrong_role, NAMES.console_unreadable)
 _FINAL_STATES = (
     "this board has no memory for TLS",
@@ -39,7 +40,7 @@ _FINAL_STATES = (
     "is not the control plane that the token is of",
 )
 _FINAL_NETWORK_STATES = ("unconfigured", "not-found", "wrong-password", "wrong-security")
-# A final state must last this long: released firmware still reports its old state just after REBOOT.
+# A final state must last this long: a board may still report its old state just after REBOOT.
 CONFIRM_S = 2.0
 
 
@@ -114,7 +115,7 @@ def check(settings: Settings) -> None:
     if settings.usb:
         _check_link(settings)
     for command in settings.commands():
-        if len(f"K32_CMD:{command}".encode()) > limits.console_line_bytes:
+        if len(f"K32_CMD:{storing.with_checksum(command)}".encode()) > limits.console_line_bytes:
             raise _wrong(
                 f"the {command.partition(':')[0]} setting exceeds the console's line limit of "
                 f"{limits.console_line_bytes} bytes"
@@ -173,6 +174,19 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
     Returns as soon as the board has succeeded or cannot succeed, and after `patience_s` at the latest.
     """
     check(settings)
+    # Firmware without checked settings reveals a damaged name only after its restart.
+    for _ in range(_ATTEMPTS):
+        port, facts = _apply(port, settings, patience_s)
+        if not settings.name or facts.get("node", settings.name) == settings.name:
+            return facts
+    raise DeviceError(
+        f'the board has the name "{facts["node"]}" instead of "{settings.name}"; check its USB cable, '
+        "and run this again",
+        Exit.NOT_SEEN,
+    )
+
+
+def _apply(port: Port, settings: Settings, patience_s: float) -> tuple[Port, dict[str, str]]:
     with Connection(port) as console:
         link = _store_with_link(console, settings)
         began = time.monotonic()
@@ -186,7 +200,7 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
     if settings.network and (former := _lookup.known(port)):
         _warn_of_workers(former, settings.network)
         _control.forget(former)
-    return facts
+    return port, facts
 
 
 def _reboot(console: Connection) -> None:
@@ -235,7 +249,7 @@ def _await_link(link: Record, timeout_s: float) -> None:
 
 def _store_with_link(console: Connection, settings: Settings) -> Record | None:
     """Returns the saved record of the board's USB link, if it will use one."""
-    status = _await(console, ANSWER_S)
+    status = await_status(console, ANSWER_S)
     is_linked = _provisioning.is_linked(status)
     names_role = bool(settings.url) or settings.control_plane
     is_worker = status.get("role") != CONTROL_PLANE
@@ -274,7 +288,7 @@ def _network(console: Console) -> dict[str, str]:
 
 def store(console: Console, settings: Settings) -> None:
     """Stores the settings, which apply after a restart. Raises DeviceError."""
-    _store_checked(console, settings, _await(console, ANSWER_S))
+    _store_checked(console, settings, await_status(console, ANSWER_S))
 
 
 def _store_checked(
@@ -284,7 +298,8 @@ def _store_checked(
         check_role(settings.control_plane, status)
     _check_firmware(console, settings)
     # The clock survives the restart, so the cluster's first objects have timestamps.
-    _store(console, [*settings.commands(), *further] + [f"TIME:{int(time.time())}"] * settings.control_plane)
+    clock = [f"TIME:{int(time.time())}"] if settings.control_plane else []
+    store_commands(console, [*settings.commands(), *further, *clock], status)
 
 
 def check_role(control_plane: bool, status: dict[str, str]) -> None:
@@ -321,7 +336,8 @@ def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
     return None
 
 
-def _await(console: Console, patience_s: float) -> dict[str, str]:
+def await_status(console: Console, patience_s: float) -> dict[str, str]:
+    """The board's STATUS. Raises DeviceError if it gives none."""
     for _ in range(2 * _ATTEMPTS):
         if (status := console.status(patience_s / 2)) is not None:
             return status
@@ -340,7 +356,7 @@ def _await(console: Console, patience_s: float) -> dict[str, str]:
 
 
 def _check_firmware(console: Console, settings: Settings) -> None:
-    """Refuses settings that older firmware cannot store, before anything is written."""
+    """Refuses settings that the board's firmware cannot store, before anything is written."""
     if settings.control_plane and not _knows(console, "KUBECONFIG"):
         raise DeviceError(OLD_FIRMWARE, Exit.BOARD)
     is_unusual = settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password))
@@ -366,20 +382,21 @@ def _knows(console: Console, command: str) -> bool:
     )
 
 
-def _store(console: Console, commands: list[str]) -> None:
+def store_commands(console: Console, commands: Sequence[str], status: dict[str, str]) -> None:
+    """Stores settings on the board with this STATUS. Raises DeviceError."""
     stored: list[str] = []
     try:
         for command in commands:
             verb = command.partition(":")[0]
-            answer = _ask(console, command, ANSWER_S)
+            answer = storing.store(console, command, status, ANSWER_S)
             if answer is None:
-                problem = f"the board did not respond to {verb} in {_ATTEMPTS} attempts; check its USB cable"
+                problem = f"the board did not confirm {verb} in several attempts; check its USB cable"
                 raise DeviceError(problem, Exit.BOARD)
             if answer.refused:
                 raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
             stored.append(verb)
             if answer.restarts:
-                _await(console, 2 * ANSWER_S)
+                await_status(console, 2 * ANSWER_S)
     except DeviceError as error:
         if not stored:
             raise
@@ -402,7 +419,7 @@ def _is_final(settings: Settings, facts: dict[str, str]) -> bool:
 
 
 def _reason(facts: dict[str, str]) -> str | None:
-    """The state as a code. For "ready" and "restarting", the text of released firmware is the same."""
+    """The state as a code. For "ready" and "restarting", the text is the same as the code."""
     return facts.get("reason", facts.get("state"))
 
 

@@ -35,6 +35,9 @@ _UNPROVISIONED = ("no control plane is set", "Wi-Fi is not configured")
 psram_option = click.option(
     "--ignore-psram", is_flag=True, help="Skip the PSRAM check, for a board with a separate PSRAM chip."
 )
+erase_option = click.option(
+    "--erase", is_flag=True, help="Erase the whole flash first, including settings, objects and files."
+)
 sha256_option = click.option(
     "--sha256",
     default="",
@@ -133,9 +136,7 @@ def told() -> Iterator[None]:
     help="A release's image archive, as a file or URL, or an image directory (default: the last build).",
 )
 @sha256_option
-@click.option(
-    "--erase", is_flag=True, help="Erase the whole flash first, including settings and the journal."
-)
+@erase_option
 @click.option("--dry-run", is_flag=True, help="Identify the board and print the plan without writing.")
 @click.option(
     "--wait",
@@ -162,7 +163,8 @@ def flash(
 ) -> None:
     """Flash a board, verify the image and wait for it to boot.
 
-    Settings and the journal are preserved. BOARD defaults to the board that IMAGE was built for.
+    Settings, objects and files are preserved. If a new partition table would lose objects or files, --erase is
+    required. BOARD defaults to the board that IMAGE was built for.
     """
     from kube32_build.device import flashing
     from kube32_build.device.screen import Terminal
@@ -189,7 +191,7 @@ def flash(
 
 
 def _lacks_cluster(status: dict[str, str]) -> bool:
-    """A provisioned board is not ready either just after its boot. Released firmware tells them apart only by text."""
+    """A provisioned board is not ready either just after its boot. Only the text of its state tells the two apart."""
     has_no_network = status.get("networkState") == "unconfigured"
     return has_no_network or status.get("state", "").startswith(_UNPROVISIONED)
 

@@ -81,9 +81,7 @@ def _provision(node: Node, console: Console) -> None:
     if _PROVISIONED.exists() and _PROVISIONED.read_bytes() == digest:
         return
     _PROVISIONED.unlink(missing_ok=True)
-    answer = console.ask(address, _START_S)
-    if answer is None or answer.refused:
-        raise BuildError(f"the board did not store its address: {answer.text if answer else 'no response'}")
+    provisioning.store_commands(console, [address], provisioning.await_status(console, _START_S))
     status = provisioning.provision(Port(str(CONSOLE)), node.settings, _START_S)
     if not provisioning.succeeded(node.settings, status):
         raise _not_ready(node, status)

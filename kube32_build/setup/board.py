@@ -6,11 +6,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kube32_build import esp
+from kube32_build import esp, partitions
 from kube32_build.boards import Board
-from kube32_build.device import _identity, firmware, flashing, matching, provisioning
+from kube32_build.device import _identity, firmware, flashing, matching, provisioning, stored_data
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.loader import Facts, connected
+from kube32_build.device.loader import Facts, Loader, connected
 from kube32_build.device.ports import Port
 from kube32_build.device.verbs import given_image, wifi_password
 from kube32_build.setup import _source, questions
@@ -35,6 +35,12 @@ class Options:
     signing_key: SigningKey | None = None
     release: bool | None = None
     usb: bool = False
+    erase: bool = False
+
+    @property
+    def requests_flash(self) -> bool:
+        """Whether an argument asks for a flash even if the board is set up."""
+        return bool(self.board or self.source or self.signing_key or self.release or self.erase)
 
 
 class BoardSetup(ABC):
@@ -101,7 +107,14 @@ class BoardSetup(ABC):
         """The board's status, unless the requested role would delete data."""
         with self._step(f"Identifying the board at {self._port.path}"):
             status = self._status()
-        provisioning.check_role(self._settings.control_plane, status)
+        if not self._options.erase:
+            provisioning.check_role(self._settings.control_plane, status)
+        elif has_pods(status):
+            raise DeviceError(
+                f"the board runs pods, so setup does not erase it. First run kubectl drain {status['node']} "
+                "in its cluster, or discard them with kube32-build flash BOARD --erase",
+                Exit.BOARD,
+            )
         return status
 
     def _status(self) -> dict[str, str]:
@@ -115,6 +128,7 @@ class BoardSetup(ABC):
         if self._image is None:
             self._choose_source()
         wishes = flashing.Wishes(
+            erase=options.erase,
             patience_s=options.wait_s,
             ignore_psram=options.ignore_psram,
             board_is_named=options.board is not None,
@@ -128,6 +142,7 @@ class BoardSetup(ABC):
                     self._download(board)
                 elif self._board is None:
                     self._check_image(board, self._image)
+                wishes = self._with_consent_to_erase(loader, board, wishes)
                 commit = self._prepare(board, former_name)
                 image = self._image or firmware.read_for(board, self._build(board), self._known)
                 flashing.check_size(image.flash_bytes, loader.facts)
@@ -136,11 +151,23 @@ class BoardSetup(ABC):
             flashing.install(loader, image, port, wishes, self._screen)
         self._port = loader.port
         with self._step("Waiting for the firmware to start"):
-            name = flashing.await_firmware(self._port, wishes).get("node", "")
-        if board.hardware:  # a board with older settings drives no pin until it knows its type
+            status = flashing.await_firmware(self._port, wishes)
+        # A board that has kept its settings drives no pin until it knows its type.
+        if board.hardware and image.board in ("", board.id):
             with _identity.Connection(self._port) as console:
-                provisioning._ask(console, f"BOARD:{board.hardware[0].name}", provisioning.ANSWER_S)
-        return name
+                provisioning.store_commands(console, [f"BOARD:{board.hardware[0].name}"], status)
+        return status.get("node", "")
+
+    def _with_consent_to_erase(
+        self, loader: Loader, board: Board, wishes: flashing.Wishes
+    ) -> flashing.Wishes:
+        """Asks before the build, if the new partition table would lose data."""
+        table = self._image.partitions if self._image else partitions.of_board(board)
+        if wishes.erase or not (loss := stored_data.loss(loader, table)):
+            return wishes
+        action = f"erase the whole flash, because the new partition table cannot keep {loss}"
+        questions.get_consent({"--erase": action})
+        return replace(wishes, erase=True)
 
     def _identify(self, facts: Facts, wishes: flashing.Wishes) -> Board:
         flashing.check_unlocked(facts)

@@ -11,6 +11,7 @@ from kube32_build import chosen, failing, signing_commands
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import (
     control_plane_option,
+    erase_option,
     json_option,
     psram_option,
     sha256_option,
@@ -36,7 +37,14 @@ def _wifi_or_usb(context: click.Context, _: click.Parameter, wifi: str | None) -
     cls=OptionSections,
     sections={
         "Options for the cluster": ("--plain", "--address", "--kubeconfig", "--context"),
-        "Options for the image": ("--from", "--release", "--sha256", "--signing-key", "--ignore-psram"),
+        "Options for the image": (
+            "--from",
+            "--release",
+            "--sha256",
+            "--signing-key",
+            "--erase",
+            "--ignore-psram",
+        ),
     },
 )
 @click.argument("board", type=chosen.BoardName(), metavar="[BOARD]", required=False)
@@ -79,6 +87,7 @@ def _wifi_or_usb(context: click.Context, _: click.Parameter, wifi: str | None) -
     help="Flash this version's released image, or build without looking for one (default: ask on a terminal).",
 )
 @sha256_option
+@erase_option
 @signing_commands.option
 @click.option(
     "--wait",

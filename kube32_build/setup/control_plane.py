@@ -31,7 +31,7 @@ class ControlPlaneSetup(BoardSetup):
         is_current = (
             status.get("role") == CONTROL_PLANE
             and status.get("state") == "ready"
-            and not (options.board or options.source or options.signing_key or options.release)
+            and not options.requests_flash
             and not is_older(status["version"], __version__)
         )
         if is_current or has_pods(status):

@@ -90,10 +90,8 @@ class Setup(BoardSetup):
         """Flashing resets the chip without saving its pods."""
         if has_pods(status):
             return True
-        options = self._options
-        requested = options.board or options.source or options.signing_key or options.release
         is_set_up = is_member or is_linked(status)  # the link may be stopped
-        return is_set_up and not requested and not is_older(status["version"], __version__)
+        return is_set_up and not self._options.requests_flash and not is_older(status["version"], __version__)
 
     def _prepare(self, board: Board, former_name: str) -> Callable[[], None]:
         if self._cluster.is_up:

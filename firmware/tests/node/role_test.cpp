@@ -27,6 +27,7 @@ struct Devkit final : tests::Desk {
 TEST_CASE("the role is refused without PSRAM, during a firmware trial, and if it is unknown") {
     Devkit board;
     CHECK(board.answers("ROLE:master", "the role must be"));
+    CHECK(board.answers("ROLE:", "the role must be"));
     board.commands.note_trial(true);
     CHECK(board.answers("ROLE:control-plane", "firmware update"));
     board.commands.note_trial(false);

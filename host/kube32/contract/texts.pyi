@@ -1005,6 +1005,8 @@ class Roles:
         """the control plane is not serving: {state}"""
     def unreadable(self, *, cause: object) -> str:
         """the control plane's storage is unreadable, so nothing is written to it: {cause}"""
+    def damaged(self) -> str:
+        """expected a setting that matches its CRC-32, so nothing was stored; send it again"""
     def bad_time(self) -> str:
         """expected the current Unix time in seconds"""
     def bad_port(self) -> str:

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import pytest
-from kube32_build import boards
+from kube32_build import boards, partitions
 from kube32_build.system_packages import MissingPackages
 
 from tests.conftest import BIN, node_program
@@ -47,7 +47,8 @@ async def choose(page, text):
     )
 
 
-async def install(page, *, erase):
+async def start_installing(page, *, erase):
+    """Returns the message with which it ends."""
     await choose(page, "Install kube32")
     checkbox = f"{DIALOG}.querySelector('ew-checkbox')"
     await page.until(f"!!{checkbox}")
@@ -55,8 +56,11 @@ async def install(page, *, erase):
         await page.run(f"{checkbox}.click()")
     await choose(page, "Next")
     await choose(page, "Install")
-    message = await page.until(f"{DIALOG}.querySelector('ewt-page-message')?.label")
-    assert message == "Installation complete!"
+    return await page.until(f"{DIALOG}.querySelector('ewt-page-message')?.label")
+
+
+async def install(page, *, erase):
+    assert await start_installing(page, erase=erase) == "Installation complete!"
     await choose(page, "Next")
 
 
@@ -91,6 +95,14 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
             await install(page, erase=False)
             assert holds(board, image)
             assert board.flash[SETTINGS] == board.flash[JOURNAL] == b"settings, state."
+
+            small = partitions.binary(partitions.of_board(boards.board("generic-s3-4mb")))
+            board.flash[partitions.TABLE_AT : partitions.TABLE_AT + len(small)] = small
+            before = bytes(board.flash)
+            assert "would lose any objects and files in: modules, journal." in await start_installing(
+                page, erase=False
+            )
+            assert board.flash == before
 
             loaded = await page.run("performance.getEntriesByType('resource').map(entry => entry.name)")
             assert loaded and all(name.startswith(url) for name in loaded)

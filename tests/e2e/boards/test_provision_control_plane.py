@@ -6,6 +6,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
+from kube32_build.device.console import opened
+from kube32_build.device.ports import Port
+from kube32_build.device.storing import with_checksum
 
 from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.cable import cable  # noqa: F401
@@ -135,3 +138,24 @@ def test_a_rollout_updates_the_control_plane_last_and_a_bad_image_is_rolled_back
     assert said.index(f"tiny: {NEXT} is verified") < said.index("devkit: ") and "2 of 2 nodes updated" in said
     assert devkit.count() == 3
     assert not any(node["spec"].get("unschedulable") for node in cluster.get("nodes")["items"])
+
+
+def test_a_damaged_setting_changes_nothing(devkit):
+    settings = devkit.process.folder / "settings"
+    before = {file.name: file.read_bytes() for file in settings.iterdir()}
+    intact = with_checksum("NAME:kitchen")
+    damaged = [intact[:at] + intact[at + 1 :] for at in range(len("SET:"), len(intact))]
+    with opened(Port(devkit.ends[1])) as console:
+        for command in (
+            *damaged,
+            "SET",
+            "SET:",
+            "ROLE:",
+            with_checksum("ROLE:"),
+            with_checksum("REBOOT:force"),
+        ):
+            assert console.ask(command, PATIENCE_S).refused, command
+        assert {file.name: file.read_bytes() for file in settings.iterdir()} == before
+        assert console.status(PATIENCE_S)["settings"] == "checked"
+        assert console.ask(intact, PATIENCE_S).text == "SET:NAME"
+    assert (settings / "name").read_text() == "kitchen"

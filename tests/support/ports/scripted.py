@@ -7,6 +7,7 @@ import hashlib
 import math
 import struct
 import time
+import zlib
 
 from kube32_build.link._session import Session
 
@@ -29,6 +30,11 @@ class ScriptedKube32:
         self.settings = {"NAME": name}
         self.active = dict(self.settings)
         """The settings of this boot."""
+        self.stored = []
+        """Each setting that it has ever stored, as VERB:value."""
+        self.checks_settings = True
+        """Otherwise it is as 0.8.0: it stores what arrives, and takes an empty role for worker."""
+        self.deleted_clusters = 0
         self.session, self.is_ready = None, False
 
     @property
@@ -48,6 +54,7 @@ class ScriptedKube32:
         return self.ports[self.is_control_plane]
 
     def boot(self):
+        self.deleted_clusters += self.is_control_plane and self.settings.get("ROLE") != "control-plane"
         self.active = dict(self.settings)
         self._started_at = self._due = time.monotonic() + _BOOT_S
         self._decoder, self._is_up = Decoder(), False
@@ -89,7 +96,7 @@ class ScriptedKube32:
         self.print("".join(f"{line}\r\n" for line in lines).encode())
 
     def _answer(self, line):
-        verb, _, value = line.removeprefix("K32_CMD:").partition(":")
+        verb, colon, value = line.removeprefix("K32_CMD:").partition(":")
         queries = {"STATUS": self._status, "NET": self._network, "KUBECONFIG": self._kubeconfig}
         if not line.startswith("K32_CMD:"):
             self._say(text.console.no_command(known=_KNOWN))
@@ -97,11 +104,18 @@ class ScriptedKube32:
             self._say(
                 *(f"K32_{verb}:{name}={fact}" for name, fact in queries[verb]().items()), f"K32_OK:{verb}"
             )
-        elif verb in _SETTINGS:
-            self.settings[verb] = value
-            if verb == "WIFI":
-                self.settings.pop("LINK", None)
-            self._say(f"K32_OK:{verb}")
+        elif verb == "SET" and self.checks_settings:
+            checksum, _, setting = value.partition(":")
+            if checksum == f"{zlib.crc32(setting.encode()):08x}":
+                self._store("SET:", *setting.split(":", 1))
+            else:
+                self._say(text.console.refused(command="SET", cause=text.roles.damaged()))
+        elif colon and verb in _SETTINGS:
+            self._store("", verb, value)
+        elif verb == "BUDGET":
+            is_worker = self.settings.get("ROLE") != "control-plane"
+            cause = text.roles.budget_of_worker() if is_worker else text.roles.bad_budget(least=1, most=2)
+            self._say(text.console.refused(command=verb, cause=cause))
         elif verb == "REBOOT":
             self._say("K32_OK:REBOOT")
             if self.session is not None:
@@ -109,6 +123,17 @@ class ScriptedKube32:
             self.boot()
         else:
             self._say(text.console.unknown(command=verb, known=_KNOWN))
+
+    def _store(self, prefix, verb, value):
+        is_role = value in ("worker", "control-plane") or not (value or self.checks_settings)
+        if verb == "ROLE" and not is_role:
+            self._say(text.console.refused(command=prefix + verb, cause=text.roles.unknown()))
+            return
+        self.settings[verb] = value
+        self.stored.append(f"{verb}:{value}")
+        if verb == "WIFI":
+            self.settings.pop("LINK", None)
+        self._say(f"K32_OK:{prefix}{verb}")
 
     def _status(self):
         role = "control-plane" if self.is_control_plane else "worker"
@@ -124,10 +149,14 @@ class ScriptedKube32:
             "state": "ready" if self.is_ready else waiting,
             "reason": "ready" if self.is_ready else "waiting",
         }
+        if self.checks_settings:
+            facts["settings"] = "checked"
         return facts | ({"link": "usb"} if self.ports else {}) | ({"mac": self.mac} if self.mac else {})
 
     def _network(self):
-        return {"link": "usb", "linkPorts": ":".join(map(str, self.ports))} if self.ports else {}
+        if self.ports:
+            return {"link": "usb", "linkPorts": ":".join(map(str, self.ports))}
+        return {"network": self.settings["WIFI"].partition(":")[0]} if "WIFI" in self.settings else {}
 
     def _kubeconfig(self):
         port = self.main_port if self.ports else 6443

@@ -35,9 +35,12 @@ class Board:
         if match is None:
             return ""
         verb, value = match.groups()
+        if verb == "NET":
+            return "K32_OK:NET\r\n"
         if verb == "STATUS":
+            name = self.settings.get("NAME", "old")
             return (
-                'I (7) wifi: connected\r\nK32_STATUS node=old version="1.0 b" uptime_ms=7\r\n'
+                f'I (7) wifi: connected\r\nK32_STATUS node={name} version="1.0 b" uptime_ms=7\r\n'
                 if self._is_old
                 else NODE
             )

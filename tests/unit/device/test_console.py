@@ -108,7 +108,7 @@ def test_boards_of_the_public_kube32_understand_it_too(
     monkeypatch.setenv("KUBE32_WIFI_PASSWORD", "password")
     assert run("provision", "--wifi", "Home", "--name", "tiny").code == 0
     assert board.settings["WIFI"] == "Home:password"
-    assert run("monitor", "STATUS").out == "node=old\nversion=1.0 b\nuptime_ms=7\n"
+    assert run("monitor", "STATUS").out == "node=tiny\nversion=1.0 b\nuptime_ms=7\n"
 
 
 @pytest.mark.parametrize(

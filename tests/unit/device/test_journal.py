@@ -4,9 +4,8 @@ import stat
 from pathlib import Path
 
 import pytest
-from kube32_build import partitions
 from kube32_build.device.journals import revision
-from tests.unit.device import images, old_board
+from tests.unit.device import old_board
 from tests.unit.device.chip import Chip, Faults, Mode
 from tests.unit.device.conftest import Run, Usb, new_chip
 
@@ -61,61 +60,36 @@ def test_a_board_of_the_public_kube32_keeps_settings_and_its_newest_journal(
         assert stat.S_IMODE(saved.stat().st_mode) == 0o600
 
 
-def test_a_change_of_layout_keeps_the_settings_and_saves_the_journal(run, usb, tmp_path, monkeypatch):
+def test_an_interrupted_takeover_names_the_saved_journal(run, usb, firmware, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    chip = new_chip()
-    chip.flash[0x8000:0x8C00] = partitions.binary(partitions.read())
-    chip.flash[0x9000:0x9008] = b"settings"
-    chip.flash[0x3F0000:0x3F0005] = b"ota_1"
-    chip.flash[JOURNAL] = NEW
+    chip = old_chip(b"\xff" * len(OLD))
+    chip.faults = Faults(vanish_after_blocks=1)
     usb.plug(chip)
-    small = images.write(tmp_path / "small", app_bytes=6000, board="generic-s3-4mb")
-    plan = run("flash", "generic-s3-4mb", "--from", small, "--dry-run").err
-    assert "would erase journal" in plan and "would save the board's journal to a file" in plan
-    chip.mode = Mode.ROM
-    ended = run("flash", "generic-s3-4mb", "--from", small)
-    assert ended.code == 0 and "the node starts without its saved state" in ended.err
-    assert chip.flash[0x9000:0x9008] == b"settings"
-    assert chip.flash[0x340000:0x400000] == b"\xff" * 0xC0000
-    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
-
-
-def test_an_interrupted_change_of_layout_names_the_saved_journal(run, usb, tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
-    chip = new_chip(faults=Faults(vanish_after_blocks=1))
-    chip.flash[0x8000:0x8C00] = partitions.binary(partitions.read())
-    chip.flash[JOURNAL] = NEW
-    usb.plug(chip)
-    small = images.write(tmp_path / "small", app_bytes=6000, board="generic-s3-4mb")
-    ended = run("flash", "generic-s3-4mb", "--from", small, "--wait", "0")
+    ended = run("flash", "devkit", "--from", firmware, "--wait", "0")
     assert ended.code == 5 and "so is the cluster state" not in ended.err
     assert "the cluster state may now exist only in journal-f412fa010203.img" in ended.err
-    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
+    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == OLD
 
 
 @pytest.mark.parametrize(
-    ("has_new_table", "directory", "message"),
+    ("directory", "message"),
     [
-        (True, ".", "may now exist only in journal-f412fa010203.img\n"),
-        (True, "small", "unless an earlier run moved it to journal-f412fa010203.img\n"),
-        (False, ".", "may now exist only in journal-f412fa010203.img or journal-f412fa010203-1.img\n"),
+        (".", "may now exist only in journal-f412fa010203.img\n"),
+        ("other", "unless an earlier run moved it to journal-f412fa010203.img\n"),
     ],
-    ids=["new table", "another directory", "old table"],
+    ids=["same directory", "another directory"],
 )
 def test_a_second_interruption_names_the_saved_journal(
-    run, usb, tmp_path, monkeypatch, has_new_table, directory, message
+    run, usb, firmware, tmp_path, monkeypatch, directory, message
 ):
     monkeypatch.chdir(tmp_path)
-    (tmp_path / "journal-f412fa0a0b0c.img").write_bytes(OLD)  # from another board
-    table = partitions.binary(partitions.read())
-    chip = new_chip(faults=Faults(vanish_after_blocks=6 if has_new_table else 1))
-    chip.flash[0x8000:0x8C00] = table
-    chip.flash[JOURNAL] = NEW
+    (tmp_path / "other").mkdir()
+    (tmp_path / "journal-f412fa0a0b0c.img").write_bytes(NEW)  # from another board
+    chip = old_chip(b"\xff" * len(OLD))
+    chip.faults = Faults(vanish_after_blocks=1)
     port = usb.plug(chip)
-    small = images.write(tmp_path / "small", board="generic-s3-4mb")
-    command = ("flash", "generic-s3-4mb", "--from", small, "--wait", "0")
+    command = ("flash", "devkit", "--from", firmware, "--wait", "0")
     assert run(*command).code == 5
-    assert (chip.flash[0x8000:0x8C00] != table) == has_new_table
 
     usb.forget(port)
     chip.mode, chip.faults = Mode.ROM, Faults(vanish_after_blocks=chip.blocks + 1)
@@ -124,7 +98,7 @@ def test_a_second_interruption_names_the_saved_journal(
     resumed = run(*command)
     assert resumed.code == 5
     assert message in resumed.err
-    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == NEW
+    assert (tmp_path / "journal-f412fa010203.img").read_bytes() == OLD
 
 
 def test_a_journal_goes_from_one_board_into_another(

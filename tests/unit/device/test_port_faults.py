@@ -1,6 +1,7 @@
 """A user sets up one or two boards and works with them, while the ports fail at random.
 
 Every command succeeds, or names a remedy with which it does. None touches another board, and setup never flashes pods.
+No board stores a value that was not sent, and none loses its cluster.
 KUBE32_PORT_SEEDS=FIRST:END runs other seeds. Covers kube32_build/link and kube32_build/setup.
 """
 
@@ -9,6 +10,7 @@ import random
 import re
 
 import pytest
+from kube32_build.device.console import Console
 from tests.support.ports.bus import CH340, CH343, CH343_ON_MACOS, CP2102, OWN_USB
 from tests.support.ports.desk import desk_in
 from tests.support.ports.devices import OtherFirmware, Printer
@@ -19,6 +21,7 @@ SEEDS = range(*map(int, RANGE.split(":"))) if RANGE else (*range(8), *FOUND_DEFE
 ADAPTERS = (OWN_USB, OWN_USB, CH340, CH340, CP2102, CH343, CH343_ON_MACOS)
 STEPS = 3
 REMEDIES = 3
+SETTING = re.compile(rb"K32_CMD:\w+:")
 
 
 class User:
@@ -63,17 +66,17 @@ class User:
         if self.chance.random() < 0.4:
             self.note("the cable loses bytes")
             board.cable.to_host = self.lossy(board, 0.1)
-            board.cable.to_device = self.lossy(board, 0.03, whole=True)
+            board.cable.to_device = self.lossy(board, 0.03)
 
-    def lossy(self, board, share, *, whole=False):
-        """A setting has no checksum, so on the way to the board a write is lost whole or not at all."""
+    def lossy(self, board, share):
+        """Settings are few, so they are damaged more often than other lines."""
         noise = random.Random(self.chance.random())
 
         def lose(data):
-            if noise.random() > share * (1 if board.running else 0.05):
+            if noise.random() > (0.3 if SETTING.search(data) else share) * (1 if board.running else 0.05):
                 return data
             at, count = int(noise.random() * len(data)), noise.randint(1, 40)
-            return b"" if whole else data[:at] + data[at + count :]
+            return data[:at] + data[at + count :]
 
         return lose
 
@@ -179,9 +182,17 @@ def state_of(board):
     return board.blocks, board.downloads, dict(board.kube32.settings)
 
 
+@pytest.fixture
+def sent(monkeypatch):
+    """The lines that commands have sent, before any damage."""
+    lines, send = [], Console.send
+    monkeypatch.setattr(Console, "send", lambda console, line: lines.append(line) or send(console, line))
+    return lines
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("seed", SEEDS)
-def test_every_board_ends_ready_and_no_other_is_touched(tmp_path, seed):
+def test_every_board_ends_ready_and_no_other_is_touched(tmp_path, sent, seed):
     chance = random.Random(seed)
     with desk_in(tmp_path, has_locations=chance.random() < 0.8) as desk:
         user, first = User(desk, chance), chance.choice(ADAPTERS)
@@ -197,3 +208,6 @@ def test_every_board_ends_ready_and_no_other_is_touched(tmp_path, seed):
             action(chance.choice(desk.boards))
         for board in desk.boards:
             user.expect_ready(board)
+            assert not board.kube32.deleted_clusters
+            for setting in board.kube32.stored:
+                assert any(line.endswith(f":{setting}") for line in sent), f"{setting} was never sent"

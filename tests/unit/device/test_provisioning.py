@@ -71,7 +71,7 @@ def test_a_late_list_of_commands_is_not_a_refusal(run: Run, usb: Usb):
 
 
 def test_a_failure_half_way_says_what_is_stored(run: Run, usb: Usb):
-    plug(usb, {"TOKEN": ["K32_ERR:TOKEN: the flash is full\r\n"]})
+    plug(usb, {"TOKEN": ["K32_ERR:TOKEN: the flash is full\r\n"] * 2})
     ended = run("provision", *CLUSTER, "--name", "tiny")
     assert ended.code == 5 and "the flash is full; the board has stored only NAME, API" in ended.err
 

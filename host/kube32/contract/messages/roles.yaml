@@ -8,6 +8,7 @@ is_worker: "this board is a worker; kube32-build provision --control-plane makes
 starting: "starting the control plane"
 not_serving: "the control plane is not serving: {state}"
 unreadable: "the control plane's storage is unreadable, so nothing is written to it: {cause}"
+damaged: "expected a setting that matches its CRC-32, so nothing was stored; send it again"
 bad_time: "expected the current Unix time in seconds"
 bad_port: "expected a port other than the API server's and the kubelet's, such as 6480"
 bad_budget: "expected a size from {least}Ki to {most}Ki"
