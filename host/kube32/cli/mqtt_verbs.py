@@ -24,7 +24,7 @@ def mqtt() -> None:
     "--ca",
     type=PATH,
     metavar="FILE",
-    help="PEM certificate of the broker's CA (default: the control plane's system CAs; a board has none).",
+    help="PEM certificate of the broker's CA (default: the common public roots).",
 )
 @click.option(
     "--cluster",
