@@ -97,7 +97,7 @@ def test_a_misnamed_file_or_a_broken_link_is_refused(compiled, stem):
 
 
 def test_a_device_that_two_files_list_is_refused(compiled):
-    device = "{apiVersion: kube32.io/v1, kind: Device, metadata: {name: fan}, spec: {driver: own, image: "wasm://fan"}}"
+    device = "{apiVersion: kube32.io/v1, kind: Device, metadata: {name: fan}, spec: {driver: own, image: 'wasm://fan'}}"
     shutil.copy(compiled / "build/attic.wasm", compiled / "build/fan.wasm")
     done = dry_run(compiled, {"devices.yaml": DEVICES, "pod.yaml": device})
     assert done.exit_code == 2 and "devices.yaml:2: pod.yaml also lists the Device fan" in done.stderr
