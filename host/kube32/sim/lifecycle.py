@@ -9,12 +9,12 @@ import click
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change
-from kube32.sim import background
+from kube32.sim import background, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
 from kube32.sim.exits import P as P
 from kube32.sim.exits import one_line_errors
 from kube32.sim.joining import DEFAULT_TTL, JoinToken, server_url
-from kube32.sim.members import is_board, start_boards, start_node
+from kube32.sim.members import record_or_none, start_boards, start_node, stop_cluster
 from kube32.sim.options import StartError, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, invitation, start_cluster
 from kube32.sim.up import checked_options
@@ -89,6 +89,7 @@ def join(url: str, options: Sequence[str], token: str, name: str, nodes: int) ->
             raise StartError(
                 f"worker {cluster.name} is already running; to stop it: kube32-sim stop {cluster.name}"
             )
+        shrinking.check_worker(cluster, nodes)
         _start_worker(cluster, record)
 
 
@@ -153,14 +154,7 @@ def stop(name: str) -> None:
     """Save pod state and stop a cluster."""
     with changing():
         cluster = find_cluster(name, lambda one: one.runs)
-        # Workers hand their pods to a simulator, which saves them. A board has no capacity for them, so it stops
-        # first and each worker saves its own.
-        record = _record_or_none(cluster)
-        ran = bool(record and record.control_plane) and background.stop(cluster, _print)
-        for board in cluster.boards():
-            if background.stop(board, _print):
-                print(f"{'Board' if is_board(board) else 'Worker'} {board.name} is stopped.", flush=True)
-        ran |= background.stop(cluster, _print)
+        ran = stop_cluster(cluster)
     kind = "Worker" if cluster.is_worker else "Cluster"
     print(f"{kind} {cluster.name} {'is stopped' if ran else 'was not running'}.")
 
@@ -172,7 +166,7 @@ def rm(name: str) -> None:
     """Stop a cluster and delete its data and context."""
     with changing():
         cluster = find_cluster(name)
-        record, was_worker = _record_or_none(cluster), cluster.is_worker
+        record, was_worker = record_or_none(cluster), cluster.is_worker
         for board in cluster.boards():
             background.stop(board, lambda _: None, saves=False)
             board.remove()
@@ -202,18 +196,6 @@ def rm(name: str) -> None:
         )
 
 
-def _print(line: str) -> None:
-    print(line, flush=True)
-
-
-def _record_or_none(cluster: ClusterFolder) -> Record | None:
-    """How it was started, None also if that cannot be read."""
-    try:
-        return cluster.record
-    except StartError:
-        return None
-
-
 @click.command()
 @one_line_errors
 def ls() -> None:
@@ -222,7 +204,7 @@ def ls() -> None:
     for cluster in all_clusters():
         status = "Stopped" if cluster.pid() is None else "Running"
         if cluster.is_worker:
-            record = _record_or_none(cluster)
+            record = record_or_none(cluster)
             kind = (record and record.board) or "worker"
             nodes = "-" if record is None else str(record.nodes)
             rows.append((cluster.name, status, nodes, (record and record.join) or "-", "-", kind))

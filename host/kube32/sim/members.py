@@ -1,4 +1,4 @@
-"""Starts the boards and workers of a background cluster."""
+"""Starts and stops the boards and workers of a background cluster."""
 
 from collections.abc import Mapping, Sequence
 
@@ -55,6 +55,30 @@ def start_boards(
             print(f"Waiting for {one.name}, which was started with --alone, to join.", flush=True)
             if not background.wait_for_join(one):
                 print(f"{one.name} has not joined. For the cause, run: kube32-sim logs {one.name}")
+
+
+def stop_cluster(cluster: ClusterFolder) -> bool:
+    """Stops it with its members, saving their pods. Returns whether it was running. Raises StartError."""
+    # Workers hand their pods to a simulator, which saves them. A board has no capacity for them, so it stops
+    # first and each worker saves its own.
+    record = record_or_none(cluster)
+    ran = bool(record and record.control_plane) and background.stop(cluster, _print)
+    for board in cluster.boards():
+        if background.stop(board, _print):
+            _print(f"{'Board' if is_board(board) else 'Worker'} {board.name} is stopped.")
+    return background.stop(cluster, _print) or ran
+
+
+def _print(line: str) -> None:
+    print(line, flush=True)
+
+
+def record_or_none(cluster: ClusterFolder) -> Record | None:
+    """How it was started, None also if that cannot be read."""
+    try:
+        return cluster.record
+    except StartError:
+        return None
 
 
 def is_board(member: ClusterFolder) -> bool:

@@ -9,7 +9,7 @@ import click
 from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
 from kube32.formats._option_sections import OptionSections
-from kube32.sim import boards, firmware_control_plane, plaintext, qemu
+from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import one_line_errors
 from kube32.sim.members import start_boards
@@ -50,7 +50,12 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     metavar="[NAME] [-- OPTIONS]",
     help="Cluster name (default: the hostname), then kube32-sim options after --, such as -- --storage DIR.",
 )
-@click.option("--nodes", type=int, metavar="N", help="Number of nodes (default: 1).")
+@click.option(
+    "--nodes",
+    type=int,
+    metavar="N",
+    help="Number of nodes (default: 1). Lowering it first migrates the pods of the nodes that go.",
+)
 @click.option(
     "--ingress/--no-ingress",
     default=None,
@@ -251,25 +256,17 @@ def up(
             record.ingress = ""  # that one counts
         if record.qemu_image:
             qemu.check_control_plane(record)
+        dropped = shrinking.dropped_nodes(cluster.name, nodes_before, record.nodes) if before else []
         if backup:
             restoring.restore(cluster, record, backup, choices)
+        elif dropped and (unchanged := cluster.record):
+            shrinking.vacate(cluster, unchanged, target, dropped)
         start_cluster(cluster, record, target, board)
-        if before and record.nodes < nodes_before:
-            print(_left_out(cluster.name, record.nodes, nodes_before))
+        if dropped and not backup:
+            shrinking.forget(cluster, dropped)
         start_boards(cluster, board, images, bool(plain))
         if before or backup:
             plug_projects(cluster)
-
-
-def _left_out(name: str, nodes: int, before: int) -> str:
-    """What became of the nodes that a cluster had until now, and of their pods."""
-    gone = [f"{name}-{number}" for number in range(nodes + 1, before + 1)]
-    return (
-        f"These nodes were not started, and keep their pods and files: {', '.join(gone)}.\nTo restore them: "
-        f"kube32-sim stop {name}, then kube32-sim up {name} --nodes {before}. Do so within 5 minutes: after "
-        "that, Deployments replace their pods and the old state is lost.\nTo abandon them: kubectl delete node "
-        f"{' '.join(gone)}"
-    )
 
 
 def checked_options(options: Sequence[str], previous: Sequence[str] = ()) -> list[str]:

@@ -64,8 +64,7 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
     assert home.sim("logs", "-f").count("serving https://") == 2
     said = home.sim("up", "desk", "--nodes", "1")
     assert "not shut down cleanly, so the memory of its pods was not saved" in said
-    assert "not started, and keep their pods and files: desk-2" in said
-    assert "kube32-sim up desk --nodes 2" in said
+    assert "Removed desk-2" in said
     said = home.sim("rm", "desk")
     assert "Cluster desk is deleted" in said
     assert not list((home.folder / ".kube32").iterdir())
@@ -73,6 +72,35 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
     assert [row["name"] for row in config["contexts"]] == ["work"] and not config["clusters"]
     assert config["current-context"] == "work"  # as it was before the cluster
     assert "There is no cluster" in home.sim("ls")
+
+
+@pytest.mark.parametrize(
+    "options", [(), pytest.param(("--control-plane", "devkit"), marks=pytest.mark.nightly)]
+)
+def test_fewer_nodes_keep_the_pods_of_those_that_go(home: Home, options) -> None:
+    home.sim("up", "desk", "--nodes", "2", *options)
+    home.type(
+        "kube32-cli", "deploy", "examples/counter/counter.wasm", "--name", "counter", "--node", "desk-2"
+    )
+    home.type("kubectl", "wait", "--for=condition=Ready", "pod/counter", PATIENCE)
+    assert json.loads(home.type(*ASK))["count"] == 1
+    home.type("kubectl", "annotate", "pod/counter", "kube32.io/migration=Never")
+    home.sim("stop", "desk")
+
+    said = home.sim("up", "desk", "--nodes", "1", code=2)
+    assert "cannot remove desk-2: pod default/counter cannot migrate" in said
+    assert home.sim("ls").splitlines()[1].split()[:3] == ["desk", "Stopped", "2"]
+    home.sim("start", "desk")
+    assert "SchedulingDisabled" not in home.type("kubectl", "get", "nodes")
+    home.type("kubectl", "annotate", "pod/counter", "kube32.io/migration-")
+    home.sim("stop", "desk")
+
+    assert "Pod default/counter has migrated" in home.sim("up", "desk", "--nodes", "1")
+    assert home.type("kubectl", "get", "nodes", "-o", "name").split() == ["node/desk"]
+    assert json.loads(home.type(*ASK))["count"] == 2
+    home.sim("stop", "desk")
+    home.sim("up", "desk", "--nodes", "2")
+    assert "SchedulingDisabled" not in home.type("kubectl", "get", "nodes")
 
 
 @pytest.mark.nightly
