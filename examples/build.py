@@ -38,7 +38,7 @@ DRIVERS = {f"driver-{name}": name for name in devices.DRIVERS}
 RULES, LARGE_RULES = "rules-engine", "rules-engine-large"
 # tests/unit/rules/test_module.py checks that the stack is enough, and that the data fits the pod's limit.
 RULES_LINK = (*LINK[:-1], "stack-size=528", "--compress-relocations", "--export=__heap_base")
-PAGE_LINK = (*LINK[:-1], "stack-size=512", "--compress-relocations", "--export=__heap_base")
+PAGE_LINK = (*LINK[:-1], "stack-size=896", "--compress-relocations", "--export=__heap_base")
 PAGE = "project-page"
 
 

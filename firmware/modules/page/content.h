@@ -13,10 +13,10 @@ typedef struct {
     uint32_t at, length;
 } Span;
 
-// It is followed by the names of the Devices, the name of the rules' Service, a Source for each series, and a
-// Source for each named output, whose `reading` is its path.
+// It is followed by the names of the Devices, the name of the rules' Service, a Source for each series, a
+// Source for each named output, whose `reading` is its path, and the `shown` Sources of privacy.h.
 typedef struct {
-    uint32_t version, is_public, devices, has_rules, series, outputs;
+    uint32_t version, is_public, devices, has_rules, series, outputs, shown, rules_id, hidden_rules[2];
     Span html, project, legend;
 } Header;
 
@@ -39,9 +39,12 @@ static void read_peer_name(char into[NAME_BYTES], uint32_t peer) {
     read_content(into, sizeof(Header) + peer * NAME_BYTES, NAME_BYTES);
 }
 
+static uint32_t source_at(uint32_t index) {
+    return sizeof(Header) + (content.devices + 1) * NAME_BYTES + index * sizeof(Source);
+}
+
 static void read_source(Source *into, uint32_t index) {
-    const uint32_t first = sizeof(Header) + (content.devices + 1) * NAME_BYTES;
-    read_content(into, first + index * sizeof(Source), sizeof(Source));
+    read_content(into, source_at(index), sizeof(Source));
 }
 
 static void answer_content(Span span) {

@@ -4,6 +4,7 @@
 // first line is the credential. docs/internals/rules.md lists the operations.
 #include "access.h"
 #include "history.h"
+#include "privacy.h"
 
 static void set_header(const char *name, const char *value) {
     k32_resp_header(name, text_length(name), value, text_length(value));
@@ -46,16 +47,20 @@ static int32_t answer_state(Text body) {
     k32_resp_write(&content.version, sizeof content.version);
     for (uint32_t device = 0; device < content.devices; device++) {
         fetch(device, "/");
+        filter_report(device);
         relay_response();
     }
     if (content.has_rules) {
         const int32_t status = fetch(content.devices, "/why");
         if (status == K32_ERR_TOOBIG || status == K32_ERR_NOMEM)
             fetch(content.devices, "/");
+        if (content.is_public)
+            filter_rules();
         relay_response();
     }
     for (uint32_t i = 0; i < output_count; i++) {
         fetch_output(outputs[i]);
+        filter_report(content.devices + outputs[i]);
         relay_response();
     }
     return 200;

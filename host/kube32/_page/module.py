@@ -4,6 +4,7 @@ import struct
 import zlib
 from dataclasses import dataclass, field
 from importlib.resources import files
+from typing import ClassVar
 
 import orjson
 
@@ -13,13 +14,29 @@ from kube32.contract import limits_for
 from kube32.formats.objects import Obj
 from kube32.formats.wasm_module import parse_module
 
-_HEADER = struct.Struct("<12I")
+_HEADER = struct.Struct("<8IQ6I")
 _NAME = struct.Struct(f"{NAME_BYTES - 1}sx")
 _CODE, _DATA, _DATA_COUNT = 10, 11, 12
 _ARGUMENTS = bytes.fromhex("200020012002")
 _COPY, _INIT, _END, _PASSIVE = b"\xfc\x0a\0\0", b"\xfc\x08", b"\x0b", b"\1"
 _GZIP = 16 + zlib.MAX_WBITS
 _GZIP_SYSTEM_AT = 9
+
+
+@dataclass(frozen=True, slots=True)
+class Privacy:
+    """What the module of a public page lets through.
+
+    `members` has the shown members of each report that is not shown whole, by DEVICE or DEVICE.OUTPUT. A reading is
+    written ".NAME". `hidden_rules` are numbers among the rules that have the id `rules_id`.
+    """
+
+    CURRENT_RULES: ClassVar[str] = "1"
+    """The id that the page reports in the place of `rules_id`."""
+
+    members: dict[str, list[str]] = field(default_factory=dict)
+    hidden_rules: list[int] = field(default_factory=list)
+    rules_id: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,6 +56,7 @@ class Content:
     revision: bytes = b""
     layout: Obj = field(default_factory=dict)
     keeps_series: bool = False
+    privacy: Privacy = field(default_factory=Privacy)
 
 
 def prebuilt() -> bytes:
@@ -84,6 +102,14 @@ def _segment(content: Content) -> bytes:
     outputs = [(at, name) for at, device in enumerate(content.devices) for name in device.get("outputs", ())]
     for device_number, name in outputs:
         tables += struct.pack("<I", device_number) + _NAME.pack(f"/outputs/{name}".encode())
+    privacy, reports = content.privacy, [*names, *(f"{names[at]}.{name}" for at, name in outputs)]
+    shown = [
+        struct.pack("<I", number) + _NAME.pack(member.encode())
+        for number, report in enumerate(reports)
+        for member in privacy.members.get(report, ())
+        if len(member.encode()) < NAME_BYTES
+    ]
+    tables += b"".join(shown)
     html = bundle.html_of(content.project).encode()
     history = {"stepMs": STEP_MS, "zone": content.zone, "series": content.series}
     legend = orjson.dumps(history | {"keepsSeries": content.keeps_series}) + b"\n"
@@ -102,4 +128,6 @@ def _segment(content: Content) -> bytes:
         spans += [position, len(part)]
         position += len(part)
     counts = (content.is_public, len(names), bool(content.rules), len(content.series), len(outputs))
-    return b"".join([_HEADER.pack(version, *counts, *spans), tables, *parts, content.revision])
+    hidden_rules = sum(1 << number for number in privacy.hidden_rules)
+    header = _HEADER.pack(version, *counts, len(shown), privacy.rules_id, hidden_rules, *spans)
+    return b"".join([header, tables, *parts, content.revision])

@@ -8,7 +8,7 @@ from functools import cache
 import wasmtime
 
 from kube32._page import module, objects
-from kube32._page.format import CONTENT_TYPE, SAMPLE_MS
+from kube32._page.format import CONTENT_TYPE, MAX_SERIES, SAMPLE_MS
 from kube32._page.history import History
 
 ENGINE = wasmtime.Engine()
@@ -30,10 +30,20 @@ def report(**readings):
 class Rig:
     """`responses` has a report or an error for each URL."""
 
-    def __init__(self, *, is_public=False, series=(AIR, HEATER), password=PASSWORD, saved=None, seed=1):
+    def __init__(
+        self, *, is_public=False, series=(AIR, HEATER), password=PASSWORD, saved=None, seed=1, wasm=None
+    ):
         devices = [{"name": "air"}, {"name": "heater", "outputs": ["fan", "pump"]}]
-        content = module.Content("shed", is_public, devices, {"id": "1"}, "shed-rules", list(series))
-        self.limit = objects.memory_bytes(len(series))
+        content = module.Content(
+            "shed",
+            is_public,
+            devices,
+            {"id": "1"},
+            "shed-rules",
+            list(series),
+            privacy=module.Privacy(rules_id=1),
+        )
+        self.limit = objects.memory_bytes(MAX_SERIES if wasm else len(series))
         self.env = {"POD_UID": UID, "PAGE_PASSWORD": password}
         self.now, self.epoch, self.saved, self.can_save = 1, 1_800_000_000_000, saved, True
         self.calls, self.log, self.random = [], [], random.Random(seed)
@@ -42,7 +52,7 @@ class Rig:
             "http://heater/": report(on=False),
             "http://shed-rules/why": {"id": 1},
         }
-        self.store, built = wasmtime.Store(ENGINE), compiled(module.build(content))
+        self.store, built = wasmtime.Store(ENGINE), compiled(wasm or module.build(content))
         imports = [wasmtime.Func(self.store, i.type, getattr(self, f"_{i.name}")) for i in built.imports]
         self.exports = wasmtime.Instance(self.store, built, imports).exports(self.store)
         self.memory = memoryview(self.exports["memory"].get_buffer_ptr(self.store)).cast("B")

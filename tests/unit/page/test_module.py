@@ -135,9 +135,9 @@ def test_a_silent_device_does_not_slow_every_refresh():
 
 
 def test_rules_with_too_many_reasons_still_have_their_states():
-    rig = Rig(is_public=True)
+    rig = Rig()
     rig.responses |= {"http://shed-rules/why": {"why": "x" * 7000}, "http://shed-rules/": {"id": 7}}
-    rig.post("state")
+    rig.post("state", rig.log_in())
     assert rig.body.endswith(b'{"id": 7}\n')
 
 

@@ -71,7 +71,7 @@ function deviceChanges(project, { name, driver, ...description }, report) {
 
 function rulesChange(project, summary, status) {
   const isCurrent = String(status?.id) === summary.id;
-  const rules = summary.rules.map((rule, at) => ({ ...rule, ...(isCurrent ? explained(status.rules[at], summary) : { state: "unknown" }) }));
+  const rules = summary.rules.map((rule, at) => ({ ...rule, ...(isCurrent ? explained(status.rules[at] || {}, summary) : { state: "unknown" }) })).filter(({ isHidden }) => !isHidden);
   let message = "The rules are not responding.";
   if (isCurrent) {
     const missing = status.unavailable.join(", ");

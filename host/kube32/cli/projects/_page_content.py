@@ -10,7 +10,7 @@ from kube32._page import objects
 from kube32._page.format import MAX_DEVICES, MAX_SERIES, NAME_BYTES, PASSWORD_VARIABLE
 from kube32._page.module import Content
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _page_series, _secrets
+from kube32.cli.projects import _page_privacy, _page_series, _secrets
 from kube32.cli.projects._page_layout import Layout
 from kube32.cli.projects._page_settings import PageSettings
 from kube32.cli.projects._wanted import Wanted
@@ -81,6 +81,9 @@ class Page:
             {"order": self.order, "settings": self.layout.settings},
             keeps_series=self.settings.history is None and series != self._default_series([]),
         )
+        if self.settings.is_public:
+            own = {name_of(device) for device in self.devices if known(device).readings is None}
+            content = _page_privacy.for_public(content, self.layout, own - self.descriptions.keys())
         return objects.deployment(content, self.node, self.settings.password, self._reserved(len(series)))
 
     def _reserved(self, count: int) -> int:
@@ -124,7 +127,13 @@ class Page:
                 offered[reading] = {"device": name, "reading": reading, "unit": ""}
             if not offered:
                 warnings.append(f"{place}: {name} reports no number or state")
-            chosen |= {f"{name}.{key}": offered[key] for key in ([reading] if reading else offered)}
+            wanted = [reading] if reading else list(offered)
+            shown = [key for key in wanted if not (self.settings.is_public and self.layout.hides(name, key))]
+            if wanted and not shown:
+                warnings.append(
+                    f"{place}: {entry} is not recorded, because it is hidden and the page is public"
+                )
+            chosen |= {f"{name}.{key}": offered[key] for key in shown}
         if excess := list(chosen)[MAX_SERIES:]:
             warnings.append(f"{place}: only {MAX_SERIES} readings are recorded, so not {', '.join(excess)}")
         return list(chosen.values())[:MAX_SERIES], warnings
