@@ -503,7 +503,8 @@ def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
     house.act("rain", action="set", on=True)
     card.stop(signal.SIGKILL)
     house.wait("/api/v1/nodes/card", lambda node: not is_true(node, "Ready"))
-    first = deploy("control")
+    assert "to move it anyway, add --force" in deploy("control", "--plan")
+    first = deploy("control", "--force")
     assert ask(own_cluster, "garden") == [34]
     house.act("edited", action="set", value=36)
     start_card()
@@ -513,7 +514,7 @@ def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
     assert ask(own_cluster, "garden") == [35]
     readings = [house.readings(name) for name in ("kept", "edited", "rain")]
     assert readings == [{"value": 35}, {"value": 36}, {"on": True}]
-    assert "the program resumes from the earlier copy of its saved state on node control" in first
+    assert "the program will resume from the earlier copy of its saved state on node control" in first
     for said in outputs:
         assert said.count("that it had left on card") == 3 and "value false" not in said
         assert re.findall(r"(\S+) has saved different values.*replaces that of card", said) == [

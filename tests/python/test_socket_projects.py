@@ -178,7 +178,7 @@ def test_only_code_that_starts_tls_requests_a_session(tmp_path, main, settings, 
             "listen: 21",
             {"listen": ["21"], "sockets": 3},
         ),
-        (SERVERS["socket"], "httpPort: 81", {"http": 81, "service": "NodePort"}),
+        (SERVERS["socket"].replace("80", "8081"), "httpPort: 8081", {"http": 8081, "service": "NodePort"}),
         (
             SERVERS["socket"],
             "httpPort: 80\nlisten: 80",
@@ -302,7 +302,7 @@ u.sendto(data, peer)
         },
         {
             "main.py": "import socket\nsocket.socket().bind(('', 80))",
-            "devices.yaml": "httpPort: 8080  # warning: httpPort is 8080, but the program binds only port 80",
+            "devices.yaml": "httpPort: 8080  # error: httpPort is 8080, but the program binds only port 80",
         },
         {
             "main.py": "import socket\nfor port in (1, 2, 3, 4):\n"

@@ -253,7 +253,11 @@ def check(
     is_flag=True,
     help="Delete the project's objects that its files no longer list.",
 )
-@click.option("--force", is_flag=True, help="Also change or delete what another project owns or uses.")
+@click.option(
+    "--force",
+    is_flag=True,
+    help="Also change or delete what another project owns or uses, or move without saved values.",
+)
 @click.option(
     "--strict",
     is_flag=True,

@@ -59,6 +59,6 @@ def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
     if foreign:
         more = f" and {len(foreign) - 1} more" if foreign[1:] else ""
         warnings.append(
-            f"stubs of another tool or an earlier release are kept ({foreign[0]}{more}); to replace them, add --force"
+            f"stubs that differ from Kube32's are kept ({foreign[0]}{more}); to replace them, add --force"
         )
     return warnings

@@ -135,17 +135,17 @@ def test_deploy_removes_an_environment_variable(cluster: SimCluster, tmp_path: P
     assert "both sets and removes A" in cluster.cli("deploy", *source, "--env", "A=1", "--env", "A-", code=2)
     if kind == "project":
         cluster.kubectl("set", "env", f"deployment/{name}", "D=1")
-        warning = cluster.cli("deploy", *source, "--env", "D-", code=None)
-        cluster.kubectl(*warning.partition("To remove it: kubectl ")[2].splitlines()[0].split())
+        refusal = cluster.cli("deploy", *source, "--env", "D-", code=1)
+        cluster.kubectl(*refusal.partition("To remove it: kubectl ")[2].splitlines()[0].split())
         assert deployed() == {}
     cluster.kubectl("delete", resource, name)
 
 
-def test_deploy_warns_about_a_new_pod_that_fits_no_node(cluster: SimCluster) -> None:
-    output = cluster.cli("deploy", COUNTER, "--name", "huge", "--memory", "4Gi", code=None)
-    assert "pod/huge created" in output and "the pod will stay Pending" in output
+def test_deploy_refuses_a_new_pod_that_fits_no_node(cluster: SimCluster) -> None:
+    output = cluster.cli("deploy", COUNTER, "--name", "huge", "--memory", "4Gi", code=1)
+    assert "nothing was changed: the pod" in output
     assert "can run with --memory" in output
-    cluster.kubectl("delete", "pod", "huge")
+    assert "huge" not in cluster.kubectl("get", "pods")
 
 
 def test_deploy_tells_why_a_pod_does_not_start(cluster: SimCluster, tmp_path: Path) -> None:

@@ -247,7 +247,10 @@ def test_rules_start_elsewhere_when_a_board_stays_dead_after_a_power_cut(own_clu
     start_control_plane()
     house.turns("control", 4, True)
 
-    said = cluster.cli("deploy", folder, "--node", "control", code=None)
+    refusal = cluster.cli("deploy", folder, "--node", "control", code=1)
+    assert "device/setpoint would lose its value" in refusal and "add --force" in refusal
+    assert house.items(DEVICES)["setpoint"]["spec"]["nodeName"] == "card"
+    said = cluster.cli("deploy", folder, "--node", "control", "--force", code=None)
     assert "device/setpoint will lose its value, because node card is not Ready" in said and "next:" in said
     assert house.readings("setpoint") == {"value": 21}
 

@@ -148,7 +148,7 @@ def test_a_program_can_stand_in_for_a_device_until_there_is_one(house, node):
 def test_a_pod_with_the_name_of_a_driver_gets_no_call(house):
     house.cluster.cli("deploy", "examples/counter/counter.wasm", "--name", "gate-driver", "--node", "card")
     folder = house.write("shop", json.dumps({"node": "card", "devices": {"gate": switch(PIN)}}))
-    said = house.cluster.cli("deploy", folder, "--plan", code=None)
+    said = house.cluster.cli("deploy", folder, code=1)
     assert "its driver cannot start while the pod gate-driver belongs to" in said
     spec = {"selector": {"kube32.io/device": "gate"}, "ports": [{"port": 80, "targetPort": "http"}]}
     assert house.send("POST", f"{CORE}/services", {"metadata": {"name": "gate"}, "spec": spec})[0] == 201

@@ -211,7 +211,7 @@ class _Checker:
             _findings.report(CliError(problem))
         for step in steps:
             if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
-                warn(f"{step.title}: {problem}")
+                _findings.report(CliError(f"{step.title}: {problem}"))
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
         """Returns the board that it has checked, or "", and its table. What deploy or the test refuses is an error."""

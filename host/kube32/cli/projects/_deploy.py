@@ -134,14 +134,6 @@ async def _deployed(cluster: Cluster, planned: Plan) -> Deployed:
         return Deployed(
             await _objects.stored(cluster, program.main), bool(step.before) and step.restarts, not step.before
         )
-    # An apply keeps the variables of other field managers.
-    for name in sorted(
-        program.flags.removed_env & manifests.env_names(manifests.pod_of(main.after) or {}, program.name)
-    ):
-        _objects.warn(
-            f"{name} is still set, because another client manages it. To remove it: "
-            f"kubectl set env -n {cluster.namespace} {_objects.title(main.after)} {name}-"
-        )
     is_edited = main.kind == "Pod" or spec_of(main.before).get("template") != spec_of(main.after)["template"]
     return Deployed(main.after, bool(main.before) and is_edited, main.kind == "Pod" or not main.before)
 

@@ -80,7 +80,9 @@ async def add_change(actions: Actions, cluster: Cluster, plan: Plan, change: Cha
         actions.warnings += move.choice.warnings if move.choice else []
     if move and move.obstacle:
         what = "its saved state" if move.choice and move.choice.record else "any saved state"
-        actions.warnings.append(f"the program {_saved_state.loss(move.choice, what, move.obstacle)}")
+        actions.warnings.append(
+            _saved_state.loss("the program", move.choice, what, move.obstacle, force=plan.force)
+        )
     actions.warnings += [
         f"pod {name_of(pod)} crashed before this deploy, which does not restart it, so its error may be out of "
         f"date. To start it now: kubectl delete pod{cluster.namespace_option} {name_of(pod)}"
@@ -175,14 +177,13 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
     try:
         choice = await _saved_state.choose(cluster, found, change.before, source, change.node)
     except (ApiError, OSError) as error:
-        if not isinstance(error, ApiError) or error.code not in (HTTPStatus.NOT_FOUND, HTTPStatus.FORBIDDEN):
+        if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise CliError(
                 f"the program cannot move with its saved state, because {source} or {change.node} is not "
-                "responding; try again, or wait until the node is NotReady to move without the state",
+                "responding; try again, or wait until the node is NotReady and add --force to move without the state",
                 1,
             ) from None
-        cause = "a node needs a firmware update" if error.is_not_found else "you may not use nodes/proxy"
-        return Move(source, obstacle=cause)
+        return Move(source)  # the control plane copies the saved state
     return Move(source, choice)
 
 

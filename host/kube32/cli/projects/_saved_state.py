@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass, field, replace
 
 from kube32.cli.cluster import Cluster
+from kube32.cli.errors import CliError
 from kube32.cli.projects._objects import short_title, warn
 from kube32.cli.projects.inventory import Inventory
 from kube32.client import saved_states
@@ -43,11 +44,15 @@ class Choice:
         return "" if self.node == self.source else f"the newer {noun} that it had left on {self.node}"
 
 
-def loss(choice: Choice | None, what: str, obstacle: str) -> str:
-    """The end of a warning about state that cannot be copied. `what` is as in "its value"."""
+def loss(subject: str, choice: Choice | None, what: str, obstacle: str, *, force: bool) -> str:
+    """A warning about state that cannot be copied. `what` is as in "its value". Raises CliError without `force`."""
     if choice and choice.record:
-        return f"resumes from the earlier copy of {what} on node {choice.node}, because {obstacle}"
-    return f"will lose {what}, because {obstacle}"
+        fate = f"resume from the earlier copy of {what} on node {choice.node}, because {obstacle}"
+    else:
+        fate = f"lose {what}, because {obstacle}"
+    if not force:
+        raise CliError(f"{subject} would {fate}; to move it anyway, add --force", 1)
+    return f"{subject} will {fate}"
 
 
 def _workload(obj: Obj) -> Workload:

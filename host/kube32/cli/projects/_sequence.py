@@ -96,7 +96,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
 
 
 async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str, Transfer]:
-    """Warns of each value that will be lost, and of each whose transfer an interruption would prevent."""
+    """Refuses to lose a value without --force, and names each whose transfer an interruption would prevent."""
     found = {}
     for step in plan.steps:
         if (transfer := await values.transfer_for(cluster, plan.inventory, step)) is None:
@@ -104,8 +104,9 @@ async def _transfers(cluster: Cluster, plan: Plan, actions: Actions) -> dict[str
         found[step.name] = transfer
         actions.warnings += transfer._choice.warnings if transfer._choice else []
         if transfer.obstacle:
-            loss = _saved_state.loss(transfer._choice, str(transfer.value), transfer.obstacle)
-            actions.warnings.append(f"device/{step.name} {loss}")
+            subject, value = f"device/{step.name}", str(transfer.value)
+            loss = _saved_state.loss(subject, transfer._choice, value, transfer.obstacle, force=plan.force)
+            actions.warnings.append(loss)
         elif not transfer.is_copied:
             actions.warnings.append(
                 f"device/{step.name} gets {transfer.value} only once it runs; if this command fails, set it again"

@@ -50,7 +50,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 
 
 async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
-    """Names each Device of the plan whose Service or pod is another's, and each that a planned Service hides."""
+    """Names each Device whose Service is another's or is hidden. Raises CliError if its pod is another's."""
     found, devices = plan.inventory, {step.name for step in plan.steps}
     planned = [*(plan.program.objects if plan.program else ()), *(change.manifest for change in plan.changes)]
     stored = await _if_allowed(cluster, "Service", cluster.namespace) if devices else None
@@ -65,9 +65,10 @@ async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
     ]
     for name in sorted(devices):
         if (pod := found.driver(name)) and not _is_of_device(pod):
-            plan.warnings.append(
+            raise CliError(
                 f"device/{name}: its driver cannot start while the pod {name_of(pod)} belongs to {_owner(pod)}; "
-                "rename one of the two"
+                "rename one of the two",
+                1,
             )
 
 

@@ -5,11 +5,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kube32.cli._socket_settings import SocketSettings, is_group_address
+from kube32.cli.errors import CliError
 from kube32.cli.projects import _sockets
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._sockets import Grant
 from kube32.cli.projects._wanted import Wanted
 from kube32.contract import ABI
+from kube32.formats import _findings
 from kube32.formats._findings import Note
 from kube32.formats.objects import Obj
 from kube32.python._socket_use import Address, SocketUse
@@ -80,10 +82,15 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
     has_routes = "kube32.route" in code.needs.names
     if has_routes and grant.http_port:
         place = settings.places.get("httpPort", code.file)
-        yield f"{place}: the routes get no request, because all go to port {grant.http_port}"
+        _findings.report(
+            CliError(
+                f"{place}: the routes get no request, because all go to port {grant.http_port}; "
+                f"remove the routes, or write listen: [{grant.http_port}] instead of httpPort"
+            )
+        )
     closed = [address for address in use.bound if not _is_open(address, grant)]
     if mistake := _wrong_http_port(use, closed, grant):
-        yield f"{settings.places.get('httpPort', code.file)}: {mistake}"
+        _findings.report(CliError(f"{settings.places.get('httpPort', code.file)}: {mistake}"))
         closed = [address for address in closed if address.is_udp]
     ports = dict.fromkeys([*map(str, grant.listen), *(_port_text(each) for each in closed if each.port)])
     for address in closed:

@@ -101,10 +101,13 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
         pod = copy.deepcopy(pod)
         limits = manifests.container_of(pod, program.name)["resources"]["limits"]
         limits["memory"] = memory.quantity(program.script.lowest_limit)
-    if main.before:
+    if main.before or not plan.project:
         memory.check_capacity(pod, nodes, advice)
-    elif not plan.project and (shortage := memory.shortage(pod, nodes, advice)):
-        plan.warnings.append(f"the pod will stay Pending: it {shortage}")
+    # An apply keeps the variables of other field managers.
+    kept = manifests.env_names(manifests.pod_of(main.after) or {}, program.name)
+    for name in sorted(program.flags.removed_env & kept):
+        remedy = f"kubectl set env -n {plan.inventory.namespace} {_objects.title(main.after)} {name}-"
+        raise CliError(f"cannot remove {name}, because another client manages it. To remove it: {remedy}", 1)
     earlier_node = node_of((manifests.pod_of(main.before) if main.before else None) or {})
     if program.sockets and program.sockets.listen and earlier_node and not node_of(pod):
         plan.warnings.append(

@@ -90,7 +90,7 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
             raise CliError(
                 f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
-                "try again, or wait until the node is NotReady to move without the value",
+                "try again, or wait until the node is NotReady and add --force to move without the value",
                 1,
             ) from None
         obstacle = "you may not use nodes/proxy"
