@@ -220,3 +220,9 @@ def test_a_failed_step_shows_the_log_of_the_rules_beside_a_program(tmp_path):
 def test_a_mistake_in_these_fields_has_its_line(tmp_path, text, problem):
     with pytest.raises(CliError, match=f"test.yaml:2: .*{problem}"):
         plan.read(write(tmp_path, {"test.yaml": f"steps: [restart]\n{text}"}) / "test.yaml")
+
+
+def test_a_program_can_publish_although_a_test_has_no_broker(tmp_path):
+    main = "from kube32 import mqtt, route\nroute('/')(lambda request: 'sent: %s' % mqtt.publish('a', 1))"
+    steps = "steps: [{request: {path: /, contains: 'sent: True'}}]"
+    assert run(write(tmp_path / "app", {"main.py": main, "test.yaml": steps})).returncode == 0

@@ -17,8 +17,11 @@ UNORDERED = "net_hosted/asyncio_loopback"
 
 
 @pytest.fixture(scope="module")
-def desk(tmp_path_factory):
-    with started(tmp_path_factory.mktemp("desk"), board=("--hardware", "devkit")) as cluster:
+def desk(tmp_path_factory, sites):
+    """It trusts the servers that replace the public ones."""
+    folder = tmp_path_factory.mktemp("desk")
+    (folder / "root.pem").write_text(sites.root)
+    with started(folder, folder / "root.pem", ("--hardware", "devkit")) as cluster:
         yield cluster
 
 

@@ -111,15 +111,18 @@ class Kubelet::State final : public Lease::Listener, public Surroundings {
           departure_(loop, api, registry_, options_.name), has_changed_(loop),
           states_(loop, options_.folder + std::string(state_folder), has_changed_),
           reporter_(node_, options_, registry_, departure_, states_, has_changed_), tasks_(loop),
-          publishers_(loop, {[this](std::string space, std::string uid, std::string topic,
-                                    std::string payload, std::string local) {
-                                 return send_event(std::move(space), std::move(uid), std::move(topic),
-                                                   std::move(payload), std::move(local));
-                             },
-                             [this](const std::string &space, const std::string &topic,
-                                    const std::string &payload, std::string_view only) {
-                                 return deliver_locally(space, topic, payload, only);
-                             }}) {
+          publishers_(loop,
+                      {[this](std::string space, std::string uid, std::string topic, std::string payload,
+                              std::string local) {
+                           return send_event(std::move(space), std::move(uid), std::move(topic),
+                                             std::move(payload), std::move(local));
+                       },
+                       [this](const std::string &space, const std::string &topic, const std::string &payload,
+                              std::string_view only) { return deliver_locally(space, topic, payload, only); },
+                       [this](std::string_view topic) {
+                           return topic.starts_with(mqtt::contract::pod_prefix) &&
+                                  services_.table().lacks_broker();
+                       }}) {
         node_.hardware = options_.hardware;
         node_.stack = &stack_;
         node_.roster = &roster_;

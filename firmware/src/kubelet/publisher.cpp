@@ -49,6 +49,9 @@ int32_t Publisher::publish(std::string_view topic, Bytes payload) {
     if (topic.empty() || topic == "." || topic == ".." || topic.size() > limits::pod_topic_bytes) {
         return abi::K32_ERR_INVAL;
     }
+    if (node_.routes_.refuses && node_.routes_.refuses(topic)) {
+        return abi::K32_ERR_AGAIN;
+    }
     const uint32_t shape = shape_of(topic, as_text(payload));
     const bool collapses = is_behind() && can_collapse(shape);
     const bool must_drop = !collapses && is_full(payload.size());

@@ -31,6 +31,8 @@ struct EventRoutes {
     std::function<std::string(const std::string &space, const std::string &topic, const std::string &payload,
                               std::string_view only)>
         deliver = {};
+    // Whether an event on this topic has nowhere to go.
+    std::function<bool(std::string_view topic)> refuses = {};
 };
 
 class Publishers;

@@ -8,6 +8,7 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits, resource_of
+from kube32.contract.mqtt import WORDS as MQTT
 from kube32.controllers._state_handover import StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.controller import CheckpointController
@@ -251,6 +252,13 @@ class Controllers:
         """Returns what tells the nodes' listeners about Services and Ingresses."""
         for kind in ("Service", "EndpointSlice", "Ingress", "IngressClass", "NetworkPolicy"):
             watches[kind] = Informer(self._client, kind)
+        watches["broker"] = Informer(
+            self._client,
+            "Secret",
+            namespace=MQTT["secret_namespace"],
+            field_selector=f"metadata.name={MQTT['secret_name']}",
+            metadata_only=True,
+        )
         return RoutesController(
             self._client,
             services=watches["Service"],
@@ -259,6 +267,7 @@ class Controllers:
             classes=watches["IngressClass"],
             policies=watches["NetworkPolicy"],
             devices=watches["Device"],
+            broker=watches["broker"],
             pods=watches["Pod"],
             nodes=watches["Node"],
             limits=self._limits,

@@ -95,6 +95,7 @@ class Kubelet:
         self.service_links: Callable[[str], dict[str, str]] = lambda _namespace: {}
         self.count_held: Callable[[], tuple[int, int]] = lambda: (0, 0)
         self.has_local_events: Callable[[], bool] = lambda: False
+        self.lacks_broker: Callable[[], bool] = lambda: False
         self._gateway: Gateway | None = None
         self._client = client
         self._engine = engine
@@ -271,6 +272,7 @@ class Kubelet:
             is_stopping=lambda: self.keeper.is_saving,
             saved_states=self._states,
             deliver_locally=self._deliver_locally,
+            lacks_broker=lambda: self.lacks_broker(),
             has_free_slot=lambda: sum(w.holds_slot for w in self.registry.all()) < self._options.pods,
         )
 

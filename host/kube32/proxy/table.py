@@ -82,6 +82,8 @@ class RouteTable:
     device_routes: bool = False
     # The NetworkPolicies for ingress. None before the first table.
     ingress_policies: tuple[Obj, ...] | None = None
+    # Whether the cluster is known to have no MQTT broker.
+    lacks_broker: bool = False
 
     def has_ingress_policy(self, namespace: str) -> bool:
         """Whether ingress rules may apply to a pod of the namespace."""
@@ -119,6 +121,7 @@ def parse(data: bytes) -> RouteTable:
             tuple((_text(each["namespace"]), {**each["podSelector"]}) for each in found.get("policies", ())),
             found.get("deviceRoutes") is True,
             tuple(map(_ingress_policy, found.get("ingressPolicies", ()))),
+            found.get("noBroker") is True,
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

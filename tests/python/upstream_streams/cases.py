@@ -39,6 +39,10 @@ DIFFERING = {
     "it expects cipher suites with RSA key exchange, which neither a chip nor the simulator has": {
         "extmod/tls_sslcontext_ciphers": "isn't a tuple or list(-24192, 'MBEDTLS_ERR_SSL_BAD_CONFIG')",
     },
+    "TLS verifies by default, and for the name of the connected host unless it gets another": {
+        "extmod/ssl_sslcontext_verify_mode": "FalseTrue",
+        "multi_net/sslcontext_check_hostname_error:1": "does not match with the expected CN",
+    },
     "a socket is written in Python, and allocates": {"net_inet/tls_num_errors": "heap is locked"},
     "it expects the poll events of Linux after a reset; the ESP32 port gives only the requested ones": {
         "multi_net/tcp_client_rst:0": "ECONNRESET",

@@ -56,6 +56,8 @@ class RouteTable {
     bool admits(const client::Object &pod, uint16_t port, bool is_udp, uint32_t address) const;
     // Whether the control plane skips the subscribers that a node has served itself.
     bool has_local_events() const { return has_local_events_; }
+    // Whether the cluster is known to have no MQTT broker.
+    bool lacks_broker() const { return table_ != nullptr && (*table_)["noBroker"].is("true"); }
     // The Ingresses that are ours, with their rules.
     JsonView ingresses() const { return table_ == nullptr ? JsonView() : (*table_)["ingresses"]; }
     // The variables that name a namespace's Services, as Kubernetes gives them to each container.

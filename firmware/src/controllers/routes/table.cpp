@@ -6,6 +6,7 @@
 #include "kube32/api/formats/devices.hpp"
 #include "kube32/api/formats/protections.hpp"
 #include "kube32/base/memory.hpp"
+#include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/events.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
@@ -257,8 +258,10 @@ Failure make_route_table(Cluster &cluster, std::string &into) {
         policies += cat(policies.empty() ? ",\"policies\":[" : ",", "{\"namespace\":\"", namespace_of(policy),
                         "\",\"podSelector\":", selector ? cat(selector) : cat("{}"), "}");
     }
-    into += cat("],\"localEvents\":true", policies, restricted ? "],\"restricted\":" : "", restricted,
-                ",\"services\":[");
+    const Value broker =
+        cluster.get(Kind::Secret, mqtt::contract::secret_namespace, mqtt::contract::secret_name);
+    into += broker ? "],\"localEvents\":true" : "],\"localEvents\":true,\"noBroker\":true";
+    into += cat(policies, restricted ? "],\"restricted\":" : "", restricted, ",\"services\":[");
     writer.write_all(Kind::Device);
     writer.write_all(Kind::Service);
     into += "]}";

@@ -22,6 +22,7 @@ from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
 from kube32.contract.hardware import PARTS
+from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats import _board_limits
 from kube32.formats.boards import BoardError
 from kube32.formats.objects import name_of
@@ -101,6 +102,9 @@ class Run:
 
     async def _in(self, cluster: Cluster, nodes: TemporaryCluster, side: _Side) -> None:
         cluster = await cluster.checked()
+        # Nodes then take MQTT messages, although the bridge has no address to connect to.
+        broker = {"namespace": MQTT["secret_namespace"], "name": MQTT["secret_name"]}
+        await cluster.client.create("Secret", {"apiVersion": "v1", "kind": "Secret", "metadata": broker})
         if side.node == WORKER:
             await nodes.add_worker(
                 cluster.server, (await invite(cluster, WORKER))["token"], *side.worker_options

@@ -4,10 +4,10 @@ import asyncio
 
 import orjson
 
-from kube32.conformance import fault_steps, pods, stand_ins
+from kube32.conformance import agent, fault_steps, pods, stand_ins
 from kube32.conformance.broker import self_signed
 from kube32.conformance.helpers import migrate
-from kube32.conformance.mqtt_site import CLUSTER, STATUS, Site, with_broker
+from kube32.conformance.mqtt_site import _SECRET, CLUSTER, STATUS, Site, with_broker
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import BOUNDS
 from kube32.formats.objects import annotation, is_true
@@ -172,6 +172,26 @@ async def wrong_password(site: Site) -> None:
     status = await site.connect()
     site.s.expect("valid settings clear lastError", "lastError" not in status)
     site.s.observe("subscriptions", status["subscriptions"])
+
+
+@with_broker(pods=1)
+async def publish_without_broker(site: Site) -> None:
+    s = site.s
+    pod = await agent.start(s, "sender", annotations={NAMES.ann_mqtt_publish: "news"}, grants=["IPC"])
+
+    async def becomes(what: str, result: int) -> None:
+        await s.until(
+            what, lambda: pod.result("k32_publish", "mqtt.news", "abc"), lambda found: found == result
+        )
+
+    await becomes("a refusal without a broker", agent.Errors.AGAIN)
+    await pod.expect("an ordinary topic", (("k32_publish", "news", "abc"), 3))
+    client = await site.client()
+    await site.connect()
+    await becomes("the node to take the message", 3)
+    await site.sees(client, "news", "abc")
+    await s.call("DELETE", _SECRET)
+    await becomes("a refusal after the broker's removal", agent.Errors.AGAIN)
 
 
 @with_broker()

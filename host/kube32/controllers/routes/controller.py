@@ -64,7 +64,9 @@ class RoutesController:
         events: EventRecorder,
         policies: Informer | None = None,
         devices: Informer | None = None,
+        broker: Informer | None = None,
     ) -> None:
+        self._broker = broker
         self._devices = devices
         self._policies = policies
         self._client = client
@@ -100,6 +102,8 @@ class RoutesController:
         ]
         if self._policies is not None:
             ends.append(self._policies.subscribe(self._on_change))
+        if self._broker is not None:
+            ends.append(self._broker.subscribe(self._on_change))
         if self._devices is not None:
             ends.append(self._devices.subscribe(self._on_device))
         self._changed.set()
@@ -178,6 +182,7 @@ class RoutesController:
                 self._network_policies(),
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
+                lacks_broker=self._broker is not None and not self._broker.items,
             )
         )
         self._table = table

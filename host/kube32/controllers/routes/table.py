@@ -42,6 +42,7 @@ class Cluster:
     policies: Collection[Obj] = ()
     devices: Iterable[Obj] = ()
     pods_by_key: Mapping[Key, Obj] = field(default_factory=dict)
+    lacks_broker: bool = False
 
 
 def make(cluster: Cluster) -> bytes:
@@ -64,6 +65,8 @@ def make(cluster: Cluster) -> bytes:
             for i in served(cluster.ingresses, cluster.classes)
         ],
     }
+    if cluster.lacks_broker:
+        found["noBroker"] = True
     if policies := sorted(filter(restricts_egress, cluster.policies), key=key_of):
         found["restricted"] = sorted({*map(namespace_of, policies)})
         found["policies"] = [

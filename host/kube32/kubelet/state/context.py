@@ -97,6 +97,7 @@ class PodContext:
             allowed=lambda: self.may_call is None or self.may_call(),
             uid=self.uid,
             deliver_locally=node.deliver_locally,
+            lacks_broker=node.lacks_broker,
         )
         self.tokens = AccountTokens(node.client)
         self._tasks = Tasks()

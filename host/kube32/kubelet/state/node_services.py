@@ -54,5 +54,6 @@ class NodeServices:
     hardware: Board | None = None
     saved_states: SavedStates | None = None
     deliver_locally: DeliverLocally | None = None
+    lacks_broker: Callable[[], bool] = lambda: False
     has_free_slot: Callable[[], bool] = lambda: True
     sockets: SocketPool | None = None

@@ -103,7 +103,9 @@ class PodPublisher:
         allowed: Callable[[], bool],
         uid: str = "",
         deliver_locally: DeliverLocally | None = None,
+        lacks_broker: Callable[[], bool] = lambda: False,
     ) -> None:
+        self._lacks_broker = lacks_broker
         self.uid = uid
         self._client = client
         self._namespace = namespace
@@ -126,6 +128,8 @@ class PodPublisher:
         """Queues an event; returns the number of receivers on this node, or an error of the pod ABI."""
         if not topic or topic in (".", "..") or len(topic.encode()) > self._limits.pod_topic_bytes:
             return _INVALID
+        if topic.startswith(MQTT["pod_prefix"]) and self._lacks_broker():
+            return _NO_ROOM  # Python modules raise every other error
         if len(payload) > self._limits.pod_payload_bytes or not self._bucket.take():
             return _NO_ROOM
         event = _Event(topic, payload)

@@ -55,7 +55,7 @@ class MQTTClient:
         self.cb = f
 
     def publish(self, topic: str | bytes, msg: str | bytes, retain: bool = False, qos: int = 0) -> None:
-        """Waits for up to 5 s at the pod's rate limit, and then raises OSError."""
+        """Waits for up to 5 s at the pod's rate limit or without a broker, and then raises OSError."""
         name, data = _event_topic(topic, retain, qos), bytes(memoryview(msg))
         for _ in range(50):
             if publish(name, data):
@@ -65,7 +65,7 @@ class MQTTClient:
             raise OSError(
                 110, f"{len(data)} bytes were not sent: a board's limit is 1024, or 4096 with PSRAM"
             )
-        raise OSError(110)
+        raise OSError(110, "not sent: if the cluster has no broker, run kube32-cli mqtt connect")
 
     def subscribe(self, topic: str | bytes, qos: int = 0) -> None:
         """The filter may have + and #."""
