@@ -14,6 +14,7 @@ from bench.move import SPACE
 from bench.programs import BenchFailed
 from kube32.cli import rollout, rules
 from kube32.cli.cluster import Cluster
+from kube32.cli.projects.plan import Options
 from kube32.client.board import RemoteBoard
 from kube32.contract import limits_for
 from kube32.formats import quantity
@@ -88,7 +89,7 @@ async def _measure(report: Report, bench: BenchCluster, cluster: Cluster, consol
             words = (BIN / "kube32-cli", "--kubeconfig", kubeconfig, "rules", "apply", file)
             await (await asyncio.create_subprocess_exec(*words, stdout=asyncio.subprocess.DEVNULL)).wait()
         else:
-            await rules.apply(cluster, file, report=lambda _: None)
+            await rules.apply(cluster, file, Options(), report=lambda _: None)
         taken = time.perf_counter() - began
         if await level(EDITED) != edit % 2:
             raise BenchFailed("the edit was not in effect when apply returned")

@@ -106,8 +106,9 @@ def test_a_program_lives_and_moves_with_its_devices(house, tmp_path):
     assert re.search(r"\d:\d\d  deployment/kuche: start 3\n", cli("logs", "kuche"))
 
     (tmp_path / "K\u00fcche/main.py").unlink()
-    assert "no longer lists deployment/kuche, service/kuche" in cli("deploy", folder, code=None)
-    assert "service/kuche deleted" in cli("deploy", folder, "--prune")
+    said = cli("deploy", folder, code=None)
+    assert "no longer lists deployment/kuche;" in said and "service/kuche deleted" in said
+    assert "deployment/kuche deleted" in cli("deploy", folder, "--prune")
     assert not house.items(DEPLOYMENTS)
 
 

@@ -21,9 +21,11 @@ from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
 
-async def apply(cluster: Cluster, file: Path, report: Callable[[str], None] = print) -> None:
+async def apply(
+    cluster: Cluster, file: Path, options: Options, report: Callable[[str], None] = print
+) -> None:
     """Returns when the file's rules run. Raises CliError, ApiError."""
-    async with _deploy.applied(cluster, Wanted("", rules=file), Options(), report):
+    async with _deploy.applied(cluster, Wanted("", rules=file), options, report):
         pass
 
 

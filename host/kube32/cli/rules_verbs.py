@@ -48,16 +48,19 @@ def rules() -> None:
 
 @rules.command("apply")
 @click.argument("file", type=PATH)
+@click.option("--prune", is_flag=True, help="Delete the numbers and flags that the file no longer lists.")
+@click.option("--force", is_flag=True, help="Replace rules of the same name that came from another file.")
 @click.pass_context
-def apply(context: click.Context, file: Path) -> None:
+def apply(context: click.Context, file: Path, prune: bool, force: bool) -> None:
     """Check a rules file and run it.
 
     If its rules already run, they are updated without a restart. A file with a mistake changes nothing.
     """
     from kube32.cli import rules as rule_sets
+    from kube32.cli.projects.plan import Options
 
     async def verb(cluster: Cluster) -> int:
-        await rule_sets.apply(cluster, file)
+        await rule_sets.apply(cluster, file, Options(prune=prune, force=force))
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -62,15 +62,12 @@ def test_the_old_password_ends_although_the_deployment_fails(own_cluster):
     assert "shed-page unchanged" in own_cluster.cli("deploy", folder)
 
 
-def test_a_page_that_the_files_no_longer_want_is_named_and_gets_the_new_password(own_cluster):
+def test_a_page_that_the_files_no_longer_want_is_closed(own_cluster):
     own_cluster.control_plane("control", "--hardware", "devkit")
     house = House(own_cluster)
     phone = opened(house, main="import kube32\nprint(kube32.env('PAGE_PASSWORD', '') != '')\n")
     said = own_cluster.cli("deploy", write(house, NEW_PASSWORD, page=False), code=None)
-    assert f"the page is still open at {phone.url}, and its password operates the outputs" in said
-    assert_is_renewed(house, phone)
-    said = own_cluster.cli("deploy", write(house, "third secret", page=False), "--prune", code=None)
-    assert "shed-page deleted" in said and "still open" not in said
+    assert "deployment/shed-page deleted" in said and "service/shed-page deleted" in said
     own_cluster.until("the port is closed", lambda: phone.ask("state")[0] == 0)
 
 

@@ -106,6 +106,7 @@ def test_the_next_deploy_drops_the_old_labels_and_settings_and_prunes_the_second
     ]
     alias = copy.deepcopy(by_name["Service", "garden"])
     alias["metadata"]["name"] = "app"
+    del alias["spec"]["type"]
     alias["metadata"]["labels"]["app.kubernetes.io/component"] = "folder-alias"
     store(house, [*objects["items"], alias])
 

@@ -1,15 +1,25 @@
 """Decides what becomes of the objects that a project no longer lists."""
 
 from kube32.cli import manifests
+from kube32.cli.errors import CliError
 from kube32.cli.projects import _secrets
 from kube32.cli.projects._objects import short_title
 from kube32.cli.projects._ownership import other_owners
 from kube32.cli.projects.inventory import names_in, rules_of
 from kube32.cli.projects.plan import Plan
 from kube32.contract import NAMES
-from kube32.formats._projects import owners_of
+from kube32.formats._projects import is_of_page, owners_of
+from kube32.formats._sockets import all_host_ports
 from kube32.formats.needs import config_names
-from kube32.formats.objects import Obj, annotation, is_finished, name_of, namespace_of, spec_of, uid_of
+from kube32.formats.objects import (
+    Obj,
+    annotation,
+    is_finished,
+    name_of,
+    namespace_of,
+    spec_of,
+    uid_of,
+)
 
 
 def _is_summary(obj: Obj) -> bool:
@@ -27,7 +37,10 @@ def kept_for(obj: Obj, project: str) -> str:
 
 
 def add(plan: Plan, rules: str, *, prune: bool) -> None:
-    """`rules` is the name of the wanted rules, or "". Their unused numbers and earlier names need no `prune`."""
+    """`rules` is the name of the wanted rules, or "". Raises CliError.
+
+    An earlier name of the rules, and what is open to the network, need no `prune`.
+    """
     wanted = [*(step.manifest for step in plan.steps), *(change.manifest for change in plan.changes)]
     listed = {
         f"rules/{rules}",
@@ -36,18 +49,38 @@ def add(plan: Plan, rules: str, *, prune: bool) -> None:
         *map(title, plan.program.objects if plan.program else ()),
     }
     for obj in plan.inventory.objects:
-        is_of_rules = bool(rules and rules_of(obj))
-        is_unused_number = is_of_rules and rules_of(obj) == rules
+        is_unused_number = bool(rules) and rules_of(obj) == rules
         if title(obj) in listed or not (is_unused_number or plan.project in owners_of(obj)):
             continue
-        if not (prune or is_of_rules):
+        if not (prune or _opens_a_port(obj) or (rules and _is_summary(obj))):
             plan.unlisted.append(title(obj))
+            _close_host_ports(plan, obj)
         elif other_owners(obj, plan.project) and not is_unused_number:
             plan.released.append(obj)
         elif _is_summary(obj):
             plan.deleted_rules.append(rules_of(obj))
         else:
             (plan.deleted if obj["kind"] == "Device" else plan.deleted_others).append(obj)
+
+
+def _opens_a_port(obj: Obj) -> bool:
+    has_node_port = obj["kind"] == "Service" and spec_of(obj).get("type") in ("NodePort", "LoadBalancer")
+    return has_node_port or obj["kind"] == "Ingress" or is_of_page(obj)
+
+
+def _close_host_ports(plan: Plan, obj: Obj) -> None:
+    """A stopped Deployment keeps its saved state, and starts again once it is listed. No other kind can do that."""
+    ports = all_host_ports(manifests.pod_of(obj) or {})
+    is_running = not all(map(is_finished, plan.inventory.pods_of(obj))) or spec_of(obj).get("replicas")
+    if not (ports and is_running) or other_owners(obj, plan.project):
+        return
+    if obj["kind"] != "Deployment":
+        raise CliError(
+            f"project {plan.project} no longer lists {title(obj)}, which listens at {', '.join(ports)}; "
+            "list it again, or delete it with deploy --prune",
+            1,
+        )
+    plan.stopped.append(obj)
 
 
 def warn(plan: Plan) -> None:
@@ -57,9 +90,10 @@ def warn(plan: Plan) -> None:
             plan.warnings.append(f"{user} reads the {obj['kind']} {name_of(obj)}, and will fail without it")
     if plan.unlisted:
         hazards = _prune_hazards(plan)
-        advice = f"; pruning is not safe: {hazards}" if hazards else " until you run deploy --prune"
+        advice = f"; pruning is not safe: {hazards}" if hazards else f" until you run {plan.command} --prune"
+        subject = f"project {plan.project}" if plan.project else plan.rules_file
         plan.warnings.append(
-            f"project {plan.project} no longer lists {', '.join(plan.unlisted)}; "
+            f"{subject} no longer lists {', '.join(plan.unlisted)}; "
             f"unlisted objects stay in the cluster{advice}"
         )
 

@@ -14,6 +14,7 @@ from http import HTTPStatus
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects._objects import warn
+from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects.inventory import project_of
 from kube32.client.api import ApiError
 from kube32.contract import text
@@ -29,15 +30,23 @@ _BUSY_ATTEMPTS = 20
 
 @asynccontextmanager
 async def held(cluster: Cluster, subject: str) -> AsyncIterator[None]:
-    """Waits for a command with another subject, and raises CliError if one has the same. "" takes no lock."""
-    lease = await _acquire(cluster, subject) if subject else None
+    """Waits for a command with another subject, and raises CliError if one has the same. "" takes no lock.
+
+    It first deletes what an interrupted command has left, so that the plan can count on that space.
+    """
+    if not subject:
+        yield
+        return
+    lease = await _acquire(cluster, subject)
     if lease is None:
+        await modules.delete_temporary(cluster)
         yield
         return
     renewing = None
     try:
         async with asyncio.timeout(None) as scope:
             renewing = asyncio.create_task(_renew(cluster, lease, scope))
+            await modules.delete_temporary(cluster)
             yield
     except TimeoutError:
         if scope.expired():

@@ -8,7 +8,7 @@ from kube32._page import objects
 from kube32.cli import rollout
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
-from kube32.cli.projects import _objects, _page_address, _page_pods, _placement, _replacing, _workloads
+from kube32.cli.projects import _objects, _page_pods, _placement, _replacing, _workloads
 from kube32.cli.projects._actions import Actions
 from kube32.cli.projects._change import Change
 from kube32.cli.projects._page_content import Page, order_of
@@ -19,7 +19,7 @@ from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page, owners_of
-from kube32.formats.objects import Obj, annotation, name_of, spec_of
+from kube32.formats.objects import Obj, annotation, name_of
 from kube32.sdk.projects import DEVICES
 
 
@@ -79,18 +79,6 @@ async def refresh(cluster: Cluster, plan: Plan) -> None:
     for index, change in enumerate(plan.changes):
         if change.is_page:
             plan.changes[index] = await _workloads.change_for(cluster, plan, page.deployment(), change.before)
-
-
-def unwanted_warnings(plan: Plan) -> list[str]:
-    """Names a page that the files no longer want, and that this plan leaves running."""
-    own = plan.inventory.objects_of(plan.project)
-    deployed = objects.deployment_among(own)
-    address = _page_address.find(own, plan.inventory.nodes or {})
-    if not (deployed and address) or _objects.short_title(deployed) not in plan.unlisted:
-        return []
-    is_private = annotation(spec_of(deployed)["template"], NAMES.ann_secret_revision) is not None
-    risk = "its password operates the outputs" if is_private else "anybody can read it"
-    return [f"the page is still open at {address.url}, and {risk}; to close it, run deploy --prune"]
 
 
 def _devices_of(plan: Plan) -> list[Obj]:

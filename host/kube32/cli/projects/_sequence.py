@@ -24,6 +24,7 @@ from kube32.cli.projects import (
     values,
 )
 from kube32.cli.projects._actions import Actions, Report
+from kube32.cli.projects._change import Change
 from kube32.cli.projects._objects import warn
 from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects.inventory import home_of, rules_of
@@ -42,7 +43,6 @@ _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
 async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
     """Changes nothing. The actions `report` what can be known only when they run. Raises CliError, ApiError."""
     found, actions = plan.inventory, Actions(warnings=list(plan.warnings))
-    actions.warnings += _page_plan.unwanted_warnings(plan)
     actions.warnings += await _hidden_files.warnings(cluster, plan)
     transfers = await _transfers(cluster, plan, actions)
     first = [change for change in plan.changes if change.kind not in _LAST_KINDS]
@@ -62,11 +62,14 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         add_change = _page_password.add_change if change.kind == "Secret" else _replacing.add_change
         await add_change(actions, cluster, plan, change)
     removal._add_others(actions, cluster, found, old_workloads)
+    for obj in plan.stopped:
+        unlisted = Change(obj, obj, obj, found.pods_of(obj))
+        _replacing.add_stop(actions, cluster, found, unlisted, "to close its host ports")
     for change in last:
         if change.stops_first:
             _replacing.add_stop(actions, cluster, found, change, "until the Devices and rules run")
     if stops_rules_first:
-        removal._add_rules(actions, cluster, plan.deleted_rules)
+        removal._add_rules(actions, cluster, found, plan.deleted_rules)
     if stops_rules_first and restarts_rules and plan.rules:
         stop = partial(rule_sets.stop_for_restart, cluster, plan.rules)
         actions.add(stop, f"rules/{plan.rules.rule_set.name}", "stopped until the Devices run")
@@ -76,7 +79,7 @@ async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
         actions.add(partial(_plug_parts, cluster, plan, report))
     _add_devices(actions, cluster, plan, transfers)
     if not stops_rules_first:
-        removal._add_rules(actions, cluster, plan.deleted_rules)
+        removal._add_rules(actions, cluster, found, plan.deleted_rules)
     if plan.rules:
         _add_rules(actions, cluster, plan, plan.rules, report)
     actions.add(partial(_stale_rules.unmark, cluster, plan))

@@ -150,7 +150,7 @@ def _error(plan: Plan, refusal: _Refusal) -> CliError:
     if plan.program and plan.main and refusal.resource is resources.REQUESTS:
         parts.append(_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
-        parts.append(f"deploy --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
+        parts.append(f"{plan.command} --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
     return CliError("; ".join(filter(None, parts)), 1)
 
 

@@ -4,18 +4,23 @@ What would not change is shared.
 Objects without an owner, as 0.3.0 made them, are adopted, unless they evidently belong to other files.
 """
 
+import hashlib
+import os
 from pathlib import Path
 
 from kube32.cli import device_file
 from kube32.cli.errors import CliError
+from kube32.cli.projects._objects import annotate
 from kube32.cli.projects._ownership import other_owners
 from kube32.cli.projects.inventory import Inventory, names_in, project_of, rules_of
 from kube32.cli.projects.plan import Options, Plan
-from kube32.formats.objects import Obj, name_of
+from kube32.formats._projects import owners_of
+from kube32.formats.objects import Obj, annotation, name_of
 from kube32.formats.rule_sets import SUMMARY_KEY
 from kube32.sdk.projects import DEVICES, RULES
 
 _FORCE = "or add --force to take it over"
+_ORIGIN = "kube32.io/rules-file"
 
 
 def is_unrelated(summary: Obj, devices: set[str]) -> bool:
@@ -58,47 +63,71 @@ def _has_same_rules(plan: Plan, name: str) -> bool:
     return has_same_numbers and all(old.get(key) == new[key] for key in ("id", SUMMARY_KEY))
 
 
+def _project_for(plan: Plan, file: Path) -> str:
+    """The project that a rules file is part of, also if it is applied by itself; or ""."""
+    is_in_project = not plan.project and file.name == RULES and file.with_name(DEVICES).exists()
+    return device_file.project_name(file.parent) if is_in_project else plan.project
+
+
+def _origin_of(file: Path) -> str:
+    """A digest of the whole path, and its last two parts for messages."""
+    path = file.resolve()
+    shown = os.fsencode(f"{path.parent.name}/{path.name}").decode(errors="replace")
+    return f"{hashlib.sha256(os.fsencode(path)).hexdigest()[:8]} {shown}"
+
+
+def record_file(plan: Plan, summary: Obj) -> None:
+    """Marks rules with their file, unless a project owns them: any clone of that may change them."""
+    if not owners_of(summary):
+        annotate(summary, _ORIGIN, _origin_of(plan.rules_file))
+
+
 def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
     """For the rules with this name, and their numbers."""
-    found, project = plan.inventory, plan.project
-    if not project and file.name == RULES and file.with_name(DEVICES).exists():
-        project = device_file.project_name(file.parent)
-    if options.force or not project or _has_same_rules(plan, name):
+    if options.force or _has_same_rules(plan, name):
         return
+    if cause := _other_source(plan, name, file):
+        raise CliError(
+            f"{file}: rules/{name} {cause}; set another 'name' in the file, or add --force to replace them", 1
+        )
+
+
+def _other_source(plan: Plan, name: str, file: Path) -> str:
+    """Why the running rules of this name are not an earlier version of the file, or ""."""
+    found, project = plan.inventory, _project_for(plan, file)
     summary = found.summaries.get(name, {})
+    origin = annotation(summary, _ORIGIN)
     parts = [summary, *(device for device in found.devices.values() if rules_of(device) == name)]
-    if others := {owner for part in parts for owner in other_owners(part, project)}:
-        cause = f"belongs to project {min(others)}"
-    elif (
-        not project_of(summary)
-        and is_unrelated(summary, {step.name for step in plan.steps})
-        and _is_first_deployment(plan)
-    ):
-        cause = f"already runs for {', '.join(sorted(names_in(summary, 'devices')))}"
-    else:
-        return
-    advice = "or add --force to take it over" if plan.project else "or use deploy --force to take it over"
-    raise CliError(f"{file}: rules/{name} {cause}; set another 'name' in the file, {advice}", 1)
+    if others := {owner for part in parts for owner in owners_of(part)} - {project}:
+        return f"belongs to project {min(others)}"
+    if origin and origin != _origin_of(file):
+        return f"came from another file, {origin.partition(' ')[2]}"
+    if origin or project_of(summary):
+        return ""
+    # Rules from a manifest or an earlier release have no record, so their outputs decide.
+    devices = {step.name for step in plan.steps}
+    if not plan.project and plan.rules:
+        devices = {*plan.rules.rule_set.devices}
+    if is_unrelated(summary, devices) and (not plan.project or _is_first_deployment(plan)):
+        return f"already runs for {', '.join(sorted(names_in(summary, 'devices')))}"
+    return ""
 
 
 def check_deletions(plan: Plan, rules: str, options: Options) -> None:
     """For the Devices that the plan deletes."""
     if not options.force:
-        check_unused(
-            plan.inventory, plan.deleted, {rules, *plan.deleted_rules}, is_project=bool(plan.project)
-        )
+        check_unused(plan.inventory, plan.deleted, {rules, *plan.deleted_rules})
 
 
-def check_unused(
-    found: Inventory, devices: list[Obj], own_rules: set[str], *, is_project: bool = True
-) -> None:
+def check_unused(found: Inventory, devices: list[Obj], own_rules: set[str]) -> None:
     """Refuses to delete a Device that other rules need. Only a project protects the numbers that it uses."""
     for device in devices:
         for summary in found.rules_using(name_of(device)):
             owner = project_of(summary)
             if rules_of(summary) not in own_rules and (owner or not rules_of(device)):
                 user = f"rules/{rules_of(summary)}" + f" of project {owner}" * bool(owner)
-                advice = "change those rules first" + ", or add --force" * is_project
+                advice = "change those rules first, or add --force"
                 raise CliError(
-                    f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}", 1
+                    f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}",
+                    1,
                 )

@@ -95,6 +95,8 @@ class Plan:
     deleted: list[Obj] = field(default_factory=list)
     deleted_rules: list[str] = field(default_factory=list)
     unlisted: list[str] = field(default_factory=list)
+    stopped: list[Obj] = field(default_factory=list)
+    """The unlisted Deployments that are scaled to zero, because they have host ports."""
     deletes_first: bool = False
     plugs_parts: bool = True
     force: bool = False
@@ -123,6 +125,11 @@ class Plan:
     """The digests of its notes."""
     has_reserved_modules: bool = False
     """Whether temporary Modules exist for it."""
+
+    @property
+    def command(self) -> str:
+        """The command that has made it."""
+        return "rules apply" if self.rules and not self.project else "deploy"
 
     @property
     def main(self) -> Change | None:

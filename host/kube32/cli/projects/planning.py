@@ -62,7 +62,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         found,
         node=wanted.node,
         plugs_parts=options.plugs_parts,
-        force=options.force,
+        force=options.force and bool(wanted.project),  # rules by themselves take nothing from a project
         program=wanted.program,
         descriptions=wanted.descriptions,
         home=wanted.home,
@@ -337,6 +337,7 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
     for obj in (*compiled.numbers, compiled.summary):
         claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)
     label(compiled.pod, project_of(compiled.summary))
+    owners.record_file(plan, compiled.summary)
     return compiled
 
 

@@ -20,6 +20,7 @@ from kube32.cli.projects import (
     _replacing,
     inventory,
     owners,
+    snapshots,
     values,
 )
 from kube32.cli.projects._actions import Actions
@@ -146,16 +147,17 @@ async def _actions_for(cluster: Cluster, removal: Removal) -> Actions:
     """What operates the outputs goes first."""
     found, actions = removal.inventory, Actions()
     cluster = replace(cluster, namespace=found.namespace)
-    _add_rules(actions, cluster, removal.rules)
+    _add_rules(actions, cluster, found, removal.rules)
     _add_others(actions, cluster, found, removal.others)
     await _add_devices(actions, cluster, found, removal.devices)
     _add_shared(actions, cluster, found, removal.project, removal.shared)
     return actions
 
 
-def _add_rules(actions: Actions, cluster: Cluster, names: list[str]) -> None:
-    for name in names:
-        actions.add(partial(rule_sets.stop, cluster, name), f"rules/{name}", "deleted")
+def _add_rules(actions: Actions, cluster: Cluster, found: Inventory, names: list[str]) -> None:
+    with snapshots.deleted_with(actions, cluster, found, list(filter(None, map(found.rules_pod, names)))):
+        for name in names:
+            actions.add(partial(rule_sets.stop, cluster, name), f"rules/{name}", "deleted")
 
 
 def _fate_of_other(found: Inventory, obj: Obj) -> str:
@@ -173,13 +175,14 @@ def _fate_of_other(found: Inventory, obj: Obj) -> str:
 
 def _add_others(actions: Actions, cluster: Cluster, found: Inventory, objects: list[Obj]) -> None:
     """The actions wait until the pods have ended, so that none can turn an output on again."""
-    for obj in objects:
-        actions.add(partial(_delete, cluster, obj), _deletions.title(obj), _fate_of_other(found, obj))
-    for pod in (pod for obj in objects for pod in found.pods_of(obj)):
-        if found.is_down(node_of(pod)):
-            actions.warnings.append(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
-        else:
-            actions.add(partial(_objects.wait_until_gone, cluster, [pod]))
+    with snapshots.deleted_with(actions, cluster, found, objects):
+        for obj in objects:
+            actions.add(partial(_delete, cluster, obj), _deletions.title(obj), _fate_of_other(found, obj))
+        for pod in (pod for obj in objects for pod in found.pods_of(obj)):
+            if found.is_down(node_of(pod)):
+                actions.warnings.append(f"pod/{name_of(pod)} may run until node {node_of(pod)} reconnects")
+            else:
+                actions.add(partial(_objects.wait_until_gone, cluster, [pod]))
 
 
 def _add_shared(
@@ -213,16 +216,17 @@ async def delete_devices(
 
 
 async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, devices: list[Obj]) -> None:
-    for device in devices:
-        subject, node = f"device/{name_of(device)}", home_of(device)
-        if found.is_down(node) and node in (found.nodes or ()):
-            actions.warnings.append(f"{subject} may run until node {node} reconnects")
-            actions.warnings += _outputs.unsent_off(device, f"node {node} is not Ready")
-        else:
-            actions.add(partial(_turn_off, cluster, device))
-        actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))
-    drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
-    actions.add(partial(_objects.wait_until_gone, cluster, list(filter(None, drivers))))
+    with snapshots.deleted_with(actions, cluster, found, devices):
+        for device in devices:
+            subject, node = f"device/{name_of(device)}", home_of(device)
+            if found.is_down(node) and node in (found.nodes or ()):
+                actions.warnings.append(f"{subject} may run until node {node} reconnects")
+                actions.warnings += _outputs.unsent_off(device, f"node {node} is not Ready")
+            else:
+                actions.add(partial(_turn_off, cluster, device))
+            actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))
+        drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
+        actions.add(partial(_objects.wait_until_gone, cluster, list(filter(None, drivers))))
 
 
 async def _turn_off(cluster: Cluster, device: Obj) -> None:

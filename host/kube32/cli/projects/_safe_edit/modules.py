@@ -54,15 +54,20 @@ async def reserve(cluster: Cluster, plan: Plan) -> None:
 
 @asynccontextmanager
 async def released(cluster: Cluster, plan: Plan) -> AsyncIterator[None]:
-    """Deletes the temporary Modules at its end, also those of a command that was killed."""
+    """Deletes the temporary Modules at its end."""
     try:
         yield
     finally:
         if plan.has_reserved_modules:
-            with suppress(ApiError, OSError):
-                for module in (await cluster.client.list("Module")).items:
-                    if name_of(module).startswith(_prefix(cluster)):
-                        await cluster.client.delete("Module", name_of(module))
+            await delete_temporary(cluster)
+
+
+async def delete_temporary(cluster: Cluster) -> None:
+    """Also those of a command that was killed. If this fails, the next command that takes the lock tries again."""
+    with suppress(ApiError, OSError):
+        for module in (await cluster.client.list("Module", metadata_only=True)).items:
+            if name_of(module).startswith(_prefix(cluster)):
+                await cluster.client.delete("Module", name_of(module))
 
 
 def _prefix(cluster: Cluster) -> str:

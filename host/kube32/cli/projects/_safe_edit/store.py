@@ -53,7 +53,7 @@ async def check(cluster: Cluster, plan: Plan) -> None:
     if found is None or not _shortage(writes, found):
         return
     if shortage := _shortage(freed + writes, found):
-        prune = f"; deploy --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}"
+        prune = f"; {plan.command} --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}"
         raise CliError(f"nothing was changed: {shortage}{prune if plan.unlisted else ''}", 1)
     plan.deletes_first = True
 
