@@ -123,7 +123,7 @@ async def _downtimes(bench: BenchCluster, cluster: Cluster, images: Path, trace:
     claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": spec}
     await cluster.client.create("PersistentVolumeClaim", claim, cluster.namespace)
     port, samples = free_port(), defaultdict(list)
-    new = _machine(kernel="vmlinuz", claim="data", forwards=[f"{port}:80"])
+    new = _machine(kernel="vmlinuz", claims=["data"], forwards=[f"{port}:80"])
     if await machines.create(cluster, "vm", new, TIMEOUT_S):
         raise BenchFailed("the machine did not start")
     bare = BareGuest(bench, records.read(next(bench.folder.glob("a/vms/*"))), images, trace)

@@ -14,6 +14,7 @@ from kairon.runtime.errors import NotOffered
 from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
 from tests.kairon.daemons import answers, shell, until
+from tests.kairon.transfers import commit, send
 from tests.patience import PATIENCE_S
 
 
@@ -155,5 +156,8 @@ def test_a_guest_opens_no_connection_while_its_link_is_down(pair):
         assert shell(pair.source, script) == "closed\n"
         pair.source.ask("POST", f"{vm}/restore-snapshot", {"tag": "booted"})
         assert shell(pair.source, script) == "closed\n"
-        pair.source.ask("POST", f"{vm}/network/link", {"down": False})
-        until("the link is up", lambda: shell(pair.source, script) == "open\n")
+        assert send(pair, pair.source.machine()["id"])["phase"] == "completed"
+        commit(pair)
+        assert shell(pair.target, script) == "closed\n"
+        pair.target.ask("POST", f"/vms/{pair.target.machine()['id']}/network/link", {"down": False})
+        until("the link is up", lambda: shell(pair.target, script) == "open\n")

@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from kairon.controller.cores import free_cores
 from kairon.kinds.device_claims import is_available_on
-from kairon.kinds.machine import Impossible, charged_size, cores, cpus, memory_mib, requested_size
+from kairon.kinds.machine import Impossible, charged_size, cpus, memory_mib, requested_size
 from kairon.kinds.tables import NAMES, words
 from kairon.kinds.volumes import reaches
 from kube32.client.objects import (
@@ -297,10 +297,3 @@ def fnv1a(text: str) -> int:
     for byte in text.encode():
         found = (found ^ byte) * 0x01000193 & 0xFFFFFFFF
     return found
-
-
-def taken_cores(machines: Iterable[Obj], node_of: Callable[[Obj], str]) -> Iterator[tuple[str, list[int]]]:
-    """Yields the cores that machines have, by node. A machine has them until it is gone, whether it runs or not."""
-    for machine in machines:
-        if own := cores(machine):
-            yield node_of(machine), own

@@ -17,7 +17,7 @@ def takes_live(source: Obj, target: Obj, machine: Obj) -> bool:
     return bool(set(ours.get("transports") or ()) & set(theirs.get("transports") or ()))
 
 
-def missing_hardware(target: Obj, machine: Obj, source: Obj | None = None) -> str:
+def missing_hardware(target: Obj, machine: Obj, source: Obj) -> str:
     """What the target lacks of the VM's virtual hardware, "" if nothing. Unreported values are left to the target."""
     machine_type, accelerator = (status_of(machine).get(field) for field in ("machineType", "accelerator"))
     if machine_type and machine_type not in target.get("machineTypes", [machine_type]):
@@ -29,7 +29,7 @@ def missing_hardware(target: Obj, machine: Obj, source: Obj | None = None) -> st
     vendor = status_of(machine).get("cpuVendor")
     if vendor and vendor != target.get("cpuVendor", vendor):
         return f"a running guest of CPU vendor {vendor}"
-    if lost := lost_cpu_features(source or {}, target, cpu_model(machine)):
+    if lost := lost_cpu_features(source, target, cpu_model(machine)):
         return f"{', '.join(lost)} of CPU model {cpu_model(machine)}"
     return ""
 

@@ -122,7 +122,7 @@ class NewMachine:
     image: str
     cpu: str
     memory: str
-    claim: str = ""
+    claims: Sequence[str] = ()
     kernel: str = ""
     backend: str = ""
     node: str = ""
@@ -141,7 +141,6 @@ class NewMachine:
     template: str = ""
     http_ports: Sequence[int] = ()
     egress: bool = False
-    more_claims: Sequence[str] = ()
     cpu_model: str = ""
     # Which of `cpu` and `memory` override the instance type.
     overrides: Sequence[str] = ()
@@ -211,7 +210,7 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
             {"mode": "tap" if new.tap else "", "forwards": [_forward(text) for text in new.forwards]}
         ),
         "cloudInit": _kept(cloud_init),
-        "volumes": _volumes([claim for claim in (new.claim, *new.more_claims) if claim]),
+        "volumes": _volumes(new.claims),
         "guestAgent": _kept({"enabled": new.guest_agent or bool(new.template)}),
         "nodeName": new.node,
     }
@@ -225,7 +224,7 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
                 "a sandbox needs --kernel or --template (--http-port and --egress imply --sandbox)", 2
             )
         spec["sandbox"] = sandbox
-    elif not (new.image or new.kernel or new.claim):
+    elif not (new.image or new.kernel or new.claims):
         raise CtlError("nothing to boot from: pass --image, --kernel or --claim", 2)
     if new.disk_size and not new.image:
         raise CtlError("--disk-size needs --image; a PVC has the size of its request", 2)
@@ -256,7 +255,7 @@ async def create(cluster: Cluster, name: str, new: NewMachine, wait_s: float) ->
         # The controller would skip the type if both sizes are set, and prefer the CRD's defaults to it.
         found = await cluster.client.find(INSTANCE_TYPE, new.instance_type, cluster.namespace)
         body["spec"]["resources"] = spec_of(found or {}) | overrides
-    for claim in filter(None, (new.claim, *new.more_claims)):
+    for claim in new.claims:
         await cluster.get("PersistentVolumeClaim", claim)
     if new.node:
         await cluster.check_node(new.node)
@@ -335,6 +334,8 @@ async def set_power(
             f"machine {name} is stopped or has not started yet, so it has no local disk to keep: "
             f"use kaironctl stop {name}"
         )
+    # Only a node removes a consent, which must not be left for a later disk.
+    discard_disk = discard_disk and bool(node_of(machine))
     if specified_power(machine) != power or discard_disk:
         machine = await cluster.client.patch(
             MACHINE, name, power_patch(power, discard_disk), cluster.namespace

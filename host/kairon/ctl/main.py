@@ -181,7 +181,7 @@ def create(
     target: Target,
     name: str,
     image: str,
-    claim: str | Sequence[str],
+    claim: Sequence[str],
     kernel: str,
     cpu: str,
     memory: str,
@@ -213,13 +213,11 @@ def create(
     if template:
         cpu = cpu if "cpu" in given else ""
         memory = memory if "memory" in given else ""
-    claims = [claim] if isinstance(claim, str) else [name for name in claim if name] or [""]
     new = machines.NewMachine(
         image=image,
         cpu=cpu,
         memory=memory,
-        claim=claims[0],
-        more_claims=claims[1:],
+        claims=[one for one in claim if one],
         cpu_model=cpu_model,
         disk_size=disk_size or "",
         firmware=firmware or "",

@@ -114,11 +114,11 @@ def _power(machine: Obj, record: Record) -> str:
 class Machines:
     """Keeps the runtime as the Machines of this node say."""
 
-    def __init__(self, context: Context, images: Images | None = None) -> None:
+    def __init__(self, context: Context, images: Images) -> None:
         self._context = context
         options = context.options
         self._queue: WorkQueue[Key] = WorkQueue()
-        self._images = images or Images(options.images, options.node)
+        self._images = images
         bound = BoundVolumes(context.client, options)
         self._csi = bound.csi
         self._releasing = asyncio.Lock()

@@ -53,8 +53,8 @@ _ON = ("running", "paused")
 class Relay:
     """The listener of one node."""
 
-    def __init__(self, context: Context, images: Images | None = None) -> None:
-        self._catalog = Catalog(context, images or Images(context.options.images, context.node))
+    def __init__(self, context: Context, images: Images) -> None:
+        self._catalog = Catalog(context, images)
         self._context = context
         self._runner: web.AppRunner | None = None
 

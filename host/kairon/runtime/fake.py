@@ -69,7 +69,7 @@ class FakeGuest:
     def __init__(self, folder: Path, state: dict[str, Any], faults: Faults, changed: Changed) -> None:
         self.folder, self.faults, self.changed = folder, faults, changed
         self.state = state
-        self.error = ""
+        self.error = self.storage_error = self.cpu_vendor = ""
         self.progress: Progress | None = None
         self.server: asyncio.Server | None = None
         self._transfer: asyncio.Task[None] | None = None

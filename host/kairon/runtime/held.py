@@ -77,9 +77,8 @@ class Held:
             "tap_name": record.tap_name or None,
             "error": (guest.error if guest else "") or record.error or None,
             "stall": (guest.stall if guest and record.wanted == "running" else "") or None,
-            # Other VMMs may lack these two attributes.
-            "cpu_vendor": getattr(guest, "cpu_vendor", "") or None,
-            "storage_error": getattr(guest, "storage_error", "") or None,
+            "cpu_vendor": (guest.cpu_vendor if guest else "") or None,
+            "storage_error": (guest.storage_error if guest else "") or None,
             "warning": record.warning or None,
             "forced_off": record.forced_off or None,
             "created_at": record.created_at,

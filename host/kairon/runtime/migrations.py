@@ -90,9 +90,9 @@ class Abort(Strict):
 class Migrations:
     """The adapter. Everything may be asked twice."""
 
-    def __init__(self, machines: Machines, freezes: Freezes | None = None) -> None:
+    def __init__(self, machines: Machines, freezes: Freezes) -> None:
         self._machines = machines
-        self._freezes = freezes or Freezes(machines)
+        self._freezes = freezes
 
     def _held(self, session: str, role: str) -> Held | None:
         for held in self._machines:

@@ -68,6 +68,14 @@ class Guest(Channel, Protocol):
         """Why it stopped although nobody paused it. It stays set until `retry` finds that the guest kept running."""
 
     @property
+    def storage_error(self) -> str:
+        """The last failure of a disk, even if it is over."""
+
+    @property
+    def cpu_vendor(self) -> str:
+        """The host's, if the guest sees it."""
+
+    @property
     def progress(self) -> Progress | None:
         """Of the transfer away from here."""
 

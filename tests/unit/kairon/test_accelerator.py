@@ -24,19 +24,19 @@ def qemu(tmp_path, monkeypatch):
 
 def test_kvm_that_runs_the_probe_is_chosen(qemu):
     qemu("exit 85")
-    assert host.accelerator() == "kvm"
+    assert not host.why_not_kvm()
 
 
 def test_kvm_without_the_cpu_features_is_not_chosen(qemu, caplog):
     qemu("echo 'Host does not support requested features' >&2; exit 1")
-    assert host.accelerator() == "tcg"
+    assert host.why_not_kvm()
     assert "Host does not support requested features" in caplog.text
 
 
 def test_kvm_that_hangs_is_not_chosen(qemu, monkeypatch):
     monkeypatch.setattr("kairon.runtime.qemu.probe.TIMEOUT_S", 0.1)
     qemu("exec sleep 60")
-    assert host.accelerator() == "tcg"
+    assert host.why_not_kvm()
 
 
 @pytest.mark.parametrize(("wanted", "probe"), [("tcg", "exit 85"), ("kvm", "exit 1")])

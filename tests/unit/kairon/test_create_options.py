@@ -73,7 +73,7 @@ async def test_overriding_both_sizes_keeps_the_rest_of_the_instance_type(world):
 
 async def test_every_claim_must_exist(world):
     await world.claim("boot")
-    new = machines.NewMachine("", "1", "128Mi", claim="boot", more_claims=["typo"])
+    new = machines.NewMachine("", "1", "128Mi", claims=["boot", "typo"])
     with pytest.raises(CtlError, match="typo not found"):
         await machines.create(Cluster(world.client, "default"), "db", new, 0)
     assert await world.client.find(MACHINE, "db", "default") is None

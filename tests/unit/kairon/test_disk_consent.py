@@ -104,3 +104,10 @@ async def test_a_machine_that_was_stored_as_stopped_stays_so_and_starts(world):
     await asyncio.sleep(5)
     assert world.phase("web") == "Stopped"
     assert await set_power(Cluster(world.client, "default"), "web", "Running", 60) == 0
+
+
+async def test_a_consent_is_not_left_on_a_machine_without_a_node(world):
+    await world.machine("web")
+    cluster = Cluster(world.client, "default")
+    await set_power(cluster, "web", "Stopped", 0, discard_disk=True)
+    assert not (await cluster.machine("web"))["metadata"].get("annotations")

@@ -10,6 +10,7 @@ from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.machines import NewMachine, delete, manifest
 from kairon.kinds.tables import MACHINE, NAMES
+from kairon.node.images import Images
 from kairon.node.machines import Machines
 from kairon.node.runtime import Record, RuntimeFault
 from kube32.client.queue import NotYet
@@ -94,7 +95,7 @@ async def test_a_machine_that_has_moved_away_is_not_made_again_while_the_watch_i
     await eventually(lambda: world.on("web") == [])
     context.machines.items[key] = seen
     with pytest.raises(NotYet):
-        await Machines(context).reconcile(key)
+        await Machines(context, Images(context.options.images, context.node)).reconcile(key)
     assert world.on("web") == []
 
 

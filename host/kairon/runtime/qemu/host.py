@@ -88,11 +88,6 @@ class Host:
         return path
 
 
-def accelerator() -> str:
-    """kvm where it can be used, else tcg, which emulates."""
-    return "tcg" if why_not_kvm() else "kvm"
-
-
 def why_not_kvm() -> str:
     """Why guests must be emulated, or "" if a test guest runs with KVM. The reason is logged."""
     if os.access("/dev/kvm", os.R_OK | os.W_OK):
