@@ -50,6 +50,8 @@ def test_a_failing_call_is_an_error_only_if_it_is_certain_to_run(tmp_path, code,
         ("os.mount(1, '/a')", "a pod has no os.mount"),
         ("time.sleep(1)", "add: import time"),
         ("print(end='', *sys.argv)", "put it before the keywords"),
+        ("import socket; socket.socket().sendto(b'', ('255.255.255.255', 9))", "no broadcasts"),
+        ("from umqtt.simple import MQTTClient; MQTTClient('a', input())", 'or "broker: cluster"'),
         ("open('/data/a', 'w')", 'add the line "storage: true"'),
     ],
 )

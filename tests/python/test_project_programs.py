@@ -383,7 +383,7 @@ def test_a_failed_edit_leaves_a_working_version(house, tmp_path):
         dev.until("Watching for changes")
         dev.save('print("start", starts)', 'print("again")', "main.py")
         dev.until("again")
-        dev.save('print("again")', "misspelled()", "main.py")
+        dev.save('print("again")', "1 / 0", "main.py")
         dev.until("the program has exited")
         dev.interrupt()
         dev.until("the last working one is deployed")
@@ -558,3 +558,16 @@ def test_projects_names_saved_state_that_was_out_of_reach(house, tmp_path):
     house.cluster.kubectl("annotate", "pod", name, "kube32.io/newer-state-on=shed")
     (problem,) = listed(house)["stale"]["problems"]
     assert problem.endswith("started without its newer saved state on node shed")
+
+
+def test_a_new_program_has_the_projects_name_and_replaces_no_other_deployment(house, tmp_path):
+    cli, folder = house.cluster.cli, project(tmp_path / "app", "name: fan\nnode: control")
+    house.cluster.kubectl("create", "deployment", "fan", "--image=other", "--replicas=0")
+    assert "deployment/fan exists, and is no Python program" in cli("deploy", folder, code=1)
+    house.cluster.kubectl("delete", "deployment", "fan")
+    cli("deploy", folder)
+    assert list(house.items(DEPLOYMENTS)) == ["fan"]
+    assert house.items(f"{CORE}/services").keys() - {"kubernetes"} == {"fan", "fan-program"}
+    assert ask(house.cluster, "fan-program")[0] == 1 and ask(house.cluster, "fan")["readings"] == {
+        "on": False
+    }

@@ -271,9 +271,9 @@ MAIN = """
 import socket, ssl
 from kube32 import env
 s = socket.socket()
-s.connect((env("HOST", ""), 5432))  # warning: add "connect: [HOST:5432]" to devices.yaml
+s.connect((env("HOST", ""), 5432))  # error: add "connect: [HOST:5432]" to devices.yaml
 ssl.wrap_socket(s)
-ssl.wrap_socket(s, server_side=True)  # note: TLS only as a client
+ssl.wrap_socket(s, server_side=True)  # error: TLS only as a client
 t = socket.socket()
 t.bind(("", int(env("PORT", ""))))  # warning: add "httpPort: PORT" to devices.yaml for a web server, or "listen
 u = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -294,7 +294,7 @@ u.sendto(data, peer)
         {
             "main.py": "import socket\ns = socket.socket()\ns.bind(('', 80))\n"
             "s.bind(('', 21))  # warning: add \"listen: [21]\"\n"
-            "s.sendto(b'', ('255.255.255.255', 9))  # note: no broadcasts",
+            "s.sendto(b'', ('255.255.255.255', 9))  # error: no broadcasts",
         },
         {
             "main.py": "import socket\ns = socket.socket()\n"
@@ -312,7 +312,7 @@ u.sendto(data, peer)
         {
             "devices.yaml": "devices: {probe: {driver: probe.py}}",
             "probe.py": "import socket\nfrom kube32 import driver\ndriver.output(print)\n"
-            "socket.socket()  # warning: a Device's driver has no sockets",
+            "socket.socket()  # error: a Device's driver has no sockets",
         },
     ],
 )

@@ -9,7 +9,7 @@ import pytest
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _folder, stored_choices
-from kube32.cli.python import callbacks
+from kube32.cli.python import callbacks, installing
 from kube32.contract import NAMES
 from kube32.python import archive, runtime
 from tests.devices import drivers
@@ -126,3 +126,15 @@ def test_check_names_an_output_that_a_start_turns_off_until_restore_is_set(tmp_p
     write(tmp_path, {"devices.yaml": devices, "a.py": drivers.PYTHON["python-valve-declared-bus"]})
     notes = [row["severity"] for row in findings(tmp_path) if "turns off zone" in row["message"]]
     assert notes == ["note"] * (config == "{}")
+
+
+@pytest.mark.parametrize("image", ["wasm://python-v2-000000000000", ""])
+def test_a_pod_with_another_runtime_stops_before_its_files_are_converted(own_cluster, tmp_path, image):
+    own_cluster.control_plane()
+    folder = write(tmp_path / "app", {"main.py": "print(1)", "devices.yaml": "storage: true"})
+    printed = own_cluster.cli("deploy", folder, "--dry-run")
+    stored = printed.replace(installing.image(), image or installing.image())
+    own_cluster.kubectl("apply", "--server-side", "--field-manager=kube32-cli", "-f", "-", stdin=stored)
+    own_cluster.cli("deploy", write(tmp_path / "app", {"main.py": "print(2)"}))
+    strategy = own_cluster.get("deployment", "app")["spec"]["strategy"]["type"]
+    assert strategy == ("Recreate" if image else "RollingUpdate")

@@ -186,6 +186,7 @@ class Hardware:
         self._bus("uart", call, _objects(name, call), settings)
 
     def _transmitter(self, call: Call) -> None:
+        self._needs.transmitter_place = self._needs.transmitter_place or call.place
         carrier = call.get(None, "tx_carrier") - {None}
         settings: dict[str, set[object]] = {
             "pin": self._pins(call, call.get(None, "pin")),

@@ -68,6 +68,8 @@ class Needs:
     """Where a driver with a measurement reports that it has nothing new."""
     transmitter: dict[str, int] = field(default_factory=dict)
     """The carrier and the duty of an RMT whose pin is one of the Device's."""
+    transmitter_place: str = ""
+    """Where it first creates an RMT."""
     opens: list[_opens.Open] = field(default_factory=list)
     """All that live code may open. Only those in `paths` get a PVC without a setting."""
     unknown_topics: dict[tuple[str, str], str] = field(default_factory=dict)

@@ -15,6 +15,7 @@ from kube32.formats import _findings
 from kube32.formats._findings import Note
 from kube32.formats.objects import Obj
 from kube32.python._socket_use import Address, SocketUse
+from kube32.python.certainty import Failure
 from kube32.sdk._project_files import DEVICES
 
 if TYPE_CHECKING:
@@ -25,15 +26,22 @@ _IN_DRIVERS = "a Device's driver has no sockets; use requests, or move this code
 
 def about(wanted: Wanted, settings: SocketSettings) -> list[str]:
     """`settings` are those of its devices.yaml."""
-    found = [each for obj, code in wanted.python_programs for each in _of_driver(obj, code)]
+    found = [each for obj, code in wanted.python_programs for each in _graded(code, _of_driver(obj, code))]
     program = wanted.program
     if program is None or program.main["kind"] == "Device":
         found += _without_effect(settings, "only a project's program has sockets, and this one has none")
     elif program.script:
-        found += _of_python(program.script.program, program.sockets, settings)
+        code = program.script.program
+        found += _graded(code, _of_python(code, program.sockets, settings))
     else:
         found += _of_module(program, settings)
     return list(dict.fromkeys(found))
+
+
+def _graded(code: "python.Program", findings: Iterator[str]) -> list[str]:
+    from kube32.cli.python import installing  # slow to import
+
+    return installing.graded(code, findings)
 
 
 def _add_line(line: str) -> str:
@@ -46,14 +54,9 @@ def _without_effect(settings: SocketSettings, cause: str) -> Iterator[str]:
 
 
 def _of_driver(obj: Obj, code: "python.Program") -> Iterator[str]:
-    """A driver that does not always import the library may never reach the call."""
-    place = code.needs.sockets.first_place
-    if obj["kind"] != "Device" or not place:
-        return
-    if code.has_sockets:
-        yield f"{place}: {_IN_DRIVERS}"
-    elif code.needs.sockets.has_streams:
-        yield Note(f"{place}: {_IN_DRIVERS}")
+    use = code.needs.sockets
+    if obj["kind"] == "Device" and use.first_place and (code.has_sockets or use.has_streams):
+        yield Failure(f"{use.first_place}: {_IN_DRIVERS}")
 
 
 def _of_module(program: Program, settings: SocketSettings) -> Iterator[str]:
@@ -95,8 +98,9 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
     ports = dict.fromkeys([*map(str, grant.listen), *(_port_text(each) for each in closed if each.port)])
     for address in closed:
         yield from _of_closed_port(address, grant, use, ", ".join(ports), has_routes=has_routes)
+    has_umqtt = "umqtt" in code.needs.names and code.settings.has_own_broker
     for address in use.reached:
-        yield from _of_destination(address, grant)
+        yield from _of_destination(address, grant, has_umqtt=has_umqtt)
     is_only_served = grant.http_port and all(port.container_port != grant.http_port for port in grant.listen)
     for header, place in code.header_reads.items() if is_only_served else ():
         remedy = _add_line(f"listen: [{grant.http_port}]")
@@ -104,9 +108,11 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
             f"{place}: a Service drops the header {header}; for clients that send it to the node, {remedy}"
         )
     for place in use.tls_servers:
-        yield Note(f"{place}: this call always fails, because a pod has TLS only as a client")
+        yield Failure(
+            f"{place}: this call always fails, because a pod has TLS only as a client; serve plain HTTP"
+        )
     if use.reached and grant.count <= len(grant.listen):
-        yield f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}"
+        yield Failure(f"{use.reached[0].place}: no socket is left for this call; raise sockets in {DEVICES}")
     elif use.reached and grant.settings.count is None and len(grant.connect) > grant.count:
         yield Note(
             f"{use.reached[0].place}: the program has {len(grant.connect)} destinations, but only {grant.count} "
@@ -160,10 +166,13 @@ def _of_closed_port(
         yield kind(f"{address.place}: cannot resolve the port of {address.text}; {remedy}")
 
 
-def _of_destination(address: Address, grant: Grant) -> Iterator[str]:
+def _of_destination(address: Address, grant: Grant, *, has_umqtt: bool) -> Iterator[str]:
     if is_group_address(address.host):
-        yield Note(f"{address.place}: this call always fails, because a pod has no broadcasts or multicast")
+        cause = "a pod has no broadcasts or multicast; name each host"
+        yield Failure(f"{address.place}: this call always fails, because {cause}")
     elif _sockets.target_of(address) is None and grant.settings.connect is None:
-        kind = Note if grant.connect else str  # the call may compute a granted destination
+        kind = Note if grant.connect else Failure  # the call may compute a granted destination
         remedy = _add_line(f"connect: [{_destination_text(address)}]")
+        if has_umqtt:
+            remedy += ', or "broker: cluster" for the cluster\'s broker'
         yield kind(f"{address.place}: cannot resolve the destination of {address.text}; {remedy}")

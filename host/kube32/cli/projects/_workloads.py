@@ -33,6 +33,10 @@ async def complete(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             _reuse_options(program, before)
             _placement.record_folder(program, before)
             _record_devices(program)
+            if program.script:
+                from kube32.cli.python import _volumes  # slow to import
+
+                _volumes.keep_versions_apart(program.main, program.script.program, before)
         await _service_name.add(cluster, plan, wanted)
         _program.settle_memory(program, program.main)
         plan.warnings += program.script.warnings(program) if program.script else []

@@ -56,6 +56,16 @@ def _paths_of(pod: Obj, name: str) -> tuple[list[str], str]:
     return [path for _, path in mounts], next((path for volume, path in mounts if volume in claims), "")
 
 
+def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
+    """Stops the old pod first if it has another runtime, because the new one may convert the files that it uses."""
+    pod = manifests.pod_of(obj)
+    if not (pod and stored and _optional.FILESYSTEM in program.library):
+        return
+    _, root = _paths_of(pod, name_of(obj))
+    if root and installing._image_holder(stored | {"kind": obj["kind"]}).get("image") != installing.image():
+        manifests.avoid_rolling_update(obj, is_node_small=True)
+
+
 def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
     """For a workload or Device of the project in `folder`. Raises CliError for a call that is certain to fail."""
     pod = manifests.pod_of(obj)

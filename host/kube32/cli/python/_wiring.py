@@ -10,6 +10,7 @@ from kube32.contract import NAMES
 from kube32.formats.hardware.requests import ANNOTATION_PREFIX, FAMILIES
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.python._hardware import PIN_ROLES
+from kube32.python.certainty import Failure
 from kube32.python.needs import Needs
 
 _PREFIX = "esp32.io/"
@@ -144,7 +145,8 @@ def _transmitter_problem(main: Obj, needs: Needs) -> str:
         return ""
     for key, value in _known_transmitter(needs).items():
         if given.get(key, value) != value:
-            return f"RMT will raise OSError, because it has {key}={value}, and {place} has {key}={given[key]}"
+            cause = f"it has {key}={value}, and {place} has {key}={given[key]}"
+            return f"RMT will raise OSError, because {cause}; give both the same value"
     if missing := [key for key in ("pin", "carrier", "duty") if key not in given]:
         return f"RMT will raise OSError, unless {place} also has its {' and '.join(missing)}"
     return ""
@@ -181,7 +183,9 @@ def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> N
 
 def warnings(main: Obj, needs: Needs) -> list[str]:
     """Names the calls that will not get their hardware."""
-    return [*filter(None, [_transmitter_problem(main, needs)]), *_ungranted(main, needs)]
+    problem = needs.transmitter_place and _transmitter_problem(main, needs)
+    failures = [Failure(f"{needs.transmitter_place}: {problem}")] if problem else []
+    return [*failures, *_ungranted(main, needs)]
 
 
 def _ungranted(main: Obj, needs: Needs) -> list[str]:

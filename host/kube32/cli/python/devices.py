@@ -41,9 +41,8 @@ def resolve(device: Obj, folder: Path) -> Program:
     run_program(device, program := installing.read(folder / driver, folder))
     callbacks.add_setting(device, program)
     device["spec"].setdefault("memory", installing.default_memory(program, is_device=True))
-    for warning in _wiring.warnings(device, program.needs) + _topics.warnings(
-        device, program.needs, own_lists
-    ):
+    findings = _wiring.warnings(device, program.needs) + _topics.warnings(device, program.needs, own_lists)
+    for warning in installing.graded(program, findings):
         warn(warning)
     drivers.settle_memory(device, name_of(device), installing._minimum_for(program, is_device=True))
     return program

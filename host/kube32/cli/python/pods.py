@@ -78,7 +78,8 @@ class Script:
     def warnings(self, plan: _program.Program) -> list[str]:
         """What the code needs and its objects do not grant."""
         needs = self.program.needs
-        return _wiring.warnings(plan.main, needs) + _topics.warnings(plan.main, needs, self.own_lists)
+        findings = _wiring.warnings(plan.main, needs) + _topics.warnings(plan.main, needs, self.own_lists)
+        return installing.graded(self.program, findings)
 
 
 @read_once()

@@ -66,7 +66,7 @@ def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[
     module = _with_constant_segment(linked)
     margin = limits_for("board").module_bytes - len(module)
     report(f"it has {len(module)} bytes, {margin} below the limit of a board without PSRAM")
-    return module, finish(linked, own, files), _notices(files, own)
+    return module, _flat(linked), _notices(files, own)
 
 
 def python_sources(cache: Path) -> bytes:
@@ -80,8 +80,8 @@ def _upstream(cache: Path) -> dict[str, bytes]:
     return source.files_of(source.archive(cache), _PARTS)
 
 
-def finish(linked: bytes, own: Path, files: dict[str, bytes]) -> bytes:
-    """Rewrites the linker's output for nodes of any release. The other arguments are unused."""
+def _flat(linked: bytes) -> bytes:
+    """The module that the host runs as its compiler. Its constants are in linear memory."""
     module = w.Module(linked)
     drop_zero_segments(module)
     return _rewritten(module).encoded()
