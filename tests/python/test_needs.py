@@ -93,9 +93,9 @@ def test_no_pin_is_requested_twice():
     assert plan("I2C(0, 4, 5)", "", own)[0] == "gpio-4 i2c-bus-0 sda=5, scl=6, hz=1000"
 
 
-def test_a_node_of_0_4_is_refused_a_bus_without_pins():
+def test_a_node_without_bus_wiring_is_refused_a_bus_without_pins():
     request = request_of(planned(HEAD + "SoftI2C(4, 5), SoftI2C(6, 7)")[0])
-    assert "firmware newer than 0.4.0" in refusal({}, [], request)
+    assert "the node lacks run-time bus wiring" in refusal({}, [], request)
     assert refusal({"status": {"capacity": {"esp32.io/spi": "1"}}}, [], request) == ""
 
 

@@ -127,15 +127,20 @@ def test_a_boot_file_may_import_socket_for_the_main_file(tmp_path):
             1,
         ),
         ("import socket\ns = socket.socket(type=2)\ns.connect((b'10.0.0.1', 53))", "10.0.0.1:53/udp", 1),
-        (CLIENT.replace("db.example", "*"), None, 1),
-        (CLIENT.replace("db.example", "a:1,b"), None, 1),
-        (CLIENT.replace("5432", "65536"), None, 1),
         (CLIENT + "def unused(): s.connect(('other', 1))", "db.example:5432", 1),
     ],
 )
 def test_only_certain_destinations_are_granted(tmp_path, main, connect, sockets):
     found = deployed(tmp_path, main)
     assert (found.pop("connect", None), found) == (connect, {"sockets": sockets})
+
+
+@pytest.mark.parametrize(("old", "new"), [("db.example", "*"), ("db.example", "a:1,b"), ("5432", "65536")])
+def test_an_invalid_destination_is_not_granted(tmp_path, old, new):
+    main = CLIENT.replace(old, new)
+    assert deployed(tmp_path, main.replace("s.connect", "if id(s): s.connect")) == {"sockets": 1}
+    done = run("deploy", write(tmp_path / "app", {"main.py": main}), "--dry-run")
+    assert done.exit_code == 1 and "main.py:3: cannot resolve the destination" in done.stderr
 
 
 @pytest.mark.parametrize(
