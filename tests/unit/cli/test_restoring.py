@@ -5,6 +5,8 @@ import pytest
 from kube32.cli import restoring
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
+from kube32.cli.saved_states import SavedState
+from kube32.formats.saved_pod import SavedPod
 
 
 async def test_a_configuration_error_ends_the_wait_at_once():
@@ -18,3 +20,11 @@ async def test_a_configuration_error_ends_the_wait_at_once():
 
     with pytest.raises(CliError, match='pod twin: secret "key" not found'):
         await restoring._runs(Cluster(Client(), "default", "", "", ""), created, "a.k32s")
+
+
+def test_a_saved_probe_that_the_api_would_refuse_is_left_out_with_a_warning(capsys):
+    kept = {"name": "main", "readinessProbe": {"tcpSocket": {"port": 80}}}
+    spec = {"containers": [kept | {"livenessProbe": {"exec": {"command": ["true"]}}}]}
+    state = SavedState("a.k32s", b"", None, SavedPod("main", "old", spec=spec))
+    assert restoring._pod(state, "twin", "")["spec"]["containers"] == [kept]
+    assert "the saved livenessProbe is left out" in capsys.readouterr().err
