@@ -55,7 +55,7 @@ asyncio.run(main())
 """
 _VERIFIED = """context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 context.verify_mode, context.check_hostname = ssl.CERT_REQUIRED, True
-context.load_verify_locations(cadata=b"root")
+context.load_verify_locations(cadata=b"0root")
 link = context.wrap_socket(link, server_hostname="db.example")"""
 _CLIENTS = {
     "requests client": "import requests\nprint(requests.get('http://db.example', headers={'A': 'b'}).text)",

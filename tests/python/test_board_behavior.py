@@ -114,6 +114,11 @@ def test_the_clusters_broker_is_a_choice(read):
     assert start(read(MQTT % "simple", "broker: program"), greeting=[CONNACK]).peers[0].sent
 
 
+def test_an_import_of_umqtt_that_deploy_cannot_follow_gets_the_same_client(read):
+    wanted = read("print(hasattr(__import__('umqtt.simple').simple.MQTTClient('a', 'b'), 'sock'))")
+    assert start(wanted).log == ["True"]
+
+
 def test_a_copy_of_umqtt_in_the_project_wins(read):
     own = "class MQTTClient:\n    def __init__(self, *_): print('own')"
     wanted = read("from umqtt.simple import MQTTClient\nMQTTClient('a', 'b')", umqtt__simple=own)

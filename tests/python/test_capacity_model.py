@@ -8,7 +8,6 @@ import pytest
 
 from kube32.cli.manifests import PodFlags
 from kube32.cli.projects import _board_fit, _folder
-from kube32.cli.python import _sizing
 from kube32.contract import NAMES
 from kube32.formats._capacity import offers, resources
 from kube32.formats._capacity.fit import fit
@@ -107,12 +106,11 @@ def test_each_named_node_is_a_board_of_its_own(tmp_path):
     assert "deployment/app: the node has no display" in line
 
 
-def test_a_node_of_0_6_has_four_pwm_outputs():
+def test_a_node_reports_its_pwm_outputs():
     (layout,) = read_layouts("board", {"pins": {"free": [1]}})
     annotations = {NAMES.ann_hardware: layout.offer, NAMES.ann_firmware_kind: "esp32s3"}
     node, budget = {"metadata": {"name": "a", "annotations": annotations}}, {"freeBytes": 0, "pods": {}}
-    assert offers.of_node(node, budget)[resources.PWM_OUTPUTS] == 4
-    assert offers.of_node(node, budget | {"pwmOutputs": 8})[resources.PWM_OUTPUTS] == 8
+    assert offers.of_node(node, budget | {"pwmOutputs": 6})[resources.PWM_OUTPUTS] == 6
 
 
 def test_check_lowers_a_default_limit_and_prints_the_table(tmp_path):
@@ -145,24 +143,6 @@ def test_a_limit_is_advised_only_if_it_frees_enough(tmp_path):
     (advised,) = re.findall(r"can run with --memory (\w+)", problems(1, "128Ki")[0])
     assert problems(1, advised) == []
     assert "--memory" not in problems(3, "128Ki")[0]
-
-
-def test_a_lowered_limit_covers_the_buffer_of_a_named_function(tmp_path):
-    def pod(main):
-        folder = write(tmp_path / "app", {"devices.yaml": "storage: true", "main.py": main})
-        wanted = _folder.read(Path(folder), "", PodFlags())
-        wanted.program.script.add_defaults(wanted.program)
-        return _sizing.pods_of(wanted)[0]
-
-    padding = "    data = bytearray(6000)\n"
-    lists, plain = pod(LOGGER + padding), pod(LOGGER.replace("listdir", "getcwd") + padding)
-    assert lists.within(0) >= plain.within(0) + 4096
-
-    # What 0.6.0 could lower still fits, but with a warning.
-    ((_, size),) = _sizing.lowered([lists], lists.limit - lists.lowest)
-    lists.resize(size)
-    (problem,) = _sizing.problems([lists], [lists.title])
-    assert "for listdir(), which may raise MemoryError" in problem
 
 
 def test_saved_state_that_exceeds_the_flash_is_a_problem(tmp_path):

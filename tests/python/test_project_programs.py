@@ -208,7 +208,7 @@ def test_dev_does_not_load_the_program_into_a_driver_of_its_name(house, tmp_path
             await loop._attempt()
 
     asyncio.run(connected(Target(house.cluster.kubeconfig, "", ""), edit))
-    assert ask(house.cluster, "part")[2] == 2 and house.readings("part") == {"n": 0}
+    assert ask(house.cluster, "part-program")[2] == 2 and house.readings("part") == {"n": 0}
 
 
 def test_secrets_reach_the_program_and_its_drivers(house, tmp_path):

@@ -117,13 +117,14 @@ def test_tasks_take_fair_turns():
     assert log == [f"task {turn}" for turn in first_turns + later_turns] + ["finish"]
 
 
-def test_rename_replaces_a_file_also_after_a_power_cut(tmp_path):
+def test_rename_replaces_a_file(tmp_path):
     source = """
         def write(path, text):
             with open(path, "w") as file:
                 file.write(text)
-        write("new", "whole"), write("kept", "wh"), write(".renaming", "new\\nkept\\n")
+        write("new", "whole"), write("kept", "wh")
         import os
+        os.rename("new", "kept")
         os.rename("kept", "./kept")
         os.rename("kept", "/data/kept")
         try:

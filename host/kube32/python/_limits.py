@@ -42,21 +42,11 @@ def _default_for_code(program: Program, *, is_device: bool) -> int:
     return SMALL_BYTES if is_device and flat <= K32S.page_bytes else flat
 
 
-def least(program: Program, *, is_device: bool) -> int:
-    """The smallest limit to recommend: it also holds the largest buffer of the library functions that it names."""
-    call = program.largest_call()
-    return _holding(program, call.heap_bytes, is_device=is_device)
-
-
 def for_code(program: Program, *, is_device: bool) -> int:
     """The limit that holds the code and its library with a margin."""
-    return _holding(program, 0, is_device=is_device)
-
-
-def _holding(program: Program, buffer_bytes: int, *, is_device: bool) -> int:
     form = program.compact if is_device and program.compact else program
     loaded = _loaded_bytes(form) - program.unused_heap_bytes
-    wanted = max(loaded + _MARGIN_BYTES + buffer_bytes, SMALL_BYTES)
+    wanted = max(loaded + _MARGIN_BYTES, SMALL_BYTES)
     return min(_rounded_up(wanted), _default_for_code(program, is_device=is_device))
 
 

@@ -12,7 +12,6 @@ from kube32.formats import _findings
 from kube32.python import (
     _absent,
     _adapting,
-    _buffers,
     _compaction,
     _declared,
     _description,
@@ -99,10 +98,6 @@ class Program:
     def has_callbacks(self) -> bool:
         """Whether it can use `Timer` or `Pin.irq`."""
         return any(path in self.library for path in _CALLBACK_MODULES)
-
-    def largest_call(self) -> _buffers.Call:
-        """The library function that needs the most free heap, among those that it names."""
-        return _buffers.largest_call(self.words, frozenset(self.library))
 
     @property
     def code_bytes(self) -> int:

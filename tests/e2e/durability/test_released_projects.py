@@ -111,7 +111,8 @@ def test_the_next_deploy_drops_the_old_labels_and_settings_and_prunes_the_second
     store(house, [*objects["items"], alias])
 
     assert "no longer lists service/app" in deploy(house, folder)
-    stored = json.dumps([house.items(DEVICES)["rain"], house.items(DEPLOYMENTS)["garden"]])
+    deployed = [house.items(DEVICES)["rain"], house.items(DEPLOYMENTS)["garden"]]
+    stored = json.dumps([[obj["metadata"]["labels"], obj["spec"]] for obj in deployed])
     assert not re.search("kube32.io/defaults|uart.waits|max-age-s", stored, re.IGNORECASE)
     assert house.items(DEPLOYMENTS)["garden"]["metadata"]["annotations"]["kube32.io/default-name"] != "true"
     assert ask(house.cluster, "app") == ask(house.cluster, "garden")

@@ -35,7 +35,8 @@ async def _problems(cluster: Cluster, program: Program, stored: Obj, after: Obj)
     if not installing.program_of(stored):
         return []
     found, title = [], short_title(stored)
-    has_open_broker = f"{_UMQTT}.py" in program.library and not program.settings.broker
+    has_umqtt = "umqtt" in program.needs.names and f"{_UMQTT}.py" in program.library
+    has_open_broker = has_umqtt and not program.settings.broker
     if has_open_broker and await _uses_cluster_broker(cluster, stored):
         found.append(
             f"{title} uses the cluster's broker for umqtt. "

@@ -64,16 +64,14 @@ class PythonPod:
 
     @property
     def lowest(self) -> int:
-        """The lowest limit that the planner may choose. It may not hold the buffers of the library."""
+        """The lowest limit that the planner may choose."""
         if not self.is_default:
             return self.limit
         return min(self.limit, _limits.for_code(self.program, is_device=self.is_device))
 
     def within(self, ceiling: int) -> int:
         """Its limit if defaults are lowered to `ceiling`, but not below what the program needs."""
-        if not self.is_default:
-            return self.limit
-        return min(self.limit, max(_limits.least(self.program, is_device=self.is_device), ceiling))
+        return min(self.limit, max(self.lowest, ceiling))
 
     def resize(self, size: int) -> None:
         """Sets the limit, and gives a driver the library that fits it."""
@@ -105,28 +103,14 @@ def lowered(pods: list[PythonPod], lacking: int) -> list[tuple[PythonPod, int]]:
         return []
     for ceiling in _CEILINGS:
         sizes = [pod.within(ceiling) for pod in pods]
-        missing = lacking - sum(pod.limit for pod in pods) + sum(sizes)
-        if missing <= 0:
+        if sum(pod.limit for pod in pods) - sum(sizes) >= lacking:
             break
-    # What is still missing comes from the space for the library's buffers, and `problems` reports that.
-    for index, pod in enumerate(pods):
-        if missing > 0:
-            size = max(pod.lowest, _limits.usable_bytes((sizes[index] - missing) // 1024 * 1024))
-            missing -= sizes[index] - size
-            sizes[index] = size
     return [(pod, size) for pod, size in zip(pods, sizes, strict=True) if size < pod.limit]
 
 
 def problems(pods: list[PythonPod]) -> Iterator[str]:
-    """Names the pods whose default limit, or lowered one, may be too small for their calls or their readings."""
+    """Names the drivers whose default limit, or lowered one, may be too small for their readings."""
     for pod in pods:
-        least = _limits.least(pod.program, is_device=pod.is_device)
-        if pod.is_default and pod.limit < least:
-            yield (
-                f"{pod.title} gets {memory.quantity(pod.limit)} of memory, but needs about {memory.quantity(least)} "
-                f"for {pod.program.largest_call().name}, which may raise MemoryError; "
-                "remove a Device, or set a lower memory for one"
-            )
         if not (pod.is_device and pod.is_default):
             continue
         needed = _limits.for_readings(pod.program)

@@ -78,7 +78,7 @@ def default_memory(found: Program, *, is_device: bool) -> str:
 
 def _minimum_for(found: Program, *, is_device: bool) -> MinimumMemory:
     """As MINIMUM, and recommends the smallest limit that holds this program."""
-    return replace(MINIMUM, recommended=_limits.least(found, is_device=is_device))
+    return replace(MINIMUM, recommended=_limits.for_code(found, is_device=is_device))
 
 
 def image() -> str:

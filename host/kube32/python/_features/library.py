@@ -29,7 +29,7 @@ _LARGE_BODY_BYTES = 16 << 10
 def replacements(program: Mapping[str, References], needs: Needs, settings: Settings) -> dict[str, str]:
     """The private module that is packed at each of these paths. `program` has the project's files."""
     found: dict[str, str] = {}
-    if settings.has_own_broker and "umqtt" in needs.names:
+    if settings.has_own_broker and "kube32.driver" not in needs.names:
         found |= _MQTT
     if needs.reads_responses:
         found |= _REQUESTS
