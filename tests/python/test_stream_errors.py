@@ -151,6 +151,6 @@ def test_a_program_that_tests_for_verify_callback_does_not_skip_it(start):
             context.verify_callback = print
         context.wrap_socket(connected(), server_hostname="db")
     """
-    assert start(main).log[-1].endswith("this node does not report on TLS: update it to 0.8.0")
     unverified = main.replace("if hasattr", "context.verify_mode = tls.CERT_NONE\n        if hasattr")
-    assert "NotImplementedError: a pod's TLS has no verify_callback" in start(unverified).log[-1]
+    for source in (main, unverified):
+        assert start(source).log[-1].endswith("verify_callback has not accepted the server")

@@ -61,6 +61,7 @@ def adapted(case, sites):
         text = text.replace(old, new)
 
     text = text.replace('"1.1.1.1", 8000', f'"{HOST}", {sites.silent_port}')
+    text = text.replace('"test.mosquitto.org", 8883', f'"{HOST}", {sites.private_port}')
     ports = {number: own_port() for number in _OWN_PORT.findall(text)}
     text = _OWN_PORT.sub(lambda number: str(ports[number[0]]), text)
     listened = list(ports.values())

@@ -20,10 +20,11 @@ _REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
 
 @dataclass(frozen=True)
 class Sites:
-    """`root` is the CA of the HTTPS server, in PEM. The silent port never completes a connection."""
+    """`root` is the CA of the HTTPS server, in PEM; the private one has another. The silent port never completes a connection."""
 
     http_port: int
     https_port: int
+    private_port: int
     silent_port: int
     root: str
 
@@ -65,14 +66,18 @@ def _silent_server():
             yield address[1]
 
 
+def _context(file, root):
+    file.write_text("".join(server(HOST, root).pair(root)))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(file)
+    return context
+
+
 @contextmanager
 def serving(folder):
     root = authority("ca.example")
-    (folder / "pair.pem").write_text("".join(server(HOST, root).pair(root)))
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(folder / "pair.pem")
+    public = _context(folder / "public.pem", root)
+    private = _context(folder / "private.pem", authority("private.example"))
     with ExitStack() as servers:
-        ports = [
-            servers.enter_context(each) for each in (_web_server(), _web_server(context), _silent_server())
-        ]
-        yield Sites(*ports, root.pem)
+        wanted = _web_server(), _web_server(public), _web_server(private), _silent_server()
+        yield Sites(*map(servers.enter_context, wanted), root.pem)
