@@ -164,3 +164,30 @@ def test_a_simulated_cardputer_warns_of_names_that_a_card_refuses_or_merges(own_
     log = own_cluster.cli("logs", "stamp")
     assert "would refuse the name 'note 03:31.txt'" in log
     assert "would take 'notes.txt' and 'Notes.txt' for one file" in log
+
+
+@pytest.mark.parametrize("kind", ["simulator", "firmware"])
+def test_flat_names_become_folders_at_the_next_deploy(own_cluster, tmp_path, kind):
+    own_cluster.control_plane()
+    if kind == "firmware":
+        own_cluster.board("shed", *DEVKIT)
+    else:
+        own_cluster.worker("shed", "--storage", str(tmp_path / "disk"))
+    writer = """
+        from kube32 import route
+        for name in ("logs-.-", "logs-.-a.csv", "logs-.-old-.-b.csv", "empty-.-"):
+            with open(name, "w") as file:
+                file.write(name[-5:] * name.endswith("csv"))
+        route("/")(lambda request: ["written"])
+    """
+    reader = """
+        import os
+        from kube32 import route
+        route("/")(lambda request: [os.listdir(), os.listdir("logs"), open("logs/old/b.csv").read()])
+    """
+    expected = {writer: ["written"], reader: [["empty", "logs"], ["a.csv", "old"], "b.csv"]}
+    for main, response in expected.items():
+        deploy(
+            own_cluster, write(tmp_path / "app", {"main.py": main, "devices.yaml": "storage: true"}), "shed"
+        )
+        own_cluster.until(str(response), lambda response=response: ask(own_cluster, "app") == response)
