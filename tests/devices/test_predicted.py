@@ -110,7 +110,7 @@ def test_check_names_what_does_not_fit_the_driver(tmp_path):
         "relays.py": RELAYS,
         "fan.py": IMPORT + "driver.output(print)",
         "main.py": main + "Device('relays.pmp')  # warning: did you mean 'pump'?",
-        "test.yaml": "steps:\n- device: relays.pump on\n- device: relays.pmp on  # warning: did you mean 'pump'?",
+        "test.yaml": "steps:\n- device: relays.pump on\n- device: relays.pmp on  # error: did you mean 'pump'?",
     }
     assert_marked(tmp_path, files)
 
@@ -128,12 +128,12 @@ def test_check_refuses_nothing_for_a_computed_driver(tmp_path):
     ("driver", "config", "rule", "code", "message"),
     [
         ("output(print)", "max-on-s: 15m", "when: fan.on, then: fan off", 0, "write 900"),
-        ("output(print)", "", "when: fan.hot, then: fan off", 0, "no reading 'hot'"),
+        ("output(print)", "", "when: fan.hot, then: fan off", 2, "no reading 'hot'"),
         ("outputs('a')(max)", "", "while: fan.a, then: block fan.b", 2, "no output 'b'"),
         ("outputs(*list('a'))(max)", "", "while: fan.a, then: block fan.all", 2, "name each of them"),
     ],
 )
-def test_a_dry_run_prints_what_0_5_printed(tmp_path, driver, config, rule, code, message):
+def test_a_dry_run_refuses_rules_that_do_not_fit_the_driver(tmp_path, driver, config, rule, code, message):
     files = {
         "devices.yaml": f"devices: {{fan: {{driver: fan.py, config: {{{config}}}}}}}",
         "rules.yaml": f"rules: [{{{rule}}}]",

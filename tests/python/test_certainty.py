@@ -80,3 +80,8 @@ def test_a_module_counts_if_it_is_always_imported(tmp_path, main, other):
 def test_deploy_refuses_a_certain_failure_with_its_line_and_remedy(tmp_path):
     with pytest.raises(CliError, match=r"main\.py:2: .* no machine\.WDT: use a liveness probe"):
         project(tmp_path, HEAD + FAILING)
+
+
+def test_a_probe_for_the_methods_of_tls_is_no_server(tmp_path):
+    main = "import io, ssl\nssl.wrap_socket(io.BytesIO(), server_side=True, do_handshake=False)"
+    assert_marked(tmp_path, {"main.py": main})

@@ -8,7 +8,7 @@ from tests.e2e.support.devkit import devkit_program
 from tests.python.board_rig import BoardPod
 from tests.python.cluster import write
 
-TOO_LONG = "I2C transfer exceeds 16384 bytes or 1 s (2048 bytes on older nodes)"
+TOO_LONG = "I2C transfer exceeds 16384 bytes or 1 s"
 DISPLAY = {
     "main.py": """
         from machine import I2C, Pin

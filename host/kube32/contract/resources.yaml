@@ -833,9 +833,9 @@ names:
   component_page: project-page                   # its value on the objects of a project's page
   component_rules: rules-engine                  # and on a pod that runs rules
   label_project: kube32.io/project               # of the objects that kube32-cli deploy has made for a project
-  label_defaults: kube32.io/defaults             # of a project's program and Python Devices: the release whose defaults they keep
+  label_defaults: kube32.io/defaults             # it has no effect, and deploy refuses most of its values
   label_rules: kube32.io/rules                   # the name of the rules, on each of their objects
-  ann_timezone: kube32.io/timezone               # of a project's Devices and workload: the zone in devices.yaml
+  ann_timezone: kube32.io/timezone               # of a project's Devices and workload: its time zone
   ann_rules_program: kube32.io/rules-program     # of a rules pod: the compiled rules, in base64
   ann_rules_spec: kube32.io/rules-spec           # a hash of what cannot change in a running rules pod
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod

@@ -1,5 +1,6 @@
 """Finds the ports and destinations of a program's sockets, as far as they are constants."""
 
+import ast
 import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
@@ -148,10 +149,20 @@ def _port(value: object) -> int:
 def _note_tls(use: SocketUse, name: str, call: Call) -> None:
     starts_server = name == _SERVE and _is_certainly_set(call.get(4, "ssl"))
     wraps_as_server = name in _WRAPPERS and _is_certainly_set(call.get(1, "server_side"))
+    if wraps_as_server and _is_probe(call):
+        return
     if starts_server or wraps_as_server:
         use.tls_servers.append(call.place)
     elif name in _WRAPPERS or (name == _OPEN and any(call.get(2, "ssl"))):
         use.has_tls = True
+
+
+def _is_probe(call: Call) -> bool:
+    """Code wraps a BytesIO without a handshake to see which methods TLS has, and the library allows that."""
+    match call.node:
+        case ast.Call(_, [ast.Call(ast.Name("BytesIO") | ast.Attribute(_, "BytesIO")), *_]):
+            return one(False) in (call.get(None, "do_handshake"), call.get(2, "do_handshake_on_connect"))
+    return False
 
 
 def _is_certainly_set(values: Values) -> bool:
