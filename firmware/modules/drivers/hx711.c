@@ -7,7 +7,7 @@ enum { PULSES = 25, FULL_SCALE = 1 << 23 };
 // The weight is right for a cell of 5 kg and 1 mV/V. spec.calibration scales it for the actual cell.
 enum { COUNTS_PER_GRAM = 430 };
 // A conversion takes up to 100 ms, or 400 ms after power-on.
-enum { SAMPLES = 3, POLL_INTERVAL_MS = 20, LONGEST_CONVERSION_MS = 600, FIRST_ABI_LEVEL = 6 };
+enum { SAMPLES = 3, POLL_INTERVAL_MS = 20, LONGEST_CONVERSION_MS = 600 };
 
 static uint32_t clock_pin, data_pin, sample_count, is_loaded;
 // When the next conversion is overdue, or 0 between two measurements.
@@ -124,11 +124,6 @@ static const char *act(Text body) {
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     clock_pin = number_setting("PIN_CLOCK", 0, 255);
     data_pin = number_setting("PIN_DATA", 0, 255);
-    if (number_setting("DEVICE_ABI", 0, 255) < FIRST_ABI_LEVEL) {
-        out_length = 0;
-        put("hx711 needs firmware 0.6.0 or later: update the node");
-        refuse_setting();
-    }
     if (is_misconfigured)
         return 1;
     esp32_gpio_write(clock_pin, 0);

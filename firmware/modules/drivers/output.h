@@ -15,7 +15,7 @@ static void drive(void);
 
 static OutputState main_output;
 static uint32_t interval_ms;
-static uint8_t pin, is_active_low, has_timeout;
+static uint8_t pin, is_active_low;
 
 #if IS_DIMMABLE
 #include "fade.h"
@@ -65,8 +65,8 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     if (!output->is_on)
         off_at_ms = dark_at_ms();
 #endif
-    if (has_timeout) // the node then ends the time limit even if this pod no longer runs
-        k32_gpio_timeout(pin, is_active_low, off_at_ms ? off_at_ms - now_ms : 0);
+    // The node ends the time limit even if this pod no longer runs.
+    k32_gpio_timeout(pin, is_active_low, off_at_ms ? off_at_ms - now_ms : 0);
     drive();
     if (output->is_unsaved)
         output->is_unsaved = k32_gpio_save(pin, state_to_save(output)) < 0;
@@ -97,17 +97,14 @@ static const char *act(Text body) {
 #ifndef HAS_NO_PIN
 // Reads the common settings and the saved state. A light sets its brightness first.
 static void start_output(void) {
-    char first;
     pin = number_setting("PIN_PIN", 0, 255);
     interval_ms = number_setting("DEVICE_INTERVAL_MS", 30000, 3600000);
     tick_ms = number_setting("DEVICE_TICK_MS", 0, 3600000);
-    has_timeout = variable("DEVICE_ABI", &first, 1); // older nodes would trap
 #ifdef SETTING_ACTIVE
     is_active_low = choice_setting(SETTING_ACTIVE);
 #endif
     read_output_settings(&main_output, IS_DIMMABLE, "CONFIG_INITIAL", "CONFIG_RESTORE", "CONFIG_MAX_ON_S");
-    // Nodes that set no DEVICE_WIRING cannot save either, and would trap.
-    if (!is_misconfigured && (main_output.restores || variable("DEVICE_WIRING", &first, 1)))
+    if (!is_misconfigured)
         restore_state(&main_output, k32_gpio_load(pin));
 }
 #endif

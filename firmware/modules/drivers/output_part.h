@@ -41,7 +41,6 @@ static OutputPart *first_part;
 static PinLevels resting_levels;
 // The pins that may belong to several outputs, and the part of them from the last WRITE_SHARED.
 static uint64_t shared_pins, last_shared_low, last_shared_high;
-static uint8_t node_has_timers;
 
 // What an output returns to if its command fails.
 typedef struct {
@@ -117,7 +116,7 @@ static uint32_t wanted_level(const OutputPart *part) {
 // Call it after start_state. The main output has an empty name. The first update then writes the level,
 // because a part on a bus outlives its driver. Returns whether it has restored a level.
 static int start_part(OutputPart *part, Text name) {
-    char first, *state;
+    char *state;
     OutputState *output = &part->state;
     for (uint32_t i = 0; i < name.length; i++)
         part->key = (part->key ^ (uint8_t)name.at[i]) * 16777619u;
@@ -126,10 +125,8 @@ static int start_part(OutputPart *part, Text name) {
         resting_levels = pin_levels;
     part->next = first_part;
     first_part = part;
-    node_has_timers = variable("DEVICE_ABI", &first, 1); // older nodes would trap
     uint32_t saved = NO_STATE;
-    if ((output->restores || node_has_timers) && load_state(part->key, &state, &saved) < 0 &&
-        output->restores)
+    if (load_state(part->key, &state, &saved) < 0 && output->restores)
         output->is_on = 0; // `initial` could be the wrong state
     restore_state(output, saved);
     return output->restores && saved < NO_STATE;
@@ -151,7 +148,7 @@ static uint32_t timer_ms_of(const OutputPart *part) {
 
 // Gives each pin the first time limit of its outputs, which the node ends even if this pod no longer runs.
 NOINLINE static void set_timers(uint64_t pins) {
-    for (; pins && node_has_timers; pins &= pins - 1) {
+    for (; pins; pins &= pins - 1) {
         const uint32_t pin = __builtin_ctzll(pins);
         uint32_t first_ms = 0, level = 0;
         for (const OutputPart *part = first_part; part; part = part->next) {
@@ -317,7 +314,7 @@ static const char *command_part(OutputPart *part, const Text *members) {
 // If the driver has missed a time limit, the node has also cut off the outputs that share those pins.
 static void end_shared_outputs(const OutputPart *part) {
     const uint64_t off_at_ms = part->state.off_at_ms;
-    if (!node_has_timers || !off_at_ms || (uint64_t)k32_time_ms() < off_at_ms + SHARED_GRACE_MS)
+    if (!off_at_ms || (uint64_t)k32_time_ms() < off_at_ms + SHARED_GRACE_MS)
         return;
     for (OutputPart *other = first_part; other; other = other->next)
         if (other->state.is_on && pins_of(other) & pins_of(part)) {

@@ -196,10 +196,7 @@ static void apply_saved_feature(uint32_t feature) {
 
 // Call it after start_part, and before the outputs get their first levels. The mode comes with such a level.
 NOINLINE static void restore_features(void) {
-    int has_saved_state = node_has_timers;
-    for (uint32_t i = 0; i < FEATURE_COUNT; i++)
-        has_saved_state |= is_feature_restored(i);
-    Text saved = has_saved_state ? load_features() : (Text){0};
+    Text saved = load_features();
     if (!saved.length)
         return;
     saved.at += sizeof FEATURES_MARK - 1;

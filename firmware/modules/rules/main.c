@@ -1,5 +1,5 @@
-// The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. A node of
-// 0.3.0 updates that file only once a minute, so `kube32-cli rules apply` also posts the new program.
+// The pod that runs a rules file. Its program is in an annotation, which is mounted as a file. `kube32-cli
+// rules apply` also posts the new program, so that it runs at once.
 #include "loading.h"
 #include "status.h"
 

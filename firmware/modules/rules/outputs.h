@@ -17,7 +17,7 @@ static void put_rule_member(uint32_t rule) {
 }
 
 // The speed goes to the driver's own action, which need not know the members of a rule's command. Returns
-// whether "on" may follow. A driver of 0.5.0 responds with 503 if only its sensors fail.
+// whether "on" may follow. A user's own driver may respond with 503 if only its sensors fail.
 NOINLINE static int send_speed(uint32_t device, uint32_t percent, int32_t *status) {
     put_number(FLASH("{\"action\":\"set\",\"speed_pct\":"), percent);
     put("}");

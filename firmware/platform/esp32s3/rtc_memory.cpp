@@ -12,7 +12,8 @@ namespace kube32::board {
 
 namespace {
 
-// ESP-IDF uses the last bytes of an ESP32's slow memory, and Kube32 0.5.0 uses the first 7,440.
+// ESP-IDF uses the last bytes of an ESP32's slow memory, and earlier firmware may have left data in the first
+// 7,440.
 constexpr uintptr_t retained_address = SOC_RTC_DATA_HIGH - 512;
 static_assert(sizeof(Retained) <= 256);
 

@@ -10,7 +10,8 @@ namespace kube32::hardware {
 
 namespace {
 
-// Firmware of 0.6.0 refuses a volume with an unknown tag, but ignores a key of this one that is no block's.
+// After a rollback, firmware refuses a volume with an unknown tag, but ignores a key of this one that is no
+// block's.
 constexpr std::string_view rename_key = "BR";
 static_assert(rename_key[0] == k32f::block_tag && rename_key.size() != k32f::block_key_bytes);
 
@@ -72,8 +73,8 @@ bool FlashVolume::is_renaming() const {
     return log_.live_size(rename_key) > 0;
 }
 
-// It only deletes the intent unless both names have the same entry. So it also leaves files alone that 0.6.0
-// has changed after a rollback.
+// It only deletes the intent unless both names have the same entry. So it also leaves files alone that
+// were changed after a rollback.
 int32_t FlashVolume::continue_rename(size_t most_moves) {
     const std::string intent = log_.read(rename_key).value_or("");
     const std::string from_key = intent.substr(0, intent.find('\0'));

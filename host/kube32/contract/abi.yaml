@@ -413,7 +413,7 @@ functions:
   k32_camera_preview: {type: i(), group: device, grant: camera,
     doc: "Shows the camera's picture on the display."}
   esp32_gpio_set_mode: {type: i(ii), group: device, grant: gpio, params: "pin:i mode:i",
-    doc: "Makes a pin an input or an output, K32_GPIO_... Add N * K32_GPIO_DEBOUNCE_MS to an input's mode to accept only levels that last N ms, up to 1,000. That gives K32_ERR_BUSY beyond 8 pins, and K32_ERR_INVAL on nodes up to 0.3.0 and on upstream Kube32."}
+    doc: "Makes a pin an input or an output, K32_GPIO_... Add N * K32_GPIO_DEBOUNCE_MS to an input's mode to accept only levels that last N ms, up to 1,000. That gives K32_ERR_BUSY beyond 8 pins, and K32_ERR_INVAL on upstream Kube32."}
   esp32_gpio_write: {type: i(ii), group: device, grant: gpio, params: "pin:i level:i",
     doc: "Sets an output."}
   esp32_gpio_read: {type: i(i), group: device, grant: gpio, params: "pin:i",
@@ -471,7 +471,7 @@ functions:
   k32_edges_read: {type: i(iii), extension: true, waits: true, group: device, grant: edges, params: "out:o cap:u timeout_ms:u",
     doc: "Takes the oldest edges and returns their count, or 0 after timeout_ms, at most 1,000. Each has 12 bytes: the low 32 bits of esp32_get_time_us, the pin, and a bit for the level of each of the pod's GPIOs, lowest first. K32_ERR_IO marks where a full queue lost edges."}
   k32_shift_in: {type: i(iiii), extension: true, group: device, grant: gpio, params: "clock:i data:i bits:u when_low:u",
-    doc: "Sends 1 to 31 high pulses of 1 µs on the output clock, and reads the input data after each. Returns these bits, the first as the highest. No interrupt can stretch a pulse. With when_low, it sends nothing and gives K32_ERR_AGAIN while data is high. Nodes up to 0.5.0 trap on it."}
+    doc: "Sends 1 to 31 high pulses of 1 µs on the output clock, and reads the input data after each. Returns these bits, the first as the highest. No interrupt can stretch a pulse. With when_low, it sends nothing and gives K32_ERR_AGAIN while data is high."}
   k32_fs_stat: {type: i(iii), extension: true, group: files, params: "path:s path_len:u size:w",
     doc: "Returns K32_FS_FILE or K32_FS_DIRECTORY, and stores the size of a file, or 0."}
   k32_fs_rename: {type: i(iiii), extension: true, group: files, params: "path:s path_len:u target:s target_len:u",

@@ -71,7 +71,7 @@ class Rig:
             f"esp32.io/{'adc1-channel-0' if driver == 'analog' else 'gpio-1'}": "1",
         }
         if driver == "hx711":
-            self.variables = {"PIN_DATA": "1", "PIN_CLOCK": "2", "DEVICE_ABI": "6"} | self.variables
+            self.variables = {"PIN_DATA": "1", "PIN_CLOCK": "2"} | self.variables
             limits["esp32.io/gpio-2"] = "1"
         claim = self.board.claim(request_of({"spec": {"containers": [{"resources": {"limits": limits}}]}}))
         self.calls = Calls(self.board, replace(claim, saved=saved), self, self.sleep)

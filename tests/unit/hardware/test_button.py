@@ -33,7 +33,7 @@ class Button(Running):
         return [tuple(event["readings"].values()) for event in self.events]
 
 
-on_each_node = pytest.mark.parametrize("refusal", [None, "K32_ERR_INVAL"], ids=["current", "0.3.0"])
+on_each_node = pytest.mark.parametrize("refusal", [None, "K32_ERR_INVAL"], ids=["interrupts", "polling"])
 
 
 @on_each_node

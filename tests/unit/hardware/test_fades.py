@@ -21,7 +21,7 @@ class Saved:
 
 
 def light(**options):
-    rig = Running("light", curve="linear", env={"DEVICE_ABI": "6"}, **options)
+    rig = Running("light", curve="linear", **options)
     rig.run(0.03)  # between two ticks
     return rig
 

@@ -88,12 +88,6 @@ def test_failing_storage_gives_no_weight_with_a_wrong_tare():
     assert scale.act("tare") == "the tare cannot be saved"
 
 
-def test_an_older_node_is_told_to_update():
-    scale = Scale(env={"DEVICE_ABI": "5"})
-    assert not scale.has_started
-    assert "update the node" in scale.log[0]
-
-
 @pytest.mark.parametrize(
     ("calibration", "added"),
     [("0,100,600,1000,2000,,", 100), ("-25,0,1,0,1,,", 50), ("0,0,250,0,-1000,,", -200)],

@@ -79,7 +79,7 @@ def test_a_malformed_command_changes_nothing(driver, action):
 
 @pytest.mark.parametrize("active", ["high", "low"])
 def test_the_node_learns_of_each_time_limit(driver, active):
-    rig, calls = Running(driver, env={"DEVICE_ABI": "4"}, active=active), []
+    rig, calls = Running(driver, active=active), []
     call = rig.calls.call
     rig.calls.call = lambda name, *a: calls.append(a) or 0 if name == "k32_gpio_timeout" else call(name, *a)
     for action in (ON | {"for_s": 5}, ON, HOLD, BLOCK):

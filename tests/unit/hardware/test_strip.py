@@ -41,7 +41,7 @@ def test_a_refused_command_changes_nothing(members):
 
 
 def test_the_node_ends_its_time_limit_if_the_driver_hangs():
-    rig = Running("strip", pixels=1, max_on_s=5, env={"DEVICE_ABI": "5"})
+    rig = Running("strip", pixels=1, max_on_s=5)
     rig.send(SET, on=True)
     rig.sleep(4.9)
     assert wire(rig) == "ffffff"

@@ -1,5 +1,4 @@
-// Warns of settings for a pod's sockets that cannot work. None is refused, because earlier releases accepted
-// them.
+// Warns of settings for a pod's sockets that cannot work.
 #include "checks.hpp"
 
 #include "kube32/api/formats/needs.hpp"

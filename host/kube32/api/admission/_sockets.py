@@ -1,4 +1,4 @@
-"""Warns of settings for a pod's sockets that cannot work. None is refused, because earlier releases accepted them."""
+"""Warns of settings for a pod's sockets that cannot work."""
 
 import re
 from collections.abc import Iterator

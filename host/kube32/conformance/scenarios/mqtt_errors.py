@@ -214,7 +214,7 @@ async def entity_types(site: Site) -> None:
     s, client, state = site.s, await site.client(), f"{site.base}/all/state"
     report = {"ok": True, "readings": dict.fromkeys(DESCRIPTION["readings"], 1431649.718)}
     image = await pods.uploaded(s, "all", _driver(DESCRIPTION, report))
-    # The built-in `cover` needs a pin and takes no calibration, but 0.4.0 allowed an own driver of that name.
+    # The built-in `cover` needs a pin and takes no calibration, but a user's own driver may have that name.
     spec = {
         "driver": "cover",
         "image": image,
