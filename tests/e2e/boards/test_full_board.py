@@ -22,6 +22,7 @@ from tests.e2e.support.desk import CORE
 from tests.e2e.support.flash_board import PODS
 from tests.e2e.support.full_board import LIMITS, WIRING, FullBoard, has_never_been_short, has_spare_heap
 from tests.e2e.support.large_modules import large
+from tests.e2e.support.ota_images import NEXT
 from tests.e2e.support.pausing import pausing
 
 DEPLOYS = int(os.environ.get("KUBE32_FULL_DEPLOYS", "8"))
@@ -50,7 +51,7 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
         board.add_device(driver)
     has_spare_heap(board)
     assert not board.fits(8)
-    version = f"v9{__version__[1:]}".encode()
+    version = NEXT.encode()
     (tmp_path / "image").write_bytes(cardputer().read_bytes().replace(f"v{__version__}".encode(), version))
     with ExitStack() as logs:
         streams = board.following(logs)

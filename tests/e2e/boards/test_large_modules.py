@@ -18,6 +18,7 @@ from tests.e2e.support.cardputer import cardputer, provision
 from tests.e2e.support.desk import Desk
 from tests.e2e.support.flash_board import PODS, Board, followed_log
 from tests.e2e.support.large_modules import large
+from tests.e2e.support.ota_images import NEXT
 
 DEPLOYS = int(os.environ.get("KUBE32_LARGE_DEPLOYS", "0"))
 SEED = int(os.environ.get("KUBE32_LARGE_SEED", "1"))
@@ -171,7 +172,7 @@ def test_damaged_code_and_an_ota_update_are_translated_again(board, tmp_path):
         return {part[:16] for part in journal.split(f"/code/{name}.".encode())[1:]}
 
     assert len(code_files()) == 1
-    version = f"v9{__version__[1:]}"
+    version = NEXT
     program = cardputer().read_bytes().replace(f"v{__version__}".encode(), version.encode())
     (tmp_path / "image").write_bytes(program)
     said = board.cluster.run(

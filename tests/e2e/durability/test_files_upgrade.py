@@ -11,10 +11,11 @@ from tests.python.cluster import write
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
+PREVIOUS = "fd5d9d42"
 PROXY = "/api/v1/namespaces/default/services/files/proxy/"
 
 
-@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a"])
+@pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", PREVIOUS])
 def test_files_and_folders_survive_an_update_and_a_rollback(tmp_path, control_plane_kind, commit):
     is_board = control_plane_kind == "firmware"
     old = release(commit, with_firmware=is_board)
@@ -39,7 +40,7 @@ def test_files_and_folders_survive_an_update_and_a_rollback(tmp_path, control_pl
         saves = [("save", name, "w", 1, 900) for name in ("logs/a", "logs/old/b", "top")]
         *results, stored = run(*saves, ("mkdir", "empty"), ("tree",))
         assert results == [None] * 4 and set(stored) == {"logs", "top", "empty"}
-        if commit == "cd77f52a":  # its nodes store folders, which outlive their files
+        if commit != "1ae0a7d3":  # its nodes store folders, which outlive their files
             emptied = [("save", "empty/day/c", "w", 2, 7), ("remove", "empty/day/c")]
             *results, stored = run(*emptied, ("rename", "logs/old", "logs/older"), ("tree",))
             assert results == [None] * 3 and stored["empty"] == {"day": {}} and "b" in stored["logs"]["older"]
@@ -52,6 +53,8 @@ def test_files_and_folders_survive_an_update_and_a_rollback(tmp_path, control_pl
         assert run(("tree",)) == [stored]
         *results, changed = run(("rename", "logs/a", "new/a"), ("rename", "new", "newer"), ("tree",))
         assert results == [None, None] and changed["newer"] == {"a": stored["top"]}
+        if commit != PREVIOUS:  # today's runtime needs a node in the version window
+            return
 
         assert cluster.processes["control"].stop() == 0
         start_release()

@@ -49,14 +49,16 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
         follows_the_temperature()
         assert "active" in cluster.cli("rules", "list")
 
-        assert "restarted" in cluster.cli("rules", "apply", str(file))  # today's module on the old node
-        assert desk.level(HEATER) == 1
-        follows_the_temperature()
-        assert "because air.temperature_c" in cluster.cli("rules", "list")
+        assert "node card runs 0.3.0" in cluster.cli("rules", "apply", str(file), code=1)
 
         assert cluster.processes["card"].stop() == 0
         start_card(BIN / "kube32-sim")
         follows_the_temperature()
+
+        assert "restarted" in cluster.cli("rules", "apply", str(file))
+        assert desk.level(HEATER) == 1
+        follows_the_temperature()
+        assert "because air.temperature_c" in cluster.cli("rules", "list")
 
         file.write_text(RULES.replace("heater on", "heater on, override: 1h"))
         assert "kubectl delete pod heater-driver" in cluster.cli("rules", "apply", str(file), code=2)
@@ -67,13 +69,13 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
 
 
 @pytest.mark.nightly
-def test_a_project_moves_from_the_firmware_of_the_release_with_its_values(tmp_path):
+def test_a_project_moves_with_its_values_once_its_board_is_updated(tmp_path):
     old, meter = release("cc1eeec1"), {"driver": "pulse-meter", "pins": {"pin": 7}}
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:
         house = House(cluster)
         cluster.control_plane()
         join = ("--worker", "--kubeconfig", str(cluster.kubeconfig.with_name("worker.kubeconfig")))
-        cluster.start("old", *join, "--hardware", "devkit", program=old.k32node)
+        cluster.start("old", *join, "--hardware", "devkit", program=old.k32node, keeps=True)
         house.add_board("new")
         rules = (
             "numbers: {setpoint: {max: 30, initial: 21}}\nrules: [{while: setpoint > 25, then: heater on}]"
@@ -84,6 +86,10 @@ def test_a_project_moves_from_the_firmware_of_the_release_with_its_values(tmp_pa
         house.act("meter", action="reset", total=777)
         house.turns("old", HEATER, True)
 
+        assert "run kube32-build update old" in house.refusal("deploy", folder, "--node", "new")
+        assert cluster.processes["old"].stop() == 0
+        cluster.board("old", "--hardware", "devkit", keeps=True)
+        house.turns("old", HEATER, True)
         cluster.cli("deploy", folder, "--node", "new")
         assert {pod["spec"]["nodeName"] for pod in house.items(f"{CORE}/pods").values()} == {"new"}
         assert (house.readings("setpoint")["value"], house.readings("meter")["energy_kwh"]) == (28, 777)

@@ -1,4 +1,7 @@
-"""A cluster of be556544, made by that commit's tools and firmware, is upgraded as docs/guide/updating.md describes."""
+"""A cluster of be556544, made by that commit's tools and firmware, is upgraded as docs/guide/updating.md describes.
+
+It is far outside the version window: joining, Leases, node status and the OTA upload work with every release.
+"""
 
 import json
 import signal
@@ -157,10 +160,10 @@ def finish(site):
 
 def test_with_a_board_as_control_plane(site):
     set_up(site, site.old.k32node)
-    assert "1 of 1 nodes updated" in site.roll_out("card")
+    assert "the control plane runs" in site.cluster.cli("devices", code=1)
+    said = site.roll_out()
+    assert said.index("control: running") < said.index("card: running") and "2 of 2 nodes updated" in said
     assert site.world.pod("migrates")["spec"]["nodeName"] == "control"
-    site.check(restarted=True)
-    assert "1 of 2 nodes updated" in site.roll_out()
     finish(site)
 
 
@@ -168,8 +171,8 @@ def test_the_simulator_first(site):
     set_up(site, site.old.sim)
     site.upgrade_simulator()
     site.check(restarted=False)
-    site.replace_drivers()
-    site.check(restarted=True)
+    said = site.cluster.cli("deploy", "examples/counter/counter.wasm", "--node", "card", code=1)
+    assert said.endswith("; run kube32-build update card\n")
     assert "1 of 1 nodes updated" in site.roll_out()
     finish(site)
 

@@ -6,13 +6,12 @@ from contextlib import closing
 
 from kube32_build import signing
 
-from kube32 import __version__
 from tests.conftest import BIN, ROOT, SimCluster, node_program
+from tests.e2e.support.ota_images import NEXT, NOW
 from tests.patience import PATIENCE_S
 from tests.signing import key_file
 from tests.unit.device import images
 
-NOW, NEXT = f"v{__version__}", f"v9{__version__[1:]}"
 FIRMWARE = "/api/v1/nodes/vault/proxy/firmware"
 SECTOR = 4096
 

@@ -4,7 +4,11 @@ from pathlib import Path
 
 from kube32 import __version__
 
-NOW, NEXT, OLD = f"v{__version__}", f"v9{__version__[1:]}", f"v0.0{__version__[3:]}"
+_MAJOR, _MINOR, _PATCH = __version__.split(".")
+# All three have one length, and are in each other's version window.
+NOW = f"v{__version__}"
+NEXT = f"v{_MAJOR}.{_MINOR}.{int(_PATCH) + 1}"
+OLD = f"v{_MAJOR}.{int(_MINOR) - 1:0{len(_MINOR)}}.{_PATCH}"
 
 
 def image(folder: Path, content: bytes, version: str = NEXT) -> Path:
