@@ -168,7 +168,7 @@ async def module_digests(s: Session) -> None:
 async def carried_modules(s: Session) -> None:
     """A module in a pod's annotation must be valid base64, and have the pod ABI's signatures."""
 
-    def carrying(key: str, value: str, image: str) -> Any:
+    def carrying(key: str, value: str, image: str = stand_ins.IMAGE) -> Any:
         pod = stand_ins.template("a", {"image": image})
         return manifest("Pod", "a", metadata={"annotations": {key: value}}, spec=pod["spec"])
 
