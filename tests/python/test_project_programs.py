@@ -435,8 +435,9 @@ def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     house.wait("/api/v1/nodes/laptop", lambda node: node["status"].get("volumesInUse"))
     laptop.stop(signal.SIGKILL)
     house.wait("/api/v1/nodes/laptop", lambda node: not is_true(node, "Ready"))
-    said = cli("deploy", folder, "--node", "control", code=None)
-    assert "node laptop is not Ready" in said and "away moved from laptop to control" in said
+    assert "node laptop is not Ready" in cli("deploy", folder, "--node", "control", code=1)
+    said = cli("deploy", folder, "--node", "control", "--force", code=None)
+    assert "away moved from laptop to control" in said
     assert ask(own_cluster, "away") == [2, None, 1]
     assert "deployment/away started without its newer saved state on node laptop" in cli("projects")
 
