@@ -158,9 +158,10 @@ def test_a_host_port_is_added_rolled_out_and_removed(desk, node, tmp_path):
         return desk.cli("deploy", write(tmp_path / name, files), "--node", node, *options, code=code)
 
     assert f'for another protocol, add "listen: [{port}]"' in deploy("first", "timezone: UTC")
-    assert "next: curl" not in deploy("first", f"listen: [{port}]")  # its Service no longer leads anywhere
-    printed = deploy("second", f"listen: [{port}, {port}/udp]\nsockets: 3", "--prune")
-    assert "service/greeter deleted" in printed and f"listens at {port}, {port}/udp on its node" in printed
+    printed = deploy("first", f"listen: [{port}]")
+    assert "service/greeter deleted" in printed and "next: curl" not in printed
+    printed = deploy("second", f"listen: [{port}, {port}/udp]\nsockets: 3")
+    assert f"listens at {port}, {port}/udp on its node" in printed
     assert greeting_at(port) == "second 255.255.255.0"
     deploy("third", f"listen: [{port}]")
     assert greeting_at(port) == "third 255.255.255.0"
