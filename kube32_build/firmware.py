@@ -3,6 +3,7 @@
 import base64
 import re
 from dataclasses import dataclass
+from itertools import accumulate
 from pathlib import Path
 from typing import Any
 
@@ -28,7 +29,8 @@ from kube32.contract import (
 from kube32.contract.data import load
 from kube32.contract.texts import areas, sections
 from kube32.formats import certificates
-from kube32_build import boards, hardware, message_arguments, tcp
+from kube32_build import boards, hardware, message_arguments, message_fragments, tcp
+from kube32_build.steps import BuildError
 from kube32_build.templating import environment
 
 TASKS = paths.FIRMWARE / "tasks.yaml"
@@ -96,6 +98,8 @@ def render(facts: boards.Board) -> dict[str, str]:
             name: row["note"] for part in ("constants", "limits") for name, row in numbers[part].items()
         },
         "sections": texts,
+        "fragments": message_fragments.FRAGMENTS,
+        "fragment_starts": list(accumulate(map(len, message_fragments.FRAGMENTS), initial=0)),
         "k32s": K32S.raw,
         "k32l": K32L.raw,
         "abi": ABI,
@@ -133,6 +137,7 @@ def render(facts: boards.Board) -> dict[str, str]:
         OF_THIS_MACHINE,
         "limits.hpp",
         "messages.hpp",
+        "message_fragments.hpp",
         "events.hpp",
         "speed.hpp",
         "link.hpp",
@@ -211,6 +216,10 @@ def _event(name: str, row: dict[str, str]) -> dict[str, Any]:
 
 
 def _text(name: str, value: str, section: str = "") -> TextOfContract:
+    if not value.isascii():
+        raise BuildError(
+            f"the message {section}.{name} must be ASCII, because the firmware shortens its messages"
+        )
     places = message_arguments.parameters(f"{section}.{name}", value)
 
     def number(match: re.Match[str]) -> str:
@@ -220,4 +229,5 @@ def _text(name: str, value: str, section: str = "") -> TextOfContract:
 
     marked = _PLACE.sub(number, value)
     safe = f"{name}_" if name in _KEYWORDS else name
-    return TextOfContract(safe, literal(marked), tuple(places))
+    stored = message_fragments.shortened(marked) if places else marked
+    return TextOfContract(safe, literal(stored), tuple(places))

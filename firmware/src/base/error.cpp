@@ -1,6 +1,8 @@
 // Fills the texts of the contract, without printf.
 #include "kube32/base/error.hpp"
 
+#include "kube32/generated/message_fragments.hpp"
+
 #include <cstdlib>
 #include <cstring>
 
@@ -24,15 +26,25 @@ void Field::append_to(std::string &out) const {
     out.append(digits + at, sizeof digits - at);
 }
 
+void append_expanded(std::string &out, char byte) {
+    constexpr uint8_t first_code = 0x80;
+    if (uint8_t(byte) < first_code) {
+        out.push_back(byte);
+        return;
+    }
+    const uint16_t *start = &fragments::starts[uint8_t(byte) - first_code];
+    out.append(fragments::joined + start[0], fragments::joined + start[1]);
+}
+
 std::string filled(std::string_view text, const Field *fields, size_t count) {
     std::string out;
-    out.reserve(text.size() + 16 * count);
+    out.reserve(text.size() * 5 / 3 + 16 * count);
     for (char c : text) {
         const auto place = static_cast<unsigned char>(c);
         if (place >= 1 && place <= count) {
             fields[place - 1].append_to(out);
         } else {
-            out.push_back(c);
+            append_expanded(out, c);
         }
     }
     return out;

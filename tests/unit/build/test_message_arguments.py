@@ -2,6 +2,7 @@
 
 import pytest
 from kube32_build import boards, firmware
+from kube32_build.message_fragments import FRAGMENTS, shortened
 from kube32_build.steps import BuildError
 
 from kube32.contract.texts import sections
@@ -16,7 +17,21 @@ def header_with(monkeypatch, wording):
 
 def test_reordered_placeholders_keep_their_arguments(monkeypatch):
     header = header_with(monkeypatch, "{node} is {expected}, not {found}")
-    assert r'Text<3> wrong_chip{"\002 is \003, not \001"}; // found, node, expected' in header
+    stored = firmware.literal(shortened("\2 is \3, not \1"))
+    assert f"Text<3> wrong_chip{{{stored}}}; // found, node, expected" in header
+
+
+def test_every_shortened_message_expands_to_itself():
+    table = [*map(chr, range(128)), *FRAGMENTS]
+    assert len(table) == 256
+    for section in sections().values():
+        for message in section.values():
+            assert "".join(table[byte] for byte in shortened(message)) == message
+
+
+def test_a_message_that_is_not_ascii_stops_the_build(monkeypatch):
+    with pytest.raises(BuildError, match="wrong_chip must be ASCII"):
+        header_with(monkeypatch, "{node} is {expected} \N{EM DASH} not {found}")
 
 
 def test_a_renamed_placeholder_stops_the_build(monkeypatch):

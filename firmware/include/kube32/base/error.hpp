@@ -48,7 +48,7 @@ enum class ErrorCause : uint8_t {
 };
 
 // A text of the contract with `Fields` places to fill, in the order in which its {names} first stand in it.
-// In `text` a place is one byte 1 + its number.
+// In `text` a place is one byte 1 + its number. A text with places is also shortened: see `append_expanded`.
 template <size_t Fields> struct Text {
     std::string_view text;
 };
@@ -78,6 +78,9 @@ class Field {
     };
     Kind kind_ = Kind::text;
 };
+
+// Appends a byte of a Text that is no place. One above 127 stands for several characters.
+void append_expanded(std::string &out, char byte);
 
 // A text with its places filled in.
 std::string filled(std::string_view text, const Field *fields, size_t count);

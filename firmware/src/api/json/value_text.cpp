@@ -303,7 +303,7 @@ std::string detail::say(std::string_view text, const Arg *args, size_t count) {
                 arg.append_to(out);
             }
         } else {
-            out += c;
+            append_expanded(out, c);
         }
     }
     return out;
