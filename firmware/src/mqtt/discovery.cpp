@@ -107,7 +107,8 @@ std::string node_id(const Settings &settings) {
 }
 
 Value entities_of(const Value &description, bool &is_complete) {
-    const Value sensors = Value::wrap(contract::discovery);
+    static const std::string table = inflated(contract::discovery); // the result points into it
+    const Value sensors = Value::wrap(table);
     const Description described(description);
     Value found = Value::object();
     size_t count = 0;

@@ -7,6 +7,12 @@ namespace kube32::mqtt {
 
 namespace {
 
+// Values point into the text, so it stays in RAM once a Device has been described.
+Value entity_table() {
+    static const std::string text = inflated(contract::entity_table);
+    return Value::wrap(text);
+}
+
 const Value &object_or_none(const Value &value) {
     return value.is_object() ? value : Value::none();
 }
@@ -31,7 +37,7 @@ Value entity_of(std::string_view type, std::string_view name, const Value &decla
 
 } // namespace
 
-Description::Description(const Value &body) : body_(body), table_(Value::wrap(contract::entity_table)) {
+Description::Description(const Value &body) : body_(body), table_(entity_table()) {
     const Value &actions = body["actions"].is_array() ? body["actions"] : Value::none();
     settable_ = actions.find("action", "set");
     for (const Value &action : actions) {
