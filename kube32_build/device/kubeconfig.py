@@ -67,7 +67,8 @@ def install(port: Port, target: Path) -> Access:
     """Sets the board's clock, adds its context to `target` and tries that. Raises DeviceError."""
     with Connection(port) as console:
         access = read(console)
-        console.ask(f"TIME:{int(time.time())}", provisioning.ANSWER_S)
+        status = provisioning.await_status(console, provisioning.ANSWER_S)
+        provisioning.store_commands(console, [f"TIME:{int(time.time())}"], status)
     try:
         put_context(target, access.rendered(), access.context)
         asyncio.run(

@@ -123,7 +123,7 @@ def test_setup_needs_consent(run, usb, small, tmp_path, monkeypatch, typed, said
     monkeypatch.setattr("sys.stdin", keyboard)
     chip = chip_with(FILES)
     before = bytes(chip.flash)
-    ended = run("setup", SMALL, "--usb", "--yes", "--from", small, "--port", usb.plug(chip))
+    ended = run("setup", SMALL, "--usb", "--from", small, "--port", usb.plug(chip))
     assert ended.code == 2 and said in ended.err and "the file 'log.csv'" in ended.err
     assert chip.flash == before
 
