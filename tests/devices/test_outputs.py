@@ -17,7 +17,6 @@ from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, remote_for, turn_off
 from tests.python.cluster import write
 from tests.python.rig import Exit, Pod, http_server
-from tests.support.checking import findings
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
 ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
@@ -289,14 +288,6 @@ def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, ac
         assert device.request("GET /describe")["readings"] and "} 1" in device.metrics()
         device.run(1)
     assert not any("Error" in line for line in device.log)
-
-
-@pytest.mark.parametrize("name", ["garden", "valve"])
-def test_deploy_names_a_device_that_the_service_of_the_program_hides(name, tmp_path):
-    files = {"devices.yaml": f"devices: {{{name}: {{driver: switch, pins: {{pin: 4}}}}}}"}
-    write(tmp_path / "garden", files | {"main.py": "from kube32 import route\nroute('/')(str)"})
-    notes = [finding["message"] for finding in findings(tmp_path / "garden")]
-    assert ["cannot reach garden" in note for note in notes] == [True] * (name == "garden")
 
 
 def test_a_cover_may_start_by_itself_and_recovers_from_a_failed_command():

@@ -62,7 +62,8 @@ async def test_a_pod_that_cannot_be_frozen_for_a_moment_is_evicted_with_its_stat
     cell: Cell, status: int, blocker: str, times: int
 ) -> None:
     await cell.add_pod()
-    answers = [json_answer(status, reason="Timeout", blockers=[blocker]) for _ in range(times)]
+    cause = text.causes.not_running() if status == 409 else None
+    answers = [json_answer(status, reason="Timeout", blockers=[blocker], cause=cause) for _ in range(times)]
     cell.kubelets.nodes["a"].on_checkpoint = lambda: (
         answers.pop() if answers else Stream(200, snapshot_bytes())
     )
@@ -105,7 +106,12 @@ async def test_a_pod_that_is_evicted_while_its_node_restarts_goes_on_elsewhere_f
     pod = cell.pod("kept")
     lost = running(pod)
     lost["containerStatuses"][0]["state"] = {"waiting": {"reason": text.reasons.run_lost()}}
-    blocked = json_answer(409, reason="NotMovable", blockers=[text.blockers.not_running(container="main")])
+    blocked = json_answer(
+        409,
+        reason="NotMovable",
+        blockers=[text.blockers.not_running(container="main")],
+        cause=text.causes.not_running(),
+    )
     cell.kubelets.nodes["a"].on_checkpoint = lambda: blocked
     await cordon(cell, "a")
     if evicted == "before":

@@ -9,6 +9,7 @@ from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects.inventory import home_of
 from kube32.cli.projects.plan import Plan
+from kube32.contract import LIMITS
 from kube32.formats.objects import node_of
 from kube32.formats.releases import is_before, min_release, node_version
 from kube32.formats.wasm_module import parse_module
@@ -22,7 +23,7 @@ def check(cluster: Cluster, plan: Plan) -> None:
         window.check_node(nodes[name], cluster.version)
     for name, what, module in _pinned_modules(plan):
         version = node_version(nodes.get(name, {}))
-        if is_before(version, __version__) and is_before(version, min_release(parse_module(module))):
+        if is_before(version, __version__) and is_before(version, min_release(parse_module(module, LIMITS))):
             raise CliError(
                 f"node {name} runs {version}, which lacks imports of {what}; {window.update_of(nodes[name])}",
                 1,

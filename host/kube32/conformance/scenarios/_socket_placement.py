@@ -130,7 +130,7 @@ async def _check(s: Session, pod: str, target: StandIn, message: str) -> None:
 
 @with_kubelets("a", "b")
 async def migration(s: Session, source: ScriptedKubelet, target: ScriptedKubelet) -> None:
-    """Only a host port is a blocker. The target needs the functions, free sockets and their memory."""
+    """Only a host port is a blocker. The target needs free sockets and their memory."""
     size, overhead, socket_bytes, session_bytes = K32S.page_bytes, 100, 1000, 10000
     source.replies |= {"blockers": (200, {"blockers": []}), "footprint": (200, {"memoryBytes": size})}
     needed = size + overhead + 2 * socket_bytes + session_bytes
@@ -138,7 +138,7 @@ async def migration(s: Session, source: ScriptedKubelet, target: ScriptedKubelet
     capacity |= {"podOverheadBytes": overhead, "socketBytes": socket_bytes, "tlsSessionBytes": session_bytes}
     target.replies["capacity"] = (200, capacity)
     await _running(s, "client", source, container=_container(2, 1))
-    await _check(s, "client", target, text.node_refusals.no_sockets())
+    await _check(s, "client", target, _SOCKETS)
     await _offer(s, target, 1)
     await _check(s, "client", target, _SOCKETS)
     await _offer(s, target)
