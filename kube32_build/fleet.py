@@ -152,9 +152,9 @@ class Fleet:
             "--to",
             account,
         ]
-        self.start(
-            f"bridge-{site}", *map(str, command), "--name", site, "--service-address", PUBLISHED, *flags
-        )
+        # This Kubernetes has no nodes of its own, so the clients of its Services are on this computer.
+        addresses = ("--service-address", PUBLISHED, "--service-client", HOST)
+        self.start(f"bridge-{site}", *map(str, command), "--name", site, *addresses, *flags)
         self.until("the bridge starts", lambda: " is a Node of " in self.log(f"bridge-{site}"))
         self.until(f"Node {site} is Ready", lambda: is_ready(self.api(f"/api/v1/nodes/{site}")))
 

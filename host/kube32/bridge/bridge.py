@@ -8,6 +8,8 @@ from pathlib import Path
 
 from aiohttp import web
 
+from kube32.bridge import names
+from kube32.bridge.clients import Clients, Network
 from kube32.bridge.clusters import BridgeError, Clusters
 from kube32.bridge.configs import Configs
 from kube32.bridge.copies import Copies
@@ -36,6 +38,7 @@ class Options:
     module_bytes: int
     node_labels: tuple[tuple[str, str], ...] = ()
     provider_id: str = ""
+    service_clients: tuple[Network, ...] = ()
 
 
 async def run(upstream: ApiClient, site: ApiClient, options: Options, started: Callable[[int], None]) -> None:
@@ -54,7 +57,10 @@ async def run(upstream: ApiClient, site: ApiClient, options: Options, started: C
             clusters.site_pods, clusters.site_owner, f"k8s-{options.name[:32]}", options.module_bytes
         )
         pods = Pods(clusters, Copies(clusters, configs, modules), configs, options.address)
-        services = Services(clusters, options.address, options.service_address, options.service_ports)
+        clients = Clients(clusters, options.service_clients)
+        services = Services(
+            clusters, clients, options.address, options.service_address, options.service_ports
+        )
         tasks = Tasks()
         stack.push_async_callback(tasks.close)
         for informer in clusters.informers:
@@ -67,8 +73,9 @@ async def run(upstream: ApiClient, site: ApiClient, options: Options, started: C
 async def _check_access(clusters: Clusters) -> None:
     """Fails on a missing permission or kind, on which an informer would wait in silence."""
     one = f"metadata.name={clusters.name}"
-    for kind in ("Node", "Pod", "Service", "EndpointSlice"):
+    for kind in ("Pod", "Service", "EndpointSlice", "NetworkPolicy"):
         await clusters.upstream.list(kind, field_selector=one)
+    await clusters.upstream.list("Node", label_selector=f"{names.SITE}={clusters.name}")
     for kind in ("Node", "Pod", "Event", "Module"):
         await clusters.site.list(kind, field_selector=one)
 

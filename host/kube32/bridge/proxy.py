@@ -3,6 +3,7 @@
 import asyncio
 import socket
 from collections import deque
+from collections.abc import Callable
 
 from aiohttp import web
 
@@ -17,9 +18,19 @@ _TIMEOUT_S = 120
 
 
 class ServiceProxy:
-    """A listener that takes `pods` in turn. `slots` limits the requests that all proxies send at once."""
+    """A listener that takes `pods` in turn. `slots` limits the requests that all proxies send at once.
 
-    def __init__(self, clusters: Clusters, listener: socket.socket, slots: asyncio.Semaphore) -> None:
+    `admits` decides by a client's IP address.
+    """
+
+    def __init__(
+        self,
+        clusters: Clusters,
+        listener: socket.socket,
+        slots: asyncio.Semaphore,
+        admits: Callable[[str], bool],
+    ) -> None:
+        self._admits = admits
         self.port: int = listener.getsockname()[1]
         self.pods: deque[Key] = deque()
         self._clusters = clusters
@@ -37,6 +48,8 @@ class ServiceProxy:
         await self._runner.cleanup()
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        if not (request.remote and self._admits(request.remote)):
+            raise web.HTTPForbidden(text="this port serves only requests from its Kubernetes cluster")
         # Requests travel with the bridge's credentials: no path or header may reach beyond the pod.
         target = request.rel_url.raw_path_qs
         if fault := path_fault(request.rel_url.raw_path) or (

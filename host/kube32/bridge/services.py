@@ -3,10 +3,13 @@
 import asyncio
 import hashlib
 import ipaddress
+import math
 from collections import deque
 from contextlib import suppress
+from functools import partial
 
 from kube32.bridge import names
+from kube32.bridge.clients import Clients
 from kube32.bridge.clusters import Clusters
 from kube32.bridge.proxy import ServiceProxy
 from kube32.bridge.relay import listen
@@ -29,6 +32,8 @@ from kube32.formats.objects import (
 _SERVICE = "kubernetes.io/service-name"
 # A board's API server accepts 20 connections of users.
 _CONCURRENT_REQUESTS = 8
+# Between the Events about one Service's refused clients.
+_REFUSAL_EVENT_S = 60
 
 
 def _selects(service: Obj, pod: Obj) -> bool:
@@ -47,14 +52,18 @@ def _routing(pod: Obj) -> object:
 class Services:
     """The controller. Proxies listen on `address` and one of `ports`; EndpointSlices name `published`."""
 
-    def __init__(self, clusters: Clusters, address: str, published: str, ports: range) -> None:
+    def __init__(
+        self, clusters: Clusters, clients: Clients, address: str, published: str, ports: range
+    ) -> None:
         self._clusters = clusters
+        self._clients = clients
         self._address = address
         self._published = published
         self._ports = ports
         self._suffix = f"-kube32-{hashlib.sha256(clusters.name.encode()).hexdigest()[:10]}"
         self._proxies: dict[Key, ServiceProxy] = {}
         self._warned: dict[Key, str] = {}
+        self._last_refusal_s: dict[Key, float] = {}
         self._slots = asyncio.Semaphore(_CONCURRENT_REQUESTS)
         self._queue: WorkQueue[Key] = WorkQueue()
         self._services = clusters.watch(clusters.upstream, "Service")
@@ -64,6 +73,7 @@ class Services:
         for informer in (self._services, self._slices):
             informer.subscribe(self._on_service_or_slice)
         clusters.pods.subscribe(self._on_pod)
+        clients.policies.subscribe(self._on_policy)
 
     async def run(self) -> None:
         """Works until cancelled."""
@@ -81,6 +91,11 @@ class Services:
                 if _selects(service, pod) or _selects(service, old or pod):
                     self._queue.add(key)
 
+    def _on_policy(self, _change: str, policy: Obj, _old: Obj | None) -> None:
+        for key in self._services.items:
+            if key[0] == namespace_of(policy):
+                self._queue.add(key)
+
     async def _reconcile(self, key: Key) -> None:
         service, existing = self._services.items.get(key, {}), self._slices.get(key[0], key[1] + self._suffix)
         pods = [
@@ -88,9 +103,10 @@ class Services:
             for pod in self._clusters.pods.items.values()
             if _selects(service, pod) and not is_finished(pod)
         ]
-        ports = self._usable_ports(service) if pods else []
         if not pods:
             self._warned.pop(key, None)
+        pods = self._open_pods(service, pods)
+        ports = self._usable_ports(service) if pods else []
         if ports:
             try:
                 await self._publish(service, pods, ports, existing)
@@ -99,12 +115,40 @@ class Services:
                     self._warn(service, str(error))
                 raise
             return
+        # The port closes first, because the deletion may fail.
+        if key in self._proxies:
+            await self._proxies.pop(key).close()
+        self._last_refusal_s.pop(key, None)
         if existing is not None:
             await self._clusters.upstream.delete(
                 "EndpointSlice", name_of(existing), key[0], uid=uid_of(existing)
             )
-        if key in self._proxies:
-            await self._proxies.pop(key).close()
+
+    def _open_pods(self, service: Obj, pods: list[Obj]) -> list[Obj]:
+        """Leaves out those that a NetworkPolicy closes, and records an Event about them."""
+        policies = [self._clients.closing_policy(pod) for pod in pods]
+        if any(policies):
+            self._warn(
+                service,
+                f"the bridge cannot enforce the ingress rules of NetworkPolicy {max(policies)}, so the pods that "
+                "it selects get no requests; exclude them, or select them with a policy that has ingress: [{}]",
+            )
+        return [pod for pod, policy in zip(pods, policies, strict=True) if not policy]
+
+    def _admits(self, key: Key, address: str) -> bool:
+        if self._clients.admits(address):
+            return True
+        now, service = asyncio.get_running_loop().time(), self._services.items.get(key)
+        if service is not None and now - self._last_refusal_s.get(key, -math.inf) >= _REFUSAL_EVENT_S:
+            self._last_refusal_s[key] = now
+            self._clusters.record(
+                service,
+                "SiteClientRefused",
+                f"site {self._clusters.name}: refused a request from {address}, which is not an address of this "
+                f"cluster's nodes or pods; if the cluster's traffic arrives from there, run the bridge with "
+                f"--service-client {address}",
+            )
+        return False
 
     def _warn(self, service: Obj, cause: str) -> None:
         if self._warned.get(key_of(service)) != cause:
@@ -166,7 +210,8 @@ class Services:
         taken = {row["port"] for obj in self._slices.items.values() for row in obj.get("ports") or ()}
         for port in (*own, *(port for port in self._ports if port not in taken)):
             with suppress(OSError):
-                proxy = ServiceProxy(self._clusters, listen(self._address, port), self._slots)
+                listener = listen(self._address, port)
+                proxy = ServiceProxy(self._clusters, listener, self._slots, partial(self._admits, key))
                 await proxy.start()
                 self._proxies[key] = proxy
                 return proxy

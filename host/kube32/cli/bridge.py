@@ -47,6 +47,13 @@ def _ports(value: str) -> range:
     return range(int(found[1]), int(found[2]) + 1)
 
 
+def _network(value: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network:
+    try:
+        return ipaddress.ip_network(value)
+    except ValueError:
+        raise click.BadParameter(f'"{value}" is not an IP address or a network such as 10.8.0.0/24') from None
+
+
 def _node_label(value: str) -> tuple[str, str]:
     from kube32.bridge import names
 
@@ -126,6 +133,14 @@ def _address_toward(server: str) -> str:
     help="Port range for forwarding Service traffic to the site's pods.",
 )
 @click.option(
+    "--service-client",
+    type=_network,
+    multiple=True,
+    metavar="CIDR",
+    help="Address or network, besides Kubernetes' nodes and pod CIDRs, from which its Service traffic arrives, "
+    "such as a VPN or NAT gateway; repeatable.",
+)
+@click.option(
     "--apiserver-name",
     multiple=True,
     default=("kube-apiserver-kubelet-client", "system:apiserver"),
@@ -158,6 +173,7 @@ def bridge(
     tls_cert: Path | None,
     node_label: tuple[tuple[str, str], ...] = (),
     provider_id: str = "",
+    service_client: tuple[ipaddress.IPv4Network | ipaddress.IPv6Network, ...] = (),
 ) -> None:
     """Join the current cluster to Kubernetes as one virtual node.
 
@@ -202,6 +218,7 @@ def bridge(
                 LIMITS.module_bytes,
                 node_label,
                 provider_id,
+                service_client,
             )
             work = asyncio.create_task(run(upstream, site.client, options, started))
             on_signal(signal.SIGTERM, work.cancel)
@@ -214,7 +231,7 @@ def bridge(
                 raise
             hint = (
                 "if Kubernetes denied the request, the kubeconfig in --to must use the account "
-                f"defined by --print-manifests --name {name}"
+                f"defined by --print-manifests --name {name}; apply those manifests again after an update"
             )
             raise CliError(f"{error}\n{hint}", 1) from None
         except OSError as error:

@@ -24,10 +24,8 @@ class Pair:
             for cell in (upstream, site)
         )
 
-    async def start(self, **more):
-        options = bridge.Options(
-            "shed", "127.0.0.1", 0, "192.0.2.1", range(0), (), None, self.ca, 4096, **more
-        )
+    async def start(self, ports=range(0), **more):
+        options = bridge.Options("shed", "127.0.0.1", 0, "192.0.2.1", ports, (), None, self.ca, 4096, **more)
         started = asyncio.get_running_loop().create_future()
         clients = ApiClient(self.uplink), ApiClient(self.downlink)
         self.task = asyncio.create_task(bridge.run(*clients, options, started.set_result))
