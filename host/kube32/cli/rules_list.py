@@ -14,7 +14,7 @@ _CLAUSES = ("when", "while", "for", "if", "until", "then", "failsafe", "override
 def _state_of(rule: Obj) -> str:
     if rule["state"] == "idle" and rule.get("running"):
         return "running"
-    return "guarded" if rule["state"] == "blocked" else str(rule["state"])
+    return str(rule["state"])
 
 
 async def show(cluster: Cluster, *, as_json: bool) -> None:

@@ -62,6 +62,8 @@ def explained(state: Obj, rule_names: Sequence[str], devices: Sequence[str]) -> 
     A stored module may give neither. `secondsLeft` takes the place of `left_ms`.
     """
     found = {key: value for key, value in state.items() if key not in ("why", "left_ms")}
+    if found.get("state") == "blocked":  # the module's word for a false `if`, which is unrelated to `block`
+        found["state"] = "guarded"
     if "left_ms" in state:
         found["secondsLeft"] = -(-state["left_ms"] // 1000)
     if "why" not in state:

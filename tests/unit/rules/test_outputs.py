@@ -40,7 +40,7 @@ def test_the_thermostat_of_the_guide():
     )
     assert site.levels("heater", 2990, 20) == [0, 100]
     site.command("holiday", on=True)
-    assert (site.level("heater"), site.reasons()[0]) == (0, "blocked: holiday.on")
+    assert (site.level("heater"), site.reasons()[0]) == (0, "guarded: holiday.on")
     site.command("heater", on=False)
     site.set("air", temperature_c=4)
     site.changes.clear()

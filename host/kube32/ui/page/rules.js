@@ -4,7 +4,7 @@ import { $, arrange, el, some, write } from "./dom.js";
 import { byName, cluster, item, items } from "./state.js";
 
 const CLAUSES = ["when", "while", "for", "if", "until", "then", "failsafe", "override", "manual", "retrigger"];
-const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["blocked", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
+const LOOKS = new Map([["active", "good"], ["waiting", "busy"], ["guarded", "busy"], ["overridden", "busy"], ["unknown", "bad"]]);
 const cards = new Map();
 
 // Returns each rules file with its card. `choose` opens the panel of a pod.
@@ -49,7 +49,7 @@ function drawRule(row, rule) {
   }
   row.dataset.look = LOOKS.get(rule.running ? "active" : rule.state) ?? "ended";
   const last = Number.isFinite(rule.firedSecondsAgo) ? `, ${ago(rule.firedSecondsAgo)}` : "";
-  const state = rule.running ? "running" : { blocked: "guarded" }[rule.state] ?? rule.state;
+  const state = rule.running ? "running" : rule.state;
   write($("b", row), rule.name);
   write($(".state", row), rule.fired ? `${state} · fired ${some(rule.fired, "time")}${last}` : state);
   write($(".reason", row), rule.reason ?? "");
