@@ -118,12 +118,15 @@ def test_check_fails_for_what_deploy_refuses_and_warns_of_what_may_work(tmp_path
     assert done.exit_code == 0 and "warning: deployment/files uses files" in done.stdout
 
 
-def test_growth_without_a_memory_limit_is_logged(site, tmp_path):
-    wat = f"(module (memory 1) {GROWS})"
+def test_growth_without_a_memory_limit_is_refused(site, tmp_path):
+    # It traps unless the growth is refused.
+    tick = "(if (i32.ne (memory.grow (i32.const 1)) (i32.const -1)) (then unreachable)) (i32.const 0)"
+    wat = f'(module (memory 1) (func (export "k32_tick") (param i32) (result i32) {tick}))'
     site.cluster.deploy_wat(tmp_path, "grows", wat, "--tick=50ms")
     path = "/api/v1/namespaces/default/pods/grows"
     log = site.cluster.until("it has logged", lambda: site.cluster.http("GET", f"{path}/log")[2].decode())
-    assert "without a memory limit at most 64Ki, and this one has grown to 128Ki" in log
+    assert "without a memory limit at most 64Ki, and this one needs 128Ki" in log
+    assert site.cluster.get("pod", "grows")["status"]["containerStatuses"][0]["restartCount"] == 0
     site.cluster.http("DELETE", path)
     site.cluster.until("it has ended", lambda: not site.listed("pods"))
 
@@ -149,16 +152,15 @@ def run_test(folder, files, *options):
     return done.returncode, done.stdout
 
 
-ECHO_TEST = {"main.py": ECHO, "test.yaml": "hardware: cardputer\nsteps: [request: /, wait: {log: got 1100}]"}
+ECHO_TEST = {"main.py": ECHO, "test.yaml": "hardware: cardputer\nsteps: [request: /]"}
 
 
 def test_a_test_counts_each_exceeded_limit_once(tmp_path):
     code, printed = run_test(
         tmp_path / "echo", ECHO_TEST | {"test.yaml": f"strict: false\n{ECHO_TEST['test.yaml']}"}
     )
-    for verb in ("publishes", "receives"):
-        assert printed.count(f"{verb} messages of at most 1024 bytes, and one on 'news' has 1100") == 1
-    assert code == 0 and printed.endswith(f" 0 failed, 0 skipped, {printed.count('warning:')} warnings\n")
+    assert printed.count("publishes messages of at most 1024 bytes, and one on 'news' has 1100") == 1
+    assert code == 0 and printed.endswith(" 0 failed, 0 skipped, 1 warning\n")
 
 
 @pytest.mark.nightly

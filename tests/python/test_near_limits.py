@@ -71,6 +71,11 @@ def disagreement(case, simulated, firmware):
     lowered = [line for line in outcome.warnings if "of memory instead" in line]
     planned = [line for line in outcome.warnings if "warning:" in line and line not in lowered]
     found = _board_fit.check(simulated.read(case), case.board)
+    exceeded = [line for line in outcome.warnings if line.startswith("[LIMIT]")]
+    if exceeded and outcome.failure:  # at run time, after a deploy that has succeeded
+        if not re.search(REFUSALS["burst" if case.limit == "message" else case.limit], outcome.failure):
+            return f"it fails with {outcome.failure!r}, which is not the firmware's refusal"
+        outcome = replace(outcome, failure="")
     if bool(found.refused) != bool(outcome.failure):
         return f"deploy refuses {outcome.failure!r}, but the check without a cluster {found.refused}"
     if outcome.failure:

@@ -144,26 +144,29 @@ def test_a_simulated_devkit_counts_the_files_of_all_its_pods(own_cluster, tmp_pa
         saved, space = run(("save", "log", "w", 1, 120 << 10), ("statvfs", "/"))
         free.append((saved, space[2], space[3]))
         assert ("[LIMIT]" in own_cluster.cli("logs", name)) == (name == "second")
-    assert free == [(None, 368, 124), (None, 368, 0)]
+    assert free == [(None, 368, 124), ({"errno": 28}, 368, 1)]
     (event,) = own_cluster.until("the Event exists", lambda: full_events(own_cluster))
     assert event["involvedObject"]["name"].startswith("second-")
 
 
-def test_a_simulated_cardputer_warns_of_names_that_a_card_refuses_or_merges(own_cluster, tmp_path):
+def test_a_simulated_cardputer_refuses_and_merges_names_as_a_card_does(own_cluster, tmp_path):
     main = """
-        import kube32
+        import kube32, os
         for name in ("Notes.txt", "note 03:31.txt", "notes.txt"):
-            open(name, "w").close()
-        kube32.route("/")(lambda request: [True])
+            try:
+                open(name, "w").close()
+            except OSError as error:
+                print("error", error.errno)
+        kube32.route("/")(lambda request: os.listdir())
     """
     own_cluster.control_plane("control", *CARDPUTER)
     deploy(
         own_cluster, write(tmp_path / "stamp", {"main.py": main, "devices.yaml": "storage: true"}), "control"
     )
-    ask(own_cluster, "stamp")
+    assert ask(own_cluster, "stamp") == ["Notes.txt"]
     log = own_cluster.cli("logs", "stamp")
-    assert "would refuse the name 'note 03:31.txt'" in log
-    assert "would take 'notes.txt' and 'Notes.txt' for one file" in log
+    assert "refuses the name 'note 03:31.txt'" in log and "error 22" in log
+    assert "takes 'notes.txt' and 'Notes.txt' for one file" in log
 
 
 @pytest.mark.parametrize("kind", ["simulator", "firmware"])

@@ -131,7 +131,9 @@ class Board:
 
     def __init__(self, layout: Layout) -> None:
         self.layout = layout
-        self.real_limits: BoardLimits | None = None  # set if the node warns of them instead of applying them
+        self.real_limits: BoardLimits | None = (
+            None  # set if they apply to pods, although the node has its own
+        )
         self.flash_storage_bytes = 0  # set if the node's claims are limited to a board's flash
         self.lock = threading.Lock()
         self.clock: Callable[[], float] = time.monotonic

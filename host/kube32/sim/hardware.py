@@ -35,7 +35,7 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
     options.annotations[NAMES.ann_hardware] = layout.offer
 
 
-def _warn_of_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
+def use_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
     assert options.hardware is not None
     options.hardware.real_limits = _board_limits.named(options.hardware.layout.name, is_worker=is_worker)
 

@@ -17,15 +17,15 @@ def offers_of(options: SimOptions) -> list[Offer]:
     offers = [(seat, _offer_of(seat, options, limits)) for seat in options.seats]
     if options.node.hardware or options.node.i2c_parts:
         from kube32.sim.hardware import (  # board files need YAML, which is slow to import
-            _warn_of_real_limits,
             add_board,
+            use_real_limits,
         )
 
         add_board(offers[0][1], options.node)
         if board := offers[0][1].hardware:
             board.flash_storage_bytes = options.node.flash_storage_bytes or 0
         if options.profile == "laptop":  # any other profile is the user's choice of limits
-            _warn_of_real_limits(offers[0][1], is_worker=options.worker)
+            use_real_limits(offers[0][1], is_worker=options.worker)
     return offers
 
 

@@ -192,9 +192,7 @@ class FileTable:
         """Its parent must exist."""
 
         def make() -> int:
-            place = self._mounts.resolve(path)
-            _file_tree.make_folder(place)
-            _report_change(place)
+            _file_tree.make_folder(self._mounts.resolve(path))
             return 0
 
         return self._guarded(make)
@@ -217,7 +215,6 @@ class FileTable:
             place = self._mounts.resolve(target)
             if replaced := _file_tree.rename(source, place, spare_bytes):
                 self._note_removal(replaced)
-            _report_change(place)
             return 0
 
         return self._guarded(rename)
@@ -241,8 +238,6 @@ class FileTable:
         count = file.write(data, self._now_ms())
         room = file.place.room
         has_filled_block = file.position % _BLOCK_BYTES < count
-        if has_filled_block:
-            _report_change(file.place)
         is_measured = room.is_limited or (has_filled_block and room.mount.measure is not None)
         if count and is_measured and file.place.names:
             self._check_fill(file.place)
@@ -335,7 +330,6 @@ def _open_or_create(place: Place, access: int, flags: int) -> tuple[int, bool]:
     except BaseException:
         place.room.remove_file(0, place.names)
         raise
-    _report_change(place)
     return made, True
 
 
@@ -345,8 +339,3 @@ def _content_of(place: Place, size: int) -> bytes:
         return read_at(fd, size, 0)
     finally:
         os.close(fd)
-
-
-def _report_change(place: Place) -> None:
-    if observer := place.room.mount.on_change:
-        observer(place.names)

@@ -13,9 +13,9 @@ from kube32.formats.service_call import ServiceCall
 from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import Board, Claim
 from kube32.wasm._sockets import Sockets
-from kube32.wasm._usage import UsageObserver
 from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
+from kube32.wasm.guard import Guard
 from kube32.wasm.heap import Heap
 
 _NS_PER_MS = 1_000_000
@@ -221,5 +221,5 @@ class HostServices:
     save_state: Callable[[bytes], int] = lambda _value: ABI.errors["K32_ERR_NODEV"]
     load_state: Callable[[], bytes | int] = lambda: ABI.errors["K32_ERR_NODEV"]
     edges: EdgeQueue = field(default_factory=EdgeQueue)
-    usage: UsageObserver | None = None
+    guard: Guard | None = None
     sockets: Sockets | None = None

@@ -216,8 +216,6 @@ class Instance:
 
     def event(self, event: HeldEvent) -> None:
         """Has the pod handle an event."""
-        if self.services.usage:
-            self.services.usage.received(event.topic, len(event.payload))
         self._abi.event(event)
 
     def tick(self) -> int | None:
@@ -270,7 +268,10 @@ class Instance:
             len(event.payload) <= self._limits.pod_payload_bytes
             and len(event.topic.encode()) <= self._limits.pod_topic_bytes
         )
-        return self.takes.events and fits
+        if not (self.takes.events and fits):
+            return False
+        guard = self.services.guard
+        return guard is None or guard.may_receive(event.topic, len(event.payload))
 
     def expectation(self) -> Expectation:
         """What a snapshot must be to be restored here."""
@@ -467,6 +468,11 @@ class Instance:
         if (before + pages) * K32S.page_bytes > limit:
             self._out_of_memory = partial(text.traps.memory_limit, limit=limit)
             return -1
+        if self.services.guard and not self.services.guard.may_grow_memory(
+            (before + pages) * K32S.page_bytes
+        ):
+            self._out_of_memory = text.traps.memory_node
+            return -1
         try:
             self._share.grow(pages * K32S.page_bytes)
             self._memory.grow(pages)
@@ -474,8 +480,6 @@ class Instance:
             self._out_of_memory = text.traps.memory_node
             return -1
         self._out_of_memory = None
-        if self.services.usage:
-            self.services.usage.memory_grew(self._memory.size)
         return before
 
     def _on_fault(self, function: str, fault: BaseException) -> int:

@@ -46,10 +46,10 @@ class VolumeQuotas:
 class Mount:
     """A volume in a container. `path` is where the pod sees it; `quota` is in bytes, None for no limit.
 
-    `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`. `on_growth` gets the bytes and
-    the number of the files whenever one of them rises. `on_change` gets the path below the mount after a new name,
-    and after a write that has filled a block. `measure` gives the capacity and the free bytes of a simulated board.
-    `may_grow` decides whether a file may go from one size to another.
+    `claim`: it is a PersistentVolumeClaim's. `shared` takes the place of `quota`. `before_growth` gets the bytes
+    and the number of the files or folders that a change needs, before the quotas decide. `locate` gives the names
+    that a path below the mount has on the medium, or raises OSError. `measure` gives the capacity and the free
+    bytes of a simulated board. `may_grow` decides whether a file may go from one size, None if it is new, to another.
     """
 
     path: str
@@ -58,10 +58,10 @@ class Mount:
     quota: int | None = None
     claim: bool = False
     shared: VolumeQuotas | None = None
-    on_growth: Callable[[int, int], None] | None = None
-    on_change: Callable[[tuple[str, ...]], None] | None = None
+    before_growth: Callable[[int, int], None] | None = None
+    locate: Callable[[tuple[str, ...]], tuple[str, ...]] | None = None
     measure: Callable[[], tuple[int, int]] | None = None
-    may_grow: Callable[[int, int], bool] | None = None
+    may_grow: Callable[[int | None, int], bool] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,17 +107,17 @@ class Room:
             Quota(mount.quota), Quota(most), Quota(), mount.source, folders=Quota(most)
         )
         self._below = tuple(map(shown, mount.source.relative_to(self._quotas.root).parts))
-        if mount.shared is None and (mount.quota is not None or mount.on_growth):
+        if mount.shared is None and mount.quota is not None:
             self._count(mount.source)
 
     def resize(self, before: int, after: int) -> None:
         """Counts a file that goes from `before` to `after` bytes. Raises NoRoom if it may not."""
-        if self.mount.may_grow and not self.mount.may_grow(before, after):
-            raise NoRoom
+        self._check_medium(before, after)
         self._charge(after - before, 0, 0)
 
     def add_file(self, names: tuple[str, ...] = ()) -> None:
         """Counts a new file at this path below the mount. Raises NoRoom if it does not fit."""
+        self._check_medium(None, 0)
         self._charge(0, 1, self.entry_bytes(names))
 
     def remove_file(self, size: int, names: tuple[str, ...] = ()) -> None:
@@ -126,6 +126,7 @@ class Room:
 
     def add_folder(self, names: tuple[str, ...]) -> None:
         """Counts a new folder. Raises NoRoom if it does not fit."""
+        self._check_medium(None, 0)
         self._charge(0, 0, self.entry_bytes(names), folders=1)
 
     def remove_folder(self, names: tuple[str, ...]) -> None:
@@ -167,16 +168,21 @@ class Room:
         """What a file or a folder takes of a snapshot, beside its content."""
         return self._quotas.entry_bytes + self.path_bytes(names)
 
+    def _check_medium(self, before: int | None, after: int) -> None:
+        if self.mount.may_grow and not self.mount.may_grow(before, after):
+            raise NoRoom
+
     def _charge(self, content: int, files: int, entry: int, folders: int = 0) -> None:
         quotas = self._quotas
+        if self.mount.before_growth and max(content, files, folders) > 0:
+            entries = max(quotas.files.used + files, quotas.folders.used + folders)
+            self.mount.before_growth(quotas.content.used + content, entries)
         charges = [(quotas.content, content), (quotas.files, files), (quotas.folders, folders)]
         charges.append((quotas.snapshot, content + entry))
         if any(more > 0 and q.limit is not None and q.used + more > q.limit for q, more in charges):
             raise NoRoom
         for quota, more in charges:
             quota.used += more
-        if self.mount.on_growth and max(content, files) > 0:
-            self.mount.on_growth(quotas.content.used, quotas.files.used)
 
     def _count(self, source: Path) -> None:
         if not source.is_dir():  # a single file, there or not yet
@@ -198,7 +204,7 @@ class MountTable:
         self._rooms = {_names(m.path): Room(m, files_limit) for m in mounts}
 
     def resolve(self, path: str) -> Place:
-        """The place of a path. Raises NoSuchPath if it is in no mount. Relative paths start at "/"."""
+        """The place of a path. Raises OSError, or NoSuchPath if it is in no mount. Relative paths start at "/"."""
         stack: list[str] = []
         for name in path.split("/"):
             if name in ("", "."):
@@ -212,7 +218,8 @@ class MountTable:
         for depth in range(len(stack), -1, -1):
             room = self._rooms.get(tuple(stack[:depth]))
             if room is not None:
-                return Place(room, tuple(stack[depth:]))
+                below, locate = tuple(stack[depth:]), room.mount.locate
+                return Place(room, locate(below) if locate else below)
         raise NoSuchPath(path)
 
 

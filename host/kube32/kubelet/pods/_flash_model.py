@@ -33,8 +33,9 @@ class FlashModel:
         """Makes a claim report this space, and refuse to grow beyond it."""
         if mount.claim:
             mount.measure = self.space
-            mount.may_grow = self._may_grow
+            mount.may_grow = self.may_grow
 
-    def _may_grow(self, before: int, after: int) -> bool:
-        growth = bytes_needed([after]) - bytes_needed([before])
+    def may_grow(self, before: int | None, after: int) -> bool:
+        """`before` is None for a new file or folder."""
+        growth = bytes_needed([after]) - (0 if before is None else bytes_needed([before]))
         return growth <= 0 or growth <= self.space()[1]

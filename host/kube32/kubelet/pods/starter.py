@@ -24,7 +24,7 @@ from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.pods._flash_model import FlashModel
-from kube32.kubelet.pods._limit_warnings import LimitWarnings
+from kube32.kubelet.pods.board_guard import BoardGuard, with_empty_dirs_of
 from kube32.kubelet.pods.luggage import Unpacked, unpack
 from kube32.kubelet.pods.refresher import Refresher
 from kube32.kubelet.pods.restore import StateSource
@@ -138,7 +138,7 @@ class Starter:
             services.load_state = lambda: states.load(context.pod)
         if node.hardware and node.hardware.real_limits:
             has_limit = "memory" in ((container.get("resources") or {}).get("limits") or {})
-            services.usage = LimitWarnings(
+            services.guard = BoardGuard(
                 node.hardware.real_limits,
                 log.write,
                 has_memory_limit=has_limit,
@@ -204,9 +204,9 @@ class Starter:
         )
         mounts, changing = await node.volumes.mounts(pod, container, source, projections, services.env)
         await self._share_quotas(module, mounts)
-        if services.usage:
+        if isinstance(services.guard, BoardGuard):
             for mount in mounts:
-                services.usage.observe(mount)
+                services.guard.restrict(mount)
         if node.storage and node.hardware and node.hardware.flash_storage_bytes:
             for mount in mounts:
                 FlashModel(node.storage.root, node.hardware.flash_storage_bytes).limit(mount)
@@ -224,8 +224,10 @@ class Starter:
 
     async def _share_quotas(self, module: LoadedModule, mounts: list[Mount]) -> None:
         """Limits the emptyDir mounts together, so that the pod cannot write more than a snapshot holds."""
-        pod = self._context.pod
-        if files := EmptyDirs(pod, self._node.volumes.directory(self._context.uid), self._node.limits):
+        pod, node = self._context.pod, self._node
+        board = node.hardware.real_limits if node.hardware else None
+        limits = with_empty_dirs_of(board, node.limits) if board else node.limits
+        if files := EmptyDirs(pod, node.volumes.directory(self._context.uid), limits):
             movable = (self._init or module.kind == "request") and not blockers_of(pod)
             volumes = (await asyncio.to_thread(files.quotas, movable=movable)).values()
             for mount in mounts:

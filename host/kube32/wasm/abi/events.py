@@ -64,8 +64,8 @@ class EventFunctions:
         if length > self._payload_bytes and not self._has_logged_size:
             self._has_logged_size = True
             self._services.log(text.statuses.event_too_large(size=length, limit=self._payload_bytes))
-        if self._services.usage:
-            self._services.usage.published(name, length)
+        if self._services.guard and not self._services.guard.may_publish(name, length):
+            return _AGAIN
         taken = self._services.publish(name, self._memory.read(data, length))
         return taken if taken < 0 else length
 
