@@ -35,6 +35,7 @@ def restore(
     replace: bool,
     revoke: tuple[str, ...],
     offline: bool,
+    partial: bool,
     wait: float,
     file: Path | None,
     port: Any,
@@ -57,7 +58,9 @@ def restore(
             settings = restoring.settings(backup, name, network, password, change_role=replace)
             provisioning.check(settings)
             restoring.check_running_board(port, settings)
-            prepared = restoring.prepare(port, backup, settings.name, Choices(replace, revoke, offline))
+            prepared = restoring.prepare(
+                port, backup, settings.name, Choices(replace, revoke, offline, partial)
+            )
     except BackupError as error:
         raise DeviceError(f"{error}. Nothing was written", Exit.INPUT) from None
     # The role comes first: a worker would use the cluster's modules partition as its cache.

@@ -11,15 +11,16 @@ F = TypeVar("F", bound=Callable[..., None])
 
 @dataclass(frozen=True, slots=True)
 class Choices:
-    """The values of --replace, --revoke and --offline."""
+    """The values of --replace, --revoke, --offline and --partial."""
 
     replace: bool = False
     revoke: tuple[str, ...] = ()
     offline: bool = False
+    partial: bool = False
 
 
 def restore_options(command: F) -> F:
-    """Adds --replace, --revoke and --offline to a command."""
+    """Adds the options of `Choices` to a command."""
     options = (
         click.option("--replace", is_flag=True, help="Restore over an existing cluster."),
         click.option(
@@ -34,6 +35,9 @@ def restore_options(command: F) -> F:
             is_flag=True,
             help="Restore without checking that the old control plane is down, or asking the workers which pods "
             "they run.",
+        ),
+        click.option(
+            "--partial", is_flag=True, help="Leave out the objects of kinds that a board does not serve."
         ),
     )
     for option in reversed(options):

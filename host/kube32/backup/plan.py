@@ -74,7 +74,7 @@ def prepare(backup: Backup, target: Target, choices: Choices) -> Plan:
     notes += _revoke(backup, [word for word in choices.revoke if word not in revoked])
     notes += _hand_over_own_nodes(backup, target)
     if target.is_board:
-        notes += _reduce_for_board(backup)
+        notes += _reduce_for_board(backup, choices)
         _check_board(backup, target)
     _check_sizes(backup, target.limits)
     files = (credentials.board_files if target.is_board else credentials.simulator_files)(backup.credentials)
@@ -171,7 +171,7 @@ def _hand_over_own_nodes(backup: Backup, target: Target) -> list[str]:
     ]
 
 
-def _reduce_for_board(backup: Backup) -> list[str]:
+def _reduce_for_board(backup: Backup, choices: Choices) -> list[str]:
     """Leaves out the kinds that a board does not serve, and the field owners that it does not track."""
     omitted = [backup.objects.pop(key) for key in list(backup.objects) if not key.startswith(_ON_BOARDS)]
     uids = set(map(uid_of, omitted))
@@ -190,6 +190,10 @@ def _reduce_for_board(backup: Backup) -> list[str]:
     if not kinds:
         return []
     counts = ", ".join(f"{kind} ({count})" for kind, count in sorted(kinds.items()))
+    if not choices.partial:
+        raise BackupError(
+            f"a board does not serve these kinds of the backup: {counts}; add --partial to leave them out"
+        )
     notes = [f"warning: a board does not serve these kinds, so they are left out: {counts}"]
     fixed_roles = set(_GROUPS.values())
     if users := [

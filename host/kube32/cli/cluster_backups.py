@@ -141,7 +141,14 @@ def inspect(file: str, output: str) -> None:
 @click.option("--name", default="", help="The control plane's node name (default: as in the backup).")
 @restore_options
 def restore(
-    file: str, data_dir: Path, board: str, name: str, replace: bool, revoke: tuple[str, ...], offline: bool
+    file: str,
+    data_dir: Path,
+    board: str,
+    name: str,
+    replace: bool,
+    revoke: tuple[str, ...],
+    offline: bool,
+    partial: bool,
 ) -> None:
     """Restore a backup into a data directory.
 
@@ -168,7 +175,7 @@ def restore(
                 folder.saved_states(data_dir),
                 folder.credential_files(data_dir),
             )
-            planned = plan.prepare(found, target, Choices(replace, revoke, offline))
+            planned = plan.prepare(found, target, Choices(replace, revoke, offline, partial))
             kept = folder.install(data_dir, planned, folder.contents(planned))
         startup.report(planned, kept)
         program = ["k32node", "--control-plane"] if board else ["kube32-sim"]

@@ -351,7 +351,7 @@ def node_logs(context: click.Context, name: str, follow: bool) -> None:
 def node_remove(context: click.Context, name: str, no_drain: bool, timeout: float, dry_run: bool) -> None:
     """Drain a node, revoke its credentials and delete it.
 
-    Warns about pods and volumes whose state is lost. A node that does not respond is removed without a drain.
+    Warns about pods and volumes whose state is lost. A node that runs pods and does not respond needs --no-drain.
     If the drain times out, the node stays cordoned and keeps its credentials.
     """
     from kube32.cli.node_removal import remove

@@ -64,6 +64,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
                     f"node {name} cannot be drained and is not removed: {error}; {_ADVICE}", 1
                 ) from None
         elif node is not None:
+            await removal.refuse_loss()
             _warn(f"node {name} is not responding and cannot be drained")
         doomed = await removal.warn_about_remaining_pods()
         if dry_run:
@@ -216,6 +217,17 @@ class _Removal:
                 raise
             return False
         return True
+
+    async def refuse_loss(self) -> None:
+        """Raises CliError if a node that does not respond has state that a drain would have migrated."""
+        pods = await self._pods()
+        running = (pod for pod in pods if has_started(pod) and not is_finished(pod) and not is_deleting(pod))
+        if stateful := sorted(_shown(pod) for pod in running if _is_drained(pod)):
+            raise CliError(
+                f"node {self._node} is not responding and is not removed, because the current state of these pods "
+                f"would be lost: {', '.join(stateful)}; {_ADVICE}",
+                1,
+            )
 
     async def warn_about_remaining_pods(self) -> list[Obj]:
         """Returns the pods to delete. The control plane restores the others elsewhere."""

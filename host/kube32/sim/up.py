@@ -153,6 +153,7 @@ def up(
     replace: bool = False,
     revoke: tuple[str, ...] = (),
     offline: bool = False,
+    partial: bool = False,
     chip_heap: bool = False,
 ) -> None:
     """Start a cluster in the background.
@@ -166,7 +167,7 @@ def up(
         raise StartError("give either --plain or --no-plain")
     plain = "" if no_plain else plain
     named = bool(words) and not words[0].startswith("-")
-    backup, choices = None, Choices(replace, revoke, offline)
+    backup, choices = None, Choices(replace, revoke, offline, partial)
     if restore:
         from kube32.sim import restoring  # slow to import
 
@@ -174,7 +175,7 @@ def up(
             raise StartError("--restore does not apply to a control plane in QEMU")
         backup = click.get_current_context().with_resource(restoring.opened(restore))
     elif choices != Choices():
-        raise StartError("--replace, --revoke and --offline need --restore FILE")
+        raise StartError("--replace, --revoke, --offline and --partial need --restore FILE")
     unnamed = backup.source.name if backup else default_name()
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(unnamed))
     previous = cluster.record.options if cluster.record else []

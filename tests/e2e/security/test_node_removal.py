@@ -152,10 +152,12 @@ def test_a_lost_node_stays_revoked_after_a_power_cut(own_cluster):
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}},
     }
     api.json("POST", "/api/v1/namespaces/default/persistentvolumeclaims", claim)
-    assert remove(api, "node/lost") == (
+    refusal = remove(api, "lost", code=1)[1]
+    assert "would be lost: default/counter; try again, or accept the loss of state with --no-drain" in refusal
+    assert "lost" in node_names(api) and api.send(lost[1], "GET", SERVICES)[0] == 200
+    assert remove(api, "node/lost", "--no-drain") == (
         "node lost removed: its credentials are revoked, and so is the token that it joined with\n",
         "warning: the data of PVC default/disk remains on node lost, where the cluster can no longer use it\n"
-        "warning: node lost is not responding and cannot be drained\n"
         "warning: pod default/counter will be deleted, and its state will be lost\n",
     )
     api.json("DELETE", f"{NODES}/plain")

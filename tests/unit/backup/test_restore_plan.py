@@ -71,10 +71,16 @@ def test_no_part_of_a_full_journal_is_a_cluster(backup):
         assert not images.has_cluster(journal[:size].ljust(len(journal), b"\xff")), size
 
 
+def test_a_board_refuses_kinds_that_it_lacks(backup):
+    add(backup, "Role", "reader")
+    with pytest.raises(BackupError, match=r"kinds of the backup: Role \(1\); add --partial"):
+        plan.prepare(backup, BOARD, OFFLINE)
+
+
 def test_a_board_gets_roles_as_groups_and_no_kind_that_it_lacks(backup):
     add(backup, "Role", "reader")
     owned = add(backup, "ConfigMap", "owned", metadata={"ownerReferences": [{"uid": "uid-reader"}]})
-    planned = plan.prepare(backup, BOARD, OFFLINE)
+    planned = plan.prepare(backup, BOARD, Choices(offline=True, partial=True))
     assert "warning: a board does not serve these kinds, so they are left out: Role (1)" in planned.notes
     assert orjson.loads(planned.files["pki/users/viewer"])["groups"] == ["kube32:view"]
     assert "ownerReferences" not in owned["metadata"] and not backup.of_kind("ClusterRole")
@@ -127,7 +133,7 @@ def test_a_revoked_user_loses_its_role_bindings(backup, target):
         add(backup, "RoleBinding", f"kube32:user:{name}", "garden")
     before = names()
     assert before.count("kube32:user:viewer") == 2
-    planned = plan.prepare(backup, target, Choices(revoke=("user/viewer",), offline=True))
+    planned = plan.prepare(backup, target, Choices(revoke=("user/viewer",), offline=True, partial=True))
     assert not any(write.key.endswith(b"/kube32:user:viewer") for write in planned.writes)
     if target is SIMULATOR:
         assert names() == [name for name in before if name != "kube32:user:viewer"]
