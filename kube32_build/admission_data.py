@@ -5,7 +5,7 @@ from typing import Any
 
 import orjson
 
-from kube32.api.admission import no_effect
+from kube32.api.admission import mistakes, no_effect
 from kube32.contract import NAMES, admission, devices, mqtt
 from kube32.formats import events
 from kube32_build import delta
@@ -26,6 +26,7 @@ def context() -> dict[str, Any]:
         "events": events,
         "mqtt": mqtt,
         "names": NAMES,
+        "mistakes": mistakes,
         "no_effect": no_effect,
         "service_range": IPv4Network(NAMES.service_cidr),
         "to_json": orjson.dumps,

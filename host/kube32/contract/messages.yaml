@@ -931,8 +931,6 @@ warnings:
   no_shell:   "WebAssembly pods have no shell, so {shell} is not run; a WASI program only gets the command as argv"
   load_balancer: "spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"
   annotation_idle: "annotation {name} has no effect yet: {why}"
-  never_saved: "annotation kube32.io/checkpoint-interval has no effect: the pod has kube32.io/migration: Never, so it is never saved"
-  annotation_above: "annotation {name} has no effect here: it applies to pods, so put it in spec.template.metadata"
   restores:   "annotation {annotation} was kept: the pod is migrating with the state in Checkpoint {checkpoint}; to stop that, set its spec.cancel"
   image:      "{path} changed: the container restarts with the new module and without its state"
 

@@ -672,6 +672,30 @@ class Migration:
     def more_pods(self, *, count: object) -> str:
         """and {count} more"""
 
+class Mistakes:
+    def annotation_above(self, *, name: object) -> str:
+        """{name} applies only to pods; move it to spec.template.metadata.annotations"""
+    def never_saved(self) -> str:
+        """a pod with kube32.io/migration: Never is never saved; remove that annotation or kube32.io/checkpoint-interval"""
+    def unknown_setting(self, *, driver: object, key: object) -> str:
+        """the driver {driver} has no setting {key}; correct or remove it"""
+    def no_grant(self, *, name: object) -> str:
+        """{name} needs a container with SOCKETS in securityContext.capabilities.add"""
+    def no_request(self) -> str:
+        """kube32.io/connect needs a container that requests the resource kube32.io/sockets"""
+    def bad_entry(self, *, entry: object) -> str:
+        """\"{entry}\" in kube32.io/connect is not a destination; write HOST:PORT or HOST:PORT/udp"""
+    def bad_port(self) -> str:
+        """kube32.io/http-socket must be a port from 1 to 65535"""
+    def idle_request(self, *, name: object, resource: object) -> str:
+        """container {name} needs the capability SOCKETS to use its {resource}"""
+    def sctp(self, *, port: object) -> str:
+        """host port {port} must use TCP or UDP"""
+    def own_port(self, *, port: object) -> str:
+        """host port {port} is reserved for Kube32; choose another port"""
+    def too_few(self, *, name: object) -> str:
+        """container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"""
+
 class Mqtt:
     def admin_only(self) -> str:
         """only a cluster administrator may set the MQTT broker"""
@@ -1055,22 +1079,6 @@ class Sockets:
         """the pod's socket sent no valid HTTP response"""
     def not_own_pod(self) -> str:
         """the pod is not on this node, or lacks the capability SOCKETS"""
-    def no_grant(self) -> str:
-        """no container has the capability SOCKETS"""
-    def bad_entry(self, *, entry: object) -> str:
-        """annotation kube32.io/connect: \"{entry}\" grants nothing; write HOST:PORT or HOST:PORT/udp"""
-    def bad_port(self) -> str:
-        """it is not a port from 1 to 65535"""
-    def no_sctp(self) -> str:
-        """host ports are TCP or UDP"""
-    def too_few(self, *, name: object) -> str:
-        """container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"""
-    def no_request(self) -> str:
-        """no container requests the resource kube32.io/sockets"""
-    def idle_request(self, *, name: object, resource: object) -> str:
-        """container {name} cannot use its {resource}: it lacks the capability SOCKETS"""
-    def own_port(self, *, port: object) -> str:
-        """host port {port} is reserved for Kube32, so the container cannot start; choose another port"""
 
 class Tls:
     def refused(self, *, cause: object) -> str:
@@ -2617,10 +2625,6 @@ class Warnings:
         """spec.type LoadBalancer: there is no load balancer here, so EXTERNAL-IP stays <pending>; use the Service's NodePort"""
     def annotation_idle(self, *, name: object, why: object) -> str:
         """annotation {name} has no effect yet: {why}"""
-    def never_saved(self) -> str:
-        """annotation kube32.io/checkpoint-interval has no effect: the pod has kube32.io/migration: Never, so it is never saved"""
-    def annotation_above(self, *, name: object) -> str:
-        """annotation {name} has no effect here: it applies to pods, so put it in spec.template.metadata"""
     def restores(self, *, annotation: object, checkpoint: object) -> str:
         """annotation {annotation} was kept: the pod is migrating with the state in Checkpoint {checkpoint}; to stop that, set its spec.cancel"""
     def image(self, *, path: object) -> str:
@@ -2770,6 +2774,7 @@ class Texts:
     identity: Identity
     links: Links
     migration: Migration
+    mistakes: Mistakes
     mqtt: Mqtt
     oci: Oci
     protections: Protections

@@ -125,7 +125,7 @@ variants:
     - spec: {rules: [{host: a}, {}, {host: b}, {host: c}, {host: d}]}
   Event: [{series: {count: 2, lastObservedTime: "2025-01-01T00:00:00.000000Z"}}]
   Device:
-    - spec: {image: "", i2c: {address: 118, mux: {channel: 2}}, config: {heater-c: 320, gas: false, other: a}, activation: OnDemand}
+    - spec: {image: "", i2c: {address: 118, mux: {channel: 2}}, config: {heater-c: 320, gas: false}, activation: OnDemand}
     - spec: {image: "", driver: button, pins: {pin: 0}, nodeName: a, nodeSelector: null}
     - spec: {driver: own, i2c: {bus: 1, address: "0x2A"}, pins: {a: 1, b: 2}, memory: 64Ki}
     - spec: {image: "", i2c: {bus: 1, sda: 4, scl: 5}, calibration: {temperature_c: {offset: -1.5}}}

@@ -21,7 +21,14 @@ def reviewer(cluster):
         "metadata": {"name": "p", "annotations": {NAMES.ann_connect: "*:1, *:1/udp"}},
         "spec": {
             "nodeName": "laptop",
-            "containers": [{"name": "main", "image": "wasm://absent", "securityContext": security}],
+            "containers": [
+                {
+                    "name": "main",
+                    "image": "wasm://absent",
+                    "securityContext": security,
+                    "resources": {"limits": {NAMES.resource_sockets: "1"}},
+                }
+            ],
         },
     }
     assert cluster.http("POST", "/api/v1/namespaces/default/pods", json.dumps(pod).encode())[0] == 201

@@ -68,8 +68,8 @@ Failure refuse_unenforced(const Resource &resource, const Value &old, const Valu
 // 403 if its Namespace, its ServiceAccount or one of its PVCs forbids the pod.
 Failure check_new_pod(const Cluster &cluster, const Value &pod);
 
-// An array of warnings about the sockets of a pod or a template.
-Value socket_warnings(const Value &pod);
+// 422 for one of Kube32's own settings that cannot work, unless `old` has it too.
+Failure refuse_mistakes(const Resource &resource, const Value &old, const Value &object);
 // Warns of fields and annotations without effect, except for those that `old` had.
 void warn_of_no_effect(const Resource &resource, const Value &old, const Value &object, Value &warnings);
 

@@ -7,7 +7,6 @@
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/messages_devices.hpp"
 #include "kube32/generated/messages_hardware.hpp"
-#include "kube32/generated/messages_sockets.hpp"
 #include "kube32/hardware/allocation.hpp"
 #include "kube32/json/packed.hpp"
 
@@ -26,7 +25,7 @@ class IdleFinder {
     [[gnu::noinline]] void warn(const Cursor &field, Arg why);
     [[gnu::noinline]] void check_command(const Cursor &command);
     void check_fields(const Shape &shape, const Cursor &object);
-    void check_annotations(const Value &carrier, bool has_template);
+    void check_annotations(const Value &carrier);
 
     const Value &known_;
     bool may_listen_ = false; // the container that is being checked has the capability SOCKETS
@@ -63,10 +62,9 @@ void IdleFinder::check_fields(const Shape &shape, const Cursor &object) {
             continue;
         }
         if (may_listen_ && field.name() == std::string_view("hostPort")) {
-            if (object->is("protocol", "SCTP")) {
-                warn(member, text::sockets::no_sctp);
-            }
-        } else if (!field.idle().empty()) {
+            continue;
+        }
+        if (!field.idle().empty()) {
             warn(member, field.idle());
         } else if (field.type.is_list()) {
             for (const Cursor &item : Cursor::Items(member)) {
@@ -88,19 +86,13 @@ Value idle_reason(const Member &member) {
                          : reasons[name.substr(0, name.find_last_not_of("0123456789") + 1)];
 }
 
-void IdleFinder::check_annotations(const Value &carrier, bool has_template) {
-    const Value &annotations = carrier.at("metadata.annotations");
-    if (annotations.has(names::ann_checkpoint_interval) && annotations[names::ann_migration] == "Never") {
-        warn(text::warnings::never_saved);
-    }
-    for (const Member &member : annotations) {
+void IdleFinder::check_annotations(const Value &carrier) {
+    for (const Member &member : carrier.at("metadata.annotations")) {
         const std::string_view name = member.key();
         if (!before_first(name, '/').ends_with("kube32.io") || is_pin(name)) {
             continue;
         }
-        if (has_template && admission::pod_annotations.has(name)) {
-            warn(text::warnings::annotation_above, name);
-        } else if (const Value why = idle_reason(member)) {
+        if (const Value why = idle_reason(member)) {
             warn(say(text::warnings::annotation_idle, name, why));
         } else if (!admission::known_annotations.has(name)) {
             warn(text::warnings::annotation, name);
@@ -152,20 +144,12 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
     if (resource.id == Kind::Deployment && waits_for_own_pins(object["spec"])) {
         warn(text::hardware::rolling_update);
     }
-    check_annotations(object, pod_template.is_object());
-    check_annotations(pod_template, false);
+    check_annotations(object);
+    check_annotations(pod_template);
     if (resource.id == Kind::Namespace) {
         for (const Member &label : labels_of(object)) {
             if (label.key().starts_with("pod-security.kubernetes.io/") && label.key() != pod_security_label) {
                 warn(text::warnings::label, label.key());
-            }
-        }
-    } else if (resource.id == Kind::Device && !object.at("spec.image")) {
-        const Value driver = devices::driver_of(object);
-        for (const Member &setting : object.at("spec.config")) {
-            if (!driver["settings"].contains(devices::variable_name("CONFIG_", setting.key()))) {
-                warn(Cursor(unused, object)["spec.config"].entry(setting.key()),
-                     say(text::devices::not_used, object.at("spec.driver")));
             }
         }
     } else if (resource.id == Kind::Ingress) {
@@ -189,9 +173,6 @@ IdleFinder::IdleFinder(const Resource &resource, const Value &object, const Valu
     const bool has_own_pins = resource.id == Kind::Device || resource.id == Kind::Pod;
     if (uses_boot_driven_pin((has_own_pins ? object : pod_template)["spec"])) {
         warn(text::devices::driven_at_boot, devices::boot_driven_pin);
-    }
-    for (const Value &warning : socket_warnings(resource.id == Kind::Pod ? object : pod_template)) {
-        warn(warning);
     }
 }
 

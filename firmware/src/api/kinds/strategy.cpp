@@ -31,6 +31,7 @@ Failure validate_and_allocate(Call &call, const Value &old, Value &object) {
     // Nodes and controllers read no warnings, and only copy what is already stored.
     if (!call.is_agent() && call.subresource.empty()) {
         K32_TRY(refuse_unenforced(resource, old, object));
+        K32_TRY(refuse_mistakes(resource, old, object));
         warn_of_no_effect(resource, old, object, idle);
     }
     Failure failure = strategy.allocate ? strategy.allocate(call, old, object) : Failure();

@@ -7,44 +7,19 @@ from collections.abc import Iterator
 from functools import cache
 from typing import Any
 
-from kube32.api.admission import _sockets
 from kube32.api.admission.protections import POD_SECURITY_LABEL
 from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.contract.devices import BOOT_DRIVEN_PIN
 from kube32.formats._sockets import has_sockets
-from kube32.formats.devices import driver_of, strapping_warnings, variable_name
+from kube32.formats.devices import strapping_warnings
 from kube32.formats.hardware.requests import request_of
 from kube32.formats.objects import Obj
 from kube32.formats.pins import is_pin
-from kube32.formats.policies import NEVER
 
 _TEMPLATES = ("spec", "template")
 KNOWN_ANNOTATIONS = frozenset(value for key, value in vars(NAMES).items() if key.startswith("ann_"))
-POD_ANNOTATIONS = frozenset(
-    (
-        NAMES.ann_topics,
-        NAMES.ann_blobs,
-        NAMES.ann_tick_interval,
-        NAMES.ann_execution_budget,
-        NAMES.ann_request_bytes,
-        NAMES.ann_migration,
-        NAMES.ann_placement,
-        NAMES.ann_checkpoint_interval,
-        NAMES.ann_empty_dir,
-        NAMES.ann_restore_from,
-        NAMES.ann_i2c_device,
-        NAMES.ann_i2c_bus_0,
-        NAMES.ann_i2c_bus_1,
-        NAMES.ann_uart_1,
-        NAMES.ann_uart_2,
-        NAMES.ann_rmt_tx,
-        NAMES.ann_hold_outputs,
-        NAMES.ann_connect,
-        NAMES.ann_http_socket,
-    )
-)
 _POD_SECURITY = "pod-security.kubernetes.io/"
 # Rewrites, timeouts and the like, which other Ingress controllers read.
 _FOR_OTHER_CONTROLLERS = "ingress.kubernetes.io"
@@ -66,14 +41,10 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         found.append(text.hardware.rolling_update())
     for carrier in carriers:
         annotations = (carrier.get("metadata") or {}).get("annotations") or {}
-        if NAMES.ann_checkpoint_interval in annotations and annotations.get(NAMES.ann_migration) == NEVER:
-            found.append(text.warnings.never_saved())
         for name, value in annotations.items():
             if not name.partition("/")[0].endswith("kube32.io") or is_pin(name):
                 continue
-            if len(carriers) > 1 and carrier is obj and name in POD_ANNOTATIONS:
-                found.append(text.warnings.annotation_above(name=name))
-            elif why := _idle_annotation(name, value):
+            if why := _idle_annotation(name, value):
                 found.append(text.warnings.annotation_idle(name=name, why=why))
             elif name not in KNOWN_ANNOTATIONS:
                 found.append(text.warnings.annotation(name=name))
@@ -82,13 +53,11 @@ def warnings(resource: Resource, obj: Obj) -> list[str]:
         unread = (name for name in labels if name.startswith(_POD_SECURITY) and name != POD_SECURITY_LABEL)
         found += [text.warnings.label(name=name) for name in unread]
     if resource.kind == "Device":
-        found += _unused_settings(obj) + strapping_warnings(obj)
+        found += strapping_warnings(obj)
     is_device = resource.kind == "Device"
     has_containers = resource.kind == "Pod" or len(carriers) > 1
     if (is_device or has_containers) and _uses_boot_driven_pin(carriers[-1].get("spec") or {}):
         found.append(text.devices.driven_at_boot(pin=BOOT_DRIVEN_PIN))
-    if has_containers:
-        found += _sockets.warnings(carriers[-1])
     return found + _of_networks(resource.kind, obj)
 
 
@@ -100,15 +69,6 @@ def _uses_boot_driven_pin(spec: Obj) -> bool:
         for kind in ("limits", "requests")
         for name in (container.get("resources") or {}).get(kind) or ()
     )
-
-
-def _unused_settings(device: Obj) -> list[str]:
-    spec, known = device["spec"], driver_of(device).get("settings", ())
-    return [
-        text.warnings.no_effect(path=f"spec.config[{key}]", why=text.devices.not_used(driver=spec["driver"]))
-        for key in spec.get("config", ())
-        if not spec.get("image") and variable_name("CONFIG_", key) not in known
-    ]
 
 
 def _of_networks(kind: str, obj: Obj) -> list[str]:
@@ -139,12 +99,9 @@ def _idle(obj: Obj, shape: str, path: _Path, may_listen: bool = False) -> Iterat
         yield (path, "command"), text.warnings.no_shell(shell=obj["command"][0].rpartition("/")[2])
     for field, inner in _branches(shape):
         value = obj.get(field.name)
-        if not value:
+        if not value or (may_listen and field.name == "hostPort"):
             continue
-        if may_listen and field.name == "hostPort":
-            if obj.get("protocol") == "SCTP":
-                yield (path, field.name), text.sockets.no_sctp()
-        elif field.idle:
+        if field.idle:
             if value != field.idle_unless:
                 yield (path, field.name), field.idle
         elif isinstance(value, list):

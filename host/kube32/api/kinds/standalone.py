@@ -3,6 +3,7 @@
 `limits` defaults to the profile sim.
 """
 
+from kube32.api.admission.mistakes import refuse_mistakes
 from kube32.api.admission.protections import refuse_unenforced
 from kube32.api.kinds.kinds import Kinds
 from kube32.api.kinds.pods import qos_class
@@ -39,6 +40,7 @@ def validate_create(resource: Resource, obj: Obj, limits: Limits | None = None) 
     strategy = _strategy(resource, limits)
     strategy.validate_create(resource, obj)
     refuse_unenforced(resource, None, obj, strategy.limits)
+    refuse_mistakes(resource, None, obj, strategy.limits)
 
 
 def validate_update(resource: Resource, old: Obj, new: Obj, limits: Limits | None = None) -> None:
@@ -46,3 +48,4 @@ def validate_update(resource: Resource, old: Obj, new: Obj, limits: Limits | Non
     strategy = _strategy(resource, limits)
     strategy.validate_update(resource, old, new)
     refuse_unenforced(resource, old, new, strategy.limits)
+    refuse_mistakes(resource, old, new, strategy.limits)

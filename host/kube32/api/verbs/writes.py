@@ -4,7 +4,7 @@ from collections.abc import Callable
 
 import orjson
 
-from kube32.api.admission import metadata, no_effect, protections
+from kube32.api.admission import metadata, mistakes, no_effect, protections
 from kube32.api.apply import managed
 from kube32.api.call import Call, is_dry_run, unstored
 from kube32.api.ingress_rules import check_enforceable
@@ -141,12 +141,13 @@ def create(call: Call, obj: Obj, server_annotations: dict[str, str] | None = Non
 
 
 def _check_unsupported(call: Call, old: Obj | None, new: Obj) -> None:
-    """Refuses the unenforced protections that this write adds, and warns of its other fields without effect.
+    """Refuses the unenforced protections and the mistakes that this write adds, and warns of fields without effect.
 
     Nodes and controllers are exempt: they read no warnings, and only copy what is already stored.
     """
     if call.resource.builtin and not call.agent and not call.info.subresource:
         protections.refuse_unenforced(call.resource, old, new, call.limits)
+        mistakes.refuse_mistakes(call.resource, old, new, call.limits)
         known = [] if old is None else no_effect.warnings(call.resource, old)
         call.warnings.extend(said for said in no_effect.warnings(call.resource, new) if said not in known)
 

@@ -75,12 +75,12 @@ pod-annotations:
   - [422, TRY, Pod, {annotations: {kube32.io/event-topics: "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q,r,s,t,u,v,w,x,y,z,A,B,C,D,E,F,G,H,I,J,K,L,M,N,O,P,Q,R,S,T,U,V,W,X,Y,Z,0,1,2,3,4,5,6,7,8,9,aa,ab,ac"}}]
   - [201, TRY, Pod, {annotations: {kube32.io/event-topics: "<a,*100>", kube32.io/tick-interval: "100", kube32.io/execution-budget: "off", kube32.io/wasm-stack: 16Ki,
       kube32.io/hold-outputs: "true", example.com/a: b}}]
-  - [201, TRY, Pod, {annotations: {kube32.io/min-release: "0.1", kube32.io/execution-budget: "5", kube32.io/migration: Never,
+  - [201, TRY, Pod, {annotations: {kube32.io/min-release: "0.1", kube32.io/execution-budget: "5", kube32.io/migration: Auto,
       kube32.io/checkpoint-interval: 1m, kube32.io/core: "1", kube32.io/unknown: a}}]
   - [422, TRY, Pod, {annotations: {kube32.io/i2c-device: addr=0x80}}]
   - [422, TRY, Pod, {annotations: {kube32.io/uart-1: speed=1}, container: {resources: {limits: {esp32.io/uart-1: "1"}}}}]
   - [422, TRY, Deployment, {spec: {template: {metadata: {annotations: {kube32.io/rmt-tx: pin=a}}}}, container: {resources: {limits: {esp32.io/rmt-tx: "1"}}}}]
-  - [201, TRY, Deployment, {annotations: {kube32.io/migration: Auto, kube32.io/event-topics: a}}]
+  - [422, TRY, Deployment, {annotations: {kube32.io/migration: Auto, kube32.io/event-topics: a}}]
   - [422, TRY, Pod, {container: {image: "wasm://inline/a"}}]
   - [201, ADD, Pod, {annotations: {kube32.io/unknown: a}, spec: {hostNetwork: true}}]
   - [200, EDIT, Pod/sample, {annotations: {kube32.io/other: a}}]
@@ -227,7 +227,7 @@ devices:
   - [422, TRY, Device, {spec: {i2c: {address: "0x1g"}, uart: {port: 0, baud: 1, rx: 1}}}]
   - [422, TRY, Device, {spec: {driver: analog, pins: {pin: 11}, calibration: {other: {offset: 1}, voltage_v: {from: [1, 1], valid: [1], name: voltage_v}}}}]
   - [422, TRY, Device, {spec: {driver: own, calibration: {"a b": {from: [1, 2], to: [1, 2, 3], name: "a b", unit: "\""}, c: {unit: "<a*40>"}}}}]
-  - [201, TRY, Device, {spec: {image: null, i2c: {address: 118, sda: 46, scl: 45}, config: {heater-c: 320, gas: false, other: a}, calibration: {temperature_c: {valid: [0.5, 3]}}}}]
+  - [201, TRY, Device, {spec: {image: null, i2c: {address: 118, sda: 46, scl: 45}, config: {heater-c: 320, gas: false}, calibration: {temperature_c: {valid: [0.5, 3]}}}}]
   - [201, TRY, Device, {spec: {driver: own, uart: {port: 2, tx: 17, rx: 18, baud: 2400}, adc: {a: 1}, inputs: [air], pins: {a: 4, b: 45}, memory: 8Ki}}]
   - [201, TRY, Device, {spec: {image: null, driver: button, pins: {pin: 0}}}]
   - [201, TRY, Device, {spec: {image: null, driver: button, pins: {pin: 0}, config: {class: door}}}]

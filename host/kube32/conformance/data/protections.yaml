@@ -22,7 +22,8 @@ containers:
   - [422, TRY, Deployment, {container: *probes}]
   - [422, TRY, Pod, {container: {securityContext: &sockets {capabilities: {add: [SOCKETS]}},
       ports: &loopback [{containerPort: 1, hostPort: 7001, hostIP: 127.0.0.1}]}}]
-  - [201, TRY, Pod, {container: {securityContext: *sockets, ports: [{containerPort: 1, hostPort: 7001, hostIP: 0.0.0.0}]}}]
+  - [201, TRY, Pod, {container: {securityContext: *sockets, resources: {limits: {kube32.io/sockets: "2"}},
+      ports: [{containerPort: 1, hostPort: 7001, hostIP: 0.0.0.0}]}}]
   - [201, TRY, Pod, {container: {ports: *loopback}}]
   - [422, TRY, ServiceAccount, {annotations: {kubernetes.io/enforce-mountable-secrets: "true"}}]
 pod-security:

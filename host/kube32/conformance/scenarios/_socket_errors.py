@@ -2,7 +2,7 @@
 
 import asyncio
 
-from kube32.conformance import _peers, agent, containers, outside
+from kube32.conformance import _peers, agent, outside
 from kube32.conformance.agent import MEMORY, Errors, Out
 from kube32.conformance.broker import _free_port, self_signed
 from kube32.conformance.errors import Skipped
@@ -27,7 +27,7 @@ from kube32.conformance.scenarios._sockets import (
 )
 from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that_may_reach
 from kube32.conformance.session import Session
-from kube32.contract import CONSTANTS, NAMES
+from kube32.contract import NAMES
 
 _NAME = "peer.example"
 
@@ -68,21 +68,6 @@ async def node_without_tls(s: Session) -> None:
     s.cleanup.callback(writer.transport.abort)
     await _becomes(pod, 0, _READABLE, 21)
     await pod.expect("TLS", ((_ACCEPT, 1, 21, 0, 0, 0), 0), ((_TLS, 1, "", "", 0), Errors.NOTSUP))
-
-
-@scenario(on_node=True, pods=1)
-async def reserved_host_ports(s: Session) -> None:
-    """A pod that bypasses the scheduler still gets no port of Kube32."""
-    for name, port, protocol in (
-        ("first-node-port", CONSTANTS.node_port_min, "TCP"),
-        ("last-node-port", CONSTANTS.node_port_max, "UDP"),
-        ("mdns", CONSTANTS.mdns_port, "UDP"),
-    ):
-        rows = [{"containerPort": 21, "hostPort": port, "protocol": protocol}]
-        await agent.create(s, name, _container(1, ports=rows))
-        found = await containers.until(s, name, "wait for its port", lambda one: "in use" in str(one))
-        s.observe(f"why {name} waits", found["state"]["waiting"])
-        await s.delete("Pod", name)
 
 
 @_with_peers

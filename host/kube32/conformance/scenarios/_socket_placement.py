@@ -29,6 +29,10 @@ def _container(sockets: int = 0, sessions: int = 0, memory: int = 0, **fields: A
     }
 
 
+def _without_grant(port: int) -> Obj:
+    return {"ports": [{"containerPort": 21, "hostPort": port}]}
+
+
 def _listening(port: int, protocol: str = "TCP", **fields: Any) -> Obj:
     return _container(2, ports=[{"containerPort": 21, "hostPort": port, "protocol": protocol}], **fields)
 
@@ -51,15 +55,12 @@ async def host_ports(s: Session) -> None:
     a, b = await stand_ins.stand_ins(s, "a", "b")
     for node in (a, b):
         await _offer(s, node)
-    await _place(
-        s, "a port without effect", a, "idle", container=_listening(21, securityContext=None), **_ON_A
-    )
+    await _place(s, "a port without effect", a, "idle", container=_without_grant(21), **_ON_A)
     await _place(s, "the first", a, "first", container=_listening(21), **_ON_A)
     for step, container in (
         ("another port", _listening(22)),
         ("another protocol", _listening(21, "UDP")),
-        ("SCTP", _listening(21, "SCTP")),
-        ("without the capability", _listening(21, securityContext=None)),
+        ("without the capability", _without_grant(21)),
     ):
         await _place(s, step, a, container=container, **_ON_A)
     await _place(s, "the second", b, "second", container=_listening(21))
@@ -150,7 +151,7 @@ async def migration(s: Session, source: ScriptedKubelet, target: ScriptedKubelet
     for name, container, blocker in (
         ("tcp", _listening(21), text.blockers.host_port(port=21)),
         ("udp", _listening(53, "UDP"), text.blockers.host_port(port="53/udp")),
-        ("idle", _listening(22, securityContext=None), ""),
+        ("idle", _without_grant(22), ""),
     ):
         await _running(s, name, source, container=container)
         await _check(s, name, target, blocker)

@@ -45,8 +45,11 @@ def _approval(address: str, port: int) -> Obj:
 
 
 async def _create_pod(s: Session, name: str, node: str | None, capability: str = "SOCKETS") -> None:
-    container = {"securityContext": {"capabilities": {"add": [capability]}}}
-    metadata = {"annotations": {NAMES.ann_connect: _EVERYTHING}}
+    container: Obj = {"securityContext": {"capabilities": {"add": [capability]}}}
+    metadata = {}
+    if capability == "SOCKETS":
+        container["resources"] = {"limits": {NAMES.resource_sockets: "1"}}
+        metadata = {"annotations": {NAMES.ann_connect: _EVERYTHING}}
     await stand_ins.create_pod(s, name, metadata, container=container, nodeName=node)
 
 
@@ -77,16 +80,12 @@ async def grants(s: Session) -> None:
     approved, denied = _approval(_OUTSIDE, 53), {"error": Errors.PERM, "cause": text.sockets.not_granted()}
     for connect, tcp, udp in (
         (f"{_OUTSIDE}:53", approved, denied),
-        (f"wrong,, {_OUTSIDE} :\t53/UDP\n", denied, approved),
+        (f",, {_OUTSIDE} :\t53/UDP\n", denied, approved),
         (f"*:53, {_OUTSIDE}:*/udp", approved, approved),
         (f"{_OUTSIDE}:*, *:53/udp", approved, approved),
         ("*:*", approved, denied),
         ("*:*/udp", denied, approved),
-        (
-            f"*, {_OUTSIDE}, {_OUTSIDE}:053, {_OUTSIDE}:5, *:5*, 203.*:53, *:53/tcp, {_NODE}:53",
-            denied,
-            denied,
-        ),
+        (f"{_OUTSIDE}:5, {_NODE}:53", denied, denied),
         (None, denied, denied),
     ):
         await s.patch("Pod", "client", metadata={"annotations": {NAMES.ann_connect: connect}})

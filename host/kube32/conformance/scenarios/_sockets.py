@@ -77,7 +77,7 @@ async def arguments(s: Session) -> None:
     """No call of this scenario reaches the network."""
     unknown = [(_SEND, 9, "a"), (_RECV, 9, Out(4)), (_STATUS, 9, 0), (_TLS, 9, "", "", 0), (_CLOSE, 9)]
     denied = [*unknown, (_CONNECT, 1, "a.invalid", 1, 0), (_ACCEPT, 1, 80, 0, 0, 0)]
-    plain = await agent.start(s, "plain", annotations={NAMES.ann_http_socket: "80"})
+    plain = await agent.start(s, "plain")
     await plain.expect("without the capability", *((call, Errors.PERM) for call in denied))
     pod = await agent.start(s, "granted", _container(0))
     outside_memory = [

@@ -286,8 +286,7 @@ async def blockers(s: Session) -> None:
     await _expect_blocked(s, "i2c", "grant kube32.io/i2c-device")
     await pods.create_pod(s, "endless", module="endless", **unplaced)
     await _expect_blocked(s, "endless", "entry point _start runs on its own thread")
-    never = {NAMES.ann_migration: "Never", NAMES.ann_checkpoint_interval: "10s"}
-    await pods.run_pod(s, "never", never)
+    await pods.run_pod(s, "never", {NAMES.ann_migration: "Never"})
     await _expect_blocked(s, "never", "annotation kube32.io/migration: Never")
     await pods.checkpoint(s, "save", "never", "Failed")
     await pods.run_pod(s, "witness", {NAMES.ann_checkpoint_interval: "1h"})

@@ -12,13 +12,5 @@ exhausted:    "the container requests {count} of {resource}, but the node has {f
 not_accepted: "the pod did not accept the connection in time"
 no_response:  "the pod's socket sent no response in time"
 bad_response: "the pod's socket sent no valid HTTP response"
-# The control plane's refusal of a review, and its warnings.
+# The control plane's refusal of a review.
 not_own_pod:  "the pod is not on this node, or lacks the capability SOCKETS"
-no_grant:     "no container has the capability SOCKETS"
-bad_entry:    "annotation kube32.io/connect: \"{entry}\" grants nothing; write HOST:PORT or HOST:PORT/udp"
-bad_port:     "it is not a port from 1 to 65535"
-no_sctp:      "host ports are TCP or UDP"
-too_few:      "container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"
-no_request:   "no container requests the resource kube32.io/sockets"
-idle_request: "container {name} cannot use its {resource}: it lacks the capability SOCKETS"
-own_port:     "host port {port} is reserved for Kube32, so the container cannot start; choose another port"

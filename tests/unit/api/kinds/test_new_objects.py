@@ -185,17 +185,17 @@ async def test_a_new_image_is_pinned_and_the_others_keep_their_module(
     assert answer.json["metadata"]["annotations"] == {"kube32.io/wasm-sha256": "3" * 64}
 
 
-async def test_an_interval_of_a_pod_that_is_never_saved_is_named_and_other_policies_are_not(api: Api) -> None:
+async def test_an_interval_of_a_pod_that_is_never_saved_is_refused_and_other_policies_are_not(
+    api: Api,
+) -> None:
     saved = {"kube32.io/checkpoint-interval": "10s"}
     auto = {**saved, "kube32.io/migration": "Auto", "kube32.io/placement": "fastest"}
     spec = {"containers": [{"name": "main", "image": "wasm://echo"}]}
-    for name, marks, count in (("auto", auto, 0), ("never", {**saved, "kube32.io/migration": "Never"}, 1)):
-        answer = await api.send("POST", PODS, objects.pod(name, metadata={"annotations": marks}, spec=spec))
-        said = answer.headers.get("Warning", "")
-        assert (
-            answer.status == 201
-            and said.count("checkpoint-interval has no effect") == said.count("299") == count
-        )
+    answer = await api.send("POST", PODS, objects.pod("auto", metadata={"annotations": auto}, spec=spec))
+    assert answer.status == 201 and "Warning" not in answer.headers
+    never = {**saved, "kube32.io/migration": "Never"}
+    answer = await api.send("POST", PODS, objects.pod("never", metadata={"annotations": never}, spec=spec))
+    assert answer.status == 422 and "is never saved" in answer.json["message"]
 
 
 async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
@@ -237,7 +237,7 @@ async def test_what_is_accepted_in_vain_is_named(api: Api) -> None:
 
 
 @pytest.mark.parametrize("name", ["kube32.io/migration", "kube32.io/empty-dir", "kube32.io/restore-from"])
-async def test_an_annotation_for_pods_that_stands_on_their_deployment_is_named(api: Api, name: str) -> None:
+async def test_an_annotation_for_pods_that_stands_on_their_deployment_is_refused(api: Api, name: str) -> None:
     spec = {"containers": [{"name": "main", "image": "wasm://echo"}]}
     body = {
         "apiVersion": "apps/v1",
@@ -249,7 +249,7 @@ async def test_an_annotation_for_pods_that_stands_on_their_deployment_is_named(a
         },
     }
     answer = await api.send("POST", "/apis/apps/v1/namespaces/default/deployments", body)
-    assert f"{name} has no effect here: it applies to pods" in answer.headers["Warning"]
+    assert answer.status == 422 and f"{name} applies only to pods" in answer.json["message"]
 
 
 async def test_a_copy_with_another_image_runs_that_image(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:

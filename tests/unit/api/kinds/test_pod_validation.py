@@ -245,7 +245,7 @@ def test_annotations_that_are_right_are_taken(pod: dict[str, Any], admit: Callab
         "kube32.io/execution-budget": "off",
         "kube32.io/wasm-stack": "4Ki",
         "kube32.io/request-bytes": "64Ki",
-        "kube32.io/migration": "Never",
+        "kube32.io/migration": "Auto",
         "kube32.io/placement": "fastest",
         "kube32.io/event-topics": "lamp, door",
         "kube32.io/wasm-sha256": "0" * 64,

@@ -1,4 +1,4 @@
-"""The API server accepts each mistake in the settings of a pod's sockets, and warns of it."""
+"""The API server refuses Kube32's own settings where they cannot work."""
 
 from typing import Any
 
@@ -10,7 +10,6 @@ from kube32.formats.objects import Obj
 
 _CONNECT, _HTTP = NAMES.ann_connect, NAMES.ann_http_socket
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions
-_HOST_PORT = "spec.containers[0].ports[0].hostPort"
 _DHCP_PORT, _MDNS_PORT = CONSTANTS.dhcp_client_port, CONSTANTS.mdns_port
 _GRANT = {"capabilities": {"add": ["SOCKETS"]}}
 
@@ -24,15 +23,14 @@ def _container(sockets: int = 0, port: int = 0, protocol: str = "TCP", **fields:
     }
 
 
-def _idle(path: str, why: str) -> str:
-    return text.warnings.no_effect(path=path, why=why)
-
-
-async def _expect(s: Session, obj: Obj, *expected: str) -> None:
+async def _expect(s: Session, obj: Obj, *causes: str) -> None:
+    """Without `causes`, the object must be accepted."""
     response = await s.send("POST", f"{s.path(obj['kind'])}?dryRun=All", obj)
-    quoted = [line.replace("\\", "\\\\").replace('"', '\\"') for line in expected]
-    header = ", ".join(f'299 - "{line}"' for line in quoted)
-    s.expect(f"response for {obj!s:.300}", (response.code, ", ".join(response.warnings)), (201, header))
+    rows = response.body["details"]["causes"] if response.code == 422 else ()
+    expected = [text.admission.forbidden(detail=cause) for cause in causes]
+    found = [row["message"] for row in rows]
+    s.expect(f"response for {obj!s:.300}", (response.code, found), (422 if causes else 201, expected))
+    s.observe("fields", [row["field"] for row in rows])
 
 
 def _pod(container: Obj, annotations: Obj | None = None, **spec: Any) -> Obj:
@@ -45,21 +43,19 @@ async def annotations(s: Session) -> None:
     valid = {_CONNECT: f"Db.example:5432, *:*/UDP,\n{'a' * 253} : 65535,", _HTTP: "65535"}
     await _expect(s, _pod(_container(1), valid))
     await _expect(s, _pod(_container(), {_HTTP: "80"}))
-    without_grant = [_idle(f"annotation {name}", text.sockets.no_grant()) for name in valid]
+    without_grant = [text.mistakes.no_grant(name=name) for name in valid]
     await _expect(s, _pod({}, valid), *without_grant)
-    await _expect(s, _pod(_container(), valid), _idle(f"annotation {_CONNECT}", text.sockets.no_request()))
+    await _expect(s, _pod(_container(), valid), text.mistakes.no_request())
     for port in ("", "0", "65536", "000080", "http", "-1", " 80"):
-        await _expect(
-            s, _pod(_container(), {_HTTP: port}), _idle(f"annotation {_HTTP}", text.sockets.bad_port())
-        )
+        await _expect(s, _pod(_container(), {_HTTP: port}), text.mistakes.bad_port())
     for entries in (
         ("a", "*", ":1", "a:", "a:0", "a:01", "a:65536", "a:1/tcp"),
         ("*.example:1", "a:1*", "a:*1", "a:1:2", "http://a:1", "a:/udp", 'a"\\:1', "a:1/udp/udp"),
     ):
-        warnings = [text.sockets.bad_entry(entry=entry) for entry in entries]
-        await _expect(s, _pod(_container(1), {_CONNECT: ",".join(["a:1", *entries, "ninth"])}), *warnings)
+        causes = [text.mistakes.bad_entry(entry=entry) for entry in entries]
+        await _expect(s, _pod(_container(1), {_CONNECT: ",".join(["a:1", *entries, "ninth"])}), *causes)
     for entry, shown in (("a" * 254 + ":1", "a" * 64), ("ä\0\x7f:1", "????:1")):
-        await _expect(s, _pod(_container(1), {_CONNECT: entry}), text.sockets.bad_entry(entry=shown))
+        await _expect(s, _pod(_container(1), {_CONNECT: entry}), text.mistakes.bad_entry(entry=shown))
 
 
 @scenario()
@@ -67,23 +63,22 @@ async def containers(s: Session) -> None:
     await _expect(s, _pod(_container(2, 21)))
     await _expect(s, _pod(_container(2, _MDNS_PORT)))
     without_grant = _container(port=21, securityContext=None)
-    use_service = _idle(_HOST_PORT, "use a Service of type NodePort")
-    await _expect(s, _pod(without_grant), use_service)
+    await _expect(s, _pod(without_grant))
     init = {"name": "init", "image": stand_ins.IMAGE, "securityContext": _GRANT}
-    await _expect(s, _pod(without_grant, initContainers=[init]), use_service)
-    await _expect(s, _pod(_container(0, 21, "SCTP")), _idle(_HOST_PORT, text.sockets.no_sctp()))
+    await _expect(s, _pod(without_grant, initContainers=[init]))
+    await _expect(s, _pod(_container(0, 21, "SCTP")), text.mistakes.sctp(port=21))
     for count in (0, 1):
-        await _expect(s, _pod(_container(count, 53, "UDP")), text.sockets.too_few(name="main"))
+        await _expect(s, _pod(_container(count, 53, "UDP")), text.mistakes.too_few(name="main"))
     for port, protocol, shown in (
         (CONSTANTS.node_port_min, "TCP", CONSTANTS.node_port_min),
         (CONSTANTS.node_port_max, "UDP", f"{CONSTANTS.node_port_max}/udp"),
         (_DHCP_PORT, "UDP", f"{_DHCP_PORT}/udp"),
         (_MDNS_PORT, "UDP", f"{_MDNS_PORT}/udp"),
     ):
-        await _expect(s, _pod(_container(2, port, protocol)), text.sockets.own_port(port=shown))
+        await _expect(s, _pod(_container(2, port, protocol)), text.mistakes.own_port(port=shown))
     for name in (_SOCKETS, _SESSIONS):
-        warning = text.sockets.idle_request(resource=name, name="main")
-        await _expect(s, _pod({"resources": {"limits": {name: "1"}}}), warning)
+        cause = text.mistakes.idle_request(resource=name, name="main")
+        await _expect(s, _pod({"resources": {"limits": {name: "1"}}}), cause)
 
 
 @scenario("Deployment")
@@ -95,7 +90,29 @@ async def templates(s: Session) -> None:
     template = stand_ins.template("a", _container(2, 21))
     await _expect(s, deployment(template))
     misplaced = {_CONNECT: "a:1", _HTTP: "80"}
-    above = [text.warnings.annotation_above(name=name) for name in misplaced]
+    above = [text.mistakes.annotation_above(name=name) for name in misplaced]
     await _expect(s, deployment(template, metadata={"annotations": misplaced}), *above)
     template["metadata"]["annotations"] = {_CONNECT: "a"}
-    await _expect(s, deployment(template), text.sockets.bad_entry(entry="a"))
+    await _expect(s, deployment(template), text.mistakes.bad_entry(entry="a"))
+
+
+@scenario()
+async def checkpoint_interval(s: Session) -> None:
+    interval, never = {NAMES.ann_checkpoint_interval: "10s"}, {NAMES.ann_migration: "Never"}
+    await _expect(s, _pod({}, interval | never), text.mistakes.never_saved())
+    await _expect(s, _pod({}, interval | never | {NAMES.ann_restore_from: "stored"}))
+    await s.call("POST", s.path("Pod"), _pod({}, interval, nodeSelector={"conformance": "none"}))
+    await s.compare(
+        "an edit that adds it", 422, "PATCH", s.path("Pod", "pod"), {"metadata": {"annotations": never}}
+    )
+
+
+@scenario("Device")
+async def device_settings(s: Session) -> None:
+    def device(**config: Any) -> Obj:
+        spec = {"nodeName": "absent", "driver": "switch", "pins": {"pin": 4}, "config": config}
+        return manifest("Device", "pump", spec=spec)
+
+    await _expect(s, device(restore=True))
+    causes = [text.mistakes.unknown_setting(driver="switch", key=key) for key in ("max_on", "restor")]
+    await _expect(s, device(restor=True, max_on=5), *causes)

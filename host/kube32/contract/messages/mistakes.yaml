@@ -1,0 +1,12 @@
+# Why the API server refuses one of Kube32's own settings. Each message names its setting.
+annotation_above: "{name} applies only to pods; move it to spec.template.metadata.annotations"
+never_saved:  "a pod with kube32.io/migration: Never is never saved; remove that annotation or kube32.io/checkpoint-interval"
+unknown_setting: "the driver {driver} has no setting {key}; correct or remove it"
+no_grant:     "{name} needs a container with SOCKETS in securityContext.capabilities.add"
+no_request:   "kube32.io/connect needs a container that requests the resource kube32.io/sockets"
+bad_entry:    "\"{entry}\" in kube32.io/connect is not a destination; write HOST:PORT or HOST:PORT/udp"
+bad_port:     "kube32.io/http-socket must be a port from 1 to 65535"
+idle_request: "container {name} needs the capability SOCKETS to use its {resource}"
+sctp:         "host port {port} must use TCP or UDP"
+own_port:     "host port {port} is reserved for Kube32; choose another port"
+too_few:      "container {name} cannot accept a peer: it needs one kube32.io/sockets for each host port, and one for each peer"
