@@ -9,7 +9,6 @@ from kube32.backup.model import SIMULATOR_LIMITS
 from kube32.backup.options import Choices
 from kube32.contract import CONSTANTS, NAMES
 from kube32.formats.objects import is_true, name_of
-from tests.e2e.security.test_stored_protections import SOCKETS, pod
 from tests.e2e.support.manifests import COUNTER, apply
 
 RESERVED = {
@@ -17,6 +16,21 @@ RESERVED = {
     "last": (CONSTANTS.node_port_max, "UDP"),
     "mdns": (CONSTANTS.mdns_port, "UDP"),
 }
+
+
+def server(name):
+    container = {
+        "name": "main",
+        "image": "counter",
+        "securityContext": {"capabilities": {"add": ["SOCKETS"]}},
+        "resources": {"limits": {NAMES.resource_sockets: 2}},
+    }
+    return {
+        "apiVersion": "v1",
+        "kind": "Pod",
+        "metadata": {"name": name},
+        "spec": {"containers": [container]},
+    }
 
 
 def add_mistakes(backup):
@@ -49,9 +63,7 @@ def test_it_gets_pods_and_only_a_further_mistake_is_refused(own_cluster, tmp_pat
     cluster.kubectl("create", "deployment", "web", "--image=counter")
     spec = {"driver": "number", "nodeName": "again", "config": {"max": 9}}
     device = {"apiVersion": "kube32.io/v1", "kind": "Device", "metadata": {"name": "dial"}, "spec": spec}
-    resources = {"limits": {NAMES.resource_sockets: 2}}
-    servers = [pod(name, securityContext=SOCKETS, resources=resources) for name in RESERVED]
-    apply(cluster, {"apiVersion": "v1", "kind": "List", "items": [device, *servers]})
+    apply(cluster, {"apiVersion": "v1", "kind": "List", "items": [device, *map(server, RESERVED)]})
     cluster.cli("backup", "create", str(file))
     cluster.processes["control"].stop()
 

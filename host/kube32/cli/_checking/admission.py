@@ -49,7 +49,9 @@ def validate(manifest: Obj, lines: Lines) -> Verdict:
     _check_types(obj, schemas.Type("object", resource.schema_name), "", problems)
     for path, message in _refusals(obj):
         is_consequence = any(path.startswith(each) or each.startswith(path) for each in problems)
-        if not is_consequence:
+        # The file's reader reports an unknown setting at its own line, with a suggestion.
+        is_unknown_setting = message.startswith("spec.config: Forbidden")
+        if not (is_consequence or is_unknown_setting):
             problems[path] = message
     verdict = Verdict(obj)
     for path, message in problems.items():
