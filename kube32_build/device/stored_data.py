@@ -3,7 +3,6 @@
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
-from kube32.backup.images import has_cluster
 from kube32.contract import CONSTANTS, K32L, k32l
 from kube32.formats.k32l import FILES_PREFIX, Geometry, resolve, scan
 from kube32_build.device import journals, old_storage
@@ -55,9 +54,10 @@ def records(image: bytes) -> dict[bytes, bytes]:
 
 
 def _in_journal(image: bytes) -> str:
-    if not records(image):
-        return ""
-    return "its cluster" if has_cluster(image) else "its node's credentials, pods and saved state"
+    keys = records(image)
+    if any(not key.startswith(FILES_PREFIX) for key in keys):
+        return "its cluster"
+    return "its node's credentials, pods and saved state" if keys else ""
 
 
 def _in_modules(journal: bytes) -> str:
