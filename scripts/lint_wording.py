@@ -26,8 +26,6 @@ GLOSSARY = {
     r"processor time": "CPU time",
     r"the public Kube32": "upstream Kube32",
 }
-# Released nodes and control planes recognize these texts (tests/unit/contract/test_released_messages.py).
-RELEASED = re.compile(r"(a snapshot|which) has room for \{limit\}")
 PYTHON = ("host/**/*.py", "kube32_build/**/*.py", "examples/*.py", "scripts/running.py")
 CPP = tuple(f"firmware/{folder}/**/*.[ch]pp" for folder in ("src", "include", "node", "platform"))
 # Comments at the start of a line are for maintainers.
@@ -77,7 +75,7 @@ _ANY = re.compile(
 
 def advice(text: str) -> str:
     """What to change in a text, or "" if nothing."""
-    found = _ANY.search(RELEASED.sub("", text)) if " " in text else None
+    found = _ANY.search(text) if " " in text else None
     if found is None or found.lastgroup is None:
         return ""
     return f'instead of "{found[0]}", write: {list(GLOSSARY.values())[int(found.lastgroup[1:])]}'

@@ -25,7 +25,7 @@ from kube32.sdk._project_files import RULES, files_of
 DATA_BYTES = 32 << 10
 MOST_FILES = 32
 _SECRETS = ("secrets.yaml", "secrets.yml")
-_CURRENT_DEFAULTS = "0.8.0"  # `new` used to write it into every project
+_CURRENT_DEFAULTS = "0.8.0"  # it is in many projects, and has no effect
 _BROKER_STEP = 'add "broker: cluster" to devices.yaml if umqtt must keep using the cluster\'s broker'
 _UPGRADE_STEPS = {
     "0.5.0": _BROKER_STEP,

@@ -52,7 +52,7 @@ async def describe(cluster: Cluster, devices: list[Obj], text: str) -> dict[str,
     words, descriptions = set(re.findall(r"[\w-]+", text)), {}
     for device in devices:
         spec = spec_of(device)
-        # Those of earlier releases lack time limits, blocks or "add".
+        # A stored module of one of these may lack time limits, blocks or "add".
         is_certain = not spec.get("image") and spec["driver"] in DRIVERS.keys() - {
             "switch",
             "light",

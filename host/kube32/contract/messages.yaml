@@ -27,10 +27,10 @@ blockers:
   spec_stays:          "the node cannot delete the pod's stored spec, so the pod could start again here after a power cut"
   digest_differs:      "the pod runs module {running}, but its spec names {named}"
   digest_missing:      "module {digest} is no longer stored"
-  empty_dir:           "emptyDir volume {volume} has {found} {unit}, a snapshot has room for {limit} (annotation kube32.io/empty-dir: Discard moves the pod without them)"
+  empty_dir:           "emptyDir volume {volume} has {found} {unit}, and a snapshot holds at most {limit} (annotation kube32.io/empty-dir: Discard moves the pod without them)"
   empty_dir_file:      "emptyDir volume {volume}: {path} is neither a file nor a directory (annotation kube32.io/empty-dir: Discard migrates the pod without it)"
   empty_dir_fault:     "emptyDir volume {volume} cannot be read: {cause}"
-  config_bytes:        "what the pod got from ConfigMaps and Secrets has {found} bytes, a snapshot has room for {limit}"
+  config_bytes:        "what the pod got from ConfigMaps and Secrets has {found} bytes, and a snapshot holds at most {limit}"
 
 # Why a snapshot is refused; each follows "cannot restore the snapshot: " where a restore fails.
 refusals:
@@ -69,7 +69,7 @@ refusals:
   restored_trap:     "k32_restored failed: {cause}"
   entry_kind:        "section {name} has an entry of the unknown kind {kind}"
   file_path:         "section {name} has the path \"{path}\", which is not in one of the pod's volumes"
-  file_room:         "the snapshot has {found} {unit} for volume {volume}, which has room for {limit}"
+  file_room:         "the snapshot has {found} {unit} for volume {volume}, which holds at most {limit}"
   file_fault:        "the file \"{path}\" cannot be put in place: {cause}"
 
 # Why a module is refused; each follows "module refused: ".

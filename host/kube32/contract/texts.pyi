@@ -1178,13 +1178,13 @@ class Blockers:
     def digest_missing(self, *, digest: object) -> str:
         """module {digest} is no longer stored"""
     def empty_dir(self, *, volume: object, found: object, unit: object, limit: object) -> str:
-        """emptyDir volume {volume} has {found} {unit}, a snapshot has room for {limit} (annotation kube32.io/empty-dir: Discard moves the pod without them)"""
+        """emptyDir volume {volume} has {found} {unit}, and a snapshot holds at most {limit} (annotation kube32.io/empty-dir: Discard moves the pod without them)"""
     def empty_dir_file(self, *, volume: object, path: object) -> str:
         """emptyDir volume {volume}: {path} is neither a file nor a directory (annotation kube32.io/empty-dir: Discard migrates the pod without it)"""
     def empty_dir_fault(self, *, volume: object, cause: object) -> str:
         """emptyDir volume {volume} cannot be read: {cause}"""
     def config_bytes(self, *, found: object, limit: object) -> str:
-        """what the pod got from ConfigMaps and Secrets has {found} bytes, a snapshot has room for {limit}"""
+        """what the pod got from ConfigMaps and Secrets has {found} bytes, and a snapshot holds at most {limit}"""
 
 class Refusals:
     def prefix(self, *, cause: object) -> str:
@@ -1258,7 +1258,7 @@ class Refusals:
     def file_path(self, *, name: object, path: object) -> str:
         """section {name} has the path \"{path}\", which is not in one of the pod's volumes"""
     def file_room(self, *, found: object, unit: object, volume: object, limit: object) -> str:
-        """the snapshot has {found} {unit} for volume {volume}, which has room for {limit}"""
+        """the snapshot has {found} {unit} for volume {volume}, which holds at most {limit}"""
     def file_fault(self, *, path: object, cause: object) -> str:
         """the file \"{path}\" cannot be put in place: {cause}"""
 

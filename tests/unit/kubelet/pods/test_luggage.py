@@ -43,7 +43,7 @@ async def refusal(node: Node, pod: str = "files") -> list[str]:
     reply = await node.checkpoint(pod, "?leave=frozen")
     assert reply.status == 409, reply.body[:200]
     blockers: list[str] = reply.json["blockers"]
-    is_too_large = all("a snapshot has room for" in blocker for blocker in blockers)
+    is_too_large = all("a snapshot holds at most" in blocker for blocker in blockers)
     assert reply.json.get("cause") == ("StateTooLarge" if is_too_large else None)
     return blockers
 
@@ -119,7 +119,7 @@ async def test_a_volume_that_is_too_large_keeps_the_pod_where_it_is_without_a_st
 
     monkeypatch.setattr(container.thread, "freeze", noted)
     (blocker,) = await refusal(node)
-    assert blocker.startswith(f"emptyDir volume work has {ROOM + 15} bytes, a snapshot has room for {ROOM} ")
+    assert blocker.startswith(f"emptyDir volume work has {ROOM + 15} bytes, and a snapshot holds at most {ROOM} ")
     assert not frozen
     assert await file_of(node, "/room/none") == b""
 
@@ -167,7 +167,7 @@ async def test_links_devices_and_masses_of_files_are_named_and_not_followed(
     for number in range(21):
         (work / str(number)).touch()
     (blocker,) = await refusal(node)
-    assert blocker.startswith("emptyDir volume work has 21 files, a snapshot has room for 20 ")
+    assert blocker.startswith("emptyDir volume work has 21 files, and a snapshot holds at most 20 ")
 
 
 async def test_a_file_that_grows_while_it_is_read_is_not_cut(
@@ -208,8 +208,8 @@ FILE, FOLDER = 1, 2
         ),
         ([(FILE, "work/a", b"x"), (FILE, "work/a/b", b"y")], 'section FILES has the path "work/a/b"'),
         ([(FILE, f"work/{'n' * 300}", b"x")], "File name too long"),
-        ([(FILE, f"work/{n}", b"") for n in range(21)], "21 files for volume work, which has room for 20"),
-        ([(FOLDER, f"work/{'a/' * 600}b", b"")], "folders for volume work, which has room for 20"),
+        ([(FILE, f"work/{n}", b"") for n in range(21)], "21 files for volume work, which holds at most 20"),
+        ([(FOLDER, f"work/{'a/' * 600}b", b"")], "folders for volume work, which holds at most 20"),
         ([(7, "work/a", b"x")], "an entry of the unknown kind 7"),
     ],
 )
