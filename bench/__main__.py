@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 from bench import (
     alone,

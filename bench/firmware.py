@@ -2,10 +2,11 @@
 
 from pathlib import Path
 
-from kube32_build import boards, esp_sizes, images, project
-from kube32_build.build import BuildError
+from kube32_build import esp_sizes, images, project
+from kube32_build.steps import BuildError
 
 from bench.harness import Report
+from kube32.formats import boards
 
 
 def run() -> Path:

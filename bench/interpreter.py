@@ -21,7 +21,8 @@ from pathlib import Path
 
 import wasmtime
 from kube32_build import emulate, toolchain, xtensa
-from kube32_build.build import ROOT, BuildError, build
+from kube32_build.build import ROOT, build
+from kube32_build.steps import BuildError
 
 from bench import workloads
 from bench.harness import OUTPUT, Report, sized

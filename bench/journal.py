@@ -23,9 +23,10 @@ from kube32.contract import LIMITS
 from kube32.formats.k32l import Geometry, stored_bytes
 from kube32.store import Journal, Store
 from kube32.store.flash import FileFlash
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
+from kube32.store.recovery import Write
 
 ROUNDS, BOOTS = sized(5, 1), sized(7, 1)
 WRITERS = 32

@@ -10,7 +10,7 @@ from urllib.parse import quote
 
 import wasmtime
 from kube32_build import emulate, toolchain, xtensa
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 from bench.harness import OUTPUT, Report
 from bench.programs import BenchFailed, output

@@ -13,7 +13,8 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from kube32_build import debian
-from kube32_build.build import BuildError, build
+from kube32_build.build import build
+from kube32_build.steps import BuildError
 
 from bench import python_pins
 from bench.callgrind import Profile

@@ -24,7 +24,8 @@ from typing import Any
 
 import yaml
 from kube32_build._core import core_variant
-from kube32_build.build import BuildError, build
+from kube32_build.build import build
+from kube32_build.steps import BuildError
 
 from kube32.contract import paths
 from kube32.sim.clusters import process_of

@@ -10,8 +10,9 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-from kube32_build.build import BuildError, build
+from kube32_build.build import build
 from kube32_build.fleet import Fleet
+from kube32_build.steps import BuildError
 
 EXAMPLES = Path(__file__).resolve().parent
 SITES = ("office", "shed")

@@ -20,8 +20,8 @@ from pathlib import Path
 from types import FrameType
 
 from kube32_build._guest_processes import kill_guests
-from kube32_build.build import BuildError
 from kube32_build.guest import guest
+from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 
 ROOT = Path(__file__).resolve().parent.parent

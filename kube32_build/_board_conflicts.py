@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from kube32.formats._partition_table import TABLE_AT, Partition, PartitionError
 from kube32.formats.boards import QEMU_SUFFIX, Board
 from kube32_build import partitions
 
@@ -35,7 +36,7 @@ def find(board: Board) -> list[Conflict]:
         return []
     try:
         table = partitions.of_board(board)
-    except partitions.PartitionError:
+    except PartitionError:
         table = []
     found = [Conflict(board.id, text) for text in _unused(board, table)]
     for option, value in sorted(board.sdkconfig.items()):
@@ -47,7 +48,7 @@ def find(board: Board) -> list[Conflict]:
     return found
 
 
-def _unused(board: Board, table: list[partitions.Partition]) -> Iterator[str]:
+def _unused(board: Board, table: list[Partition]) -> Iterator[str]:
     is_meant_for_qemu = board.id.endswith(QEMU_SUFFIX) or board.chip == "esp32"
     if board.is_emulated and not is_meant_for_qemu:
         yield "network: ethernet selects QEMU's network card, which no real board has. Use network: wifi"
@@ -62,10 +63,10 @@ def _unused(board: Board, table: list[partitions.Partition]) -> Iterator[str]:
         yield f"the partition storage holds no files, because the board {cause}"
 
 
-def _prevents_boot(board: Board, table: list[partitions.Partition], option: str, value: _Value) -> str:
+def _prevents_boot(board: Board, table: list[Partition], option: str, value: _Value) -> str:
     """Why no image with this option can boot, or ""."""
-    if option == "CONFIG_PARTITION_TABLE_OFFSET" and not _is_hex(value, partitions.TABLE_AT):
-        return f"Kube32 writes and reads the table at {partitions.TABLE_AT:#x}. The field partitions sets its rows"
+    if option == "CONFIG_PARTITION_TABLE_OFFSET" and not _is_hex(value, TABLE_AT):
+        return f"Kube32 writes and reads the table at {TABLE_AT:#x}. The field partitions sets its rows"
     if option == "CONFIG_IDF_TARGET" and value != board.chip:
         return f"the field chip selects the target, and is {board.chip}"
     megabytes = _flash_megabytes(option, value)

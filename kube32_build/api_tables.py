@@ -9,9 +9,9 @@ from kube32.api.schema import protobuf, scalars
 from kube32.api.schema.schemas import Field, Type, shapes
 from kube32.contract import ABI, limits_for
 from kube32.contract.data import load
+from kube32.formats.boards import Board
 from kube32.formats.footprint import ANY_NODE, ceilings, profiles_by_pods
 from kube32_build import documents
-from kube32_build.boards import Board
 
 HEADERS = (
     "kinds.hpp",

@@ -13,7 +13,8 @@ from typing import Any
 import yaml
 
 from kube32_build import stacks, toolchain, xtensa
-from kube32_build.build import ROOT, BuildError
+from kube32_build.build import ROOT
+from kube32_build.steps import BuildError
 
 FILE = ROOT / "firmware" / "sizes.yaml"
 # What may come and go with any change: a share of what was accepted, and some bytes more.

@@ -10,13 +10,12 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from kube32.contract import paths
+from kube32.formats import boards
+from kube32.formats.board_fields import BoardError
 from kube32.system import needs_unix
-from kube32_build import boards, debian, firmware, pypi_tools
-from kube32_build.steps import BuildError as BuildError
-from kube32_build.steps import alone as alone
-from kube32_build.steps import run as run
+from kube32_build import debian, firmware, pypi_tools
+from kube32_build.steps import BuildError, alone, run
 from kube32_build.system_packages import MissingPackages
-from kube32_build.system_packages import install as install
 
 ROOT = paths.ROOT
 # Variant -> CMake definitions.
@@ -147,7 +146,7 @@ def described(board: boards.Board | str) -> boards.Board:
         return board
     try:
         return boards.board(board)
-    except boards.BoardError as error:
+    except BoardError as error:
         raise BuildError(str(error)) from None
 
 

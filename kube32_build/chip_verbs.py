@@ -7,22 +7,13 @@ from typing import Any
 
 import click
 
-from kube32.formats.boards import readable
+from kube32.formats import boards
+from kube32.formats.boards import Board, readable
 from kube32.system import needs_unix
 from kube32.system.shell import pip_install
-from kube32_build import (
-    _board_conflicts,
-    boards,
-    build,
-    chosen,
-    failing,
-    images,
-    listing,
-    project,
-    signing_commands,
-)
-from kube32_build.boards import Board
+from kube32_build import _board_conflicts, chosen, failing, images, listing, project, signing_commands
 from kube32_build.signing import SigningKey
+from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 
@@ -144,7 +135,7 @@ def _sizes_before(file: Path) -> dict[str, Any]:
         before = None
     if isinstance(before, dict) and isinstance(before.get("libraries"), dict):
         return before
-    raise build.BuildError(f"{file} is not a report from kube32-build size BOARD --json")
+    raise BuildError(f"{file} is not a report from kube32-build size BOARD --json")
 
 
 VERBS = (list_boards, make_image)

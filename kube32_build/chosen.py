@@ -6,9 +6,9 @@ from typing import Any
 import click
 from click.shell_completion import CompletionItem
 
-from kube32.formats.boards import VARIABLE as VARIABLE
+from kube32.formats import boards
+from kube32.formats.board_fields import BoardError
 from kube32.formats.boards import readable, user_folder
-from kube32_build import boards
 
 
 def own_folder(context: click.Context | None) -> Path | None:
@@ -36,7 +36,7 @@ class BoardName(click.ParamType[boards.Board]):
             return value
         try:
             return boards.board(value, own_folder(ctx))
-        except boards.BoardError as error:
+        except BoardError as error:
             self.fail(str(error), param, ctx)
 
     def shell_complete(

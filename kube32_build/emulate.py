@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kube32_build import xtensa
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 _TIMEOUT_S = 600
 # The program's name; the second makes it say at its end how many instructions ran (start.cpp).

@@ -12,14 +12,14 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from kube32.contract import paths
+from kube32.formats.boards import Board
 from kube32.formats.disk import write_atomic
 from kube32_build import _folders, _narrow_loads, _padding, images, partitions, pio, project, signing
 from kube32_build._probes import within
-from kube32_build.boards import Board
-from kube32_build.build import BuildError, alone
 from kube32_build.firmware_signature import key_digest
-from kube32_build.pio import platformio as platformio
+from kube32_build.pio import platformio
 from kube32_build.signing import SigningKey
+from kube32_build.steps import BuildError, alone
 
 IDF_VERSION = "5.5.3"
 # Those whose private data structures match what the firmware expects: see platform/esp32s3/versions.cpp.

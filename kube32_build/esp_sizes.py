@@ -17,9 +17,9 @@ from elftools.common.exceptions import ELFError
 from elftools.elf.elffile import ELFFile
 from elftools.elf.sections import SymbolTableSection
 
+from kube32.formats.boards import Board
 from kube32_build import _padding, firmware, images, partitions, stacks
-from kube32_build.boards import Board
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 LARGEST = 25
 # Of a task's stack, what its worst path may take: interrupts and calls by pointer come on top.

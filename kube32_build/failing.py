@@ -4,9 +4,9 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from kube32_build.boards import BoardError
-from kube32_build.build import BuildError
-from kube32_build.partitions import PartitionError
+from kube32.formats._partition_table import PartitionError
+from kube32.formats.board_fields import BoardError
+from kube32_build.steps import BuildError
 
 
 def failed(message: str) -> SystemExit:

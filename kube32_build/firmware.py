@@ -28,8 +28,8 @@ from kube32.contract import (
 )
 from kube32.contract.data import load
 from kube32.contract.texts import areas, sections
-from kube32.formats import certificates
-from kube32_build import boards, hardware, message_arguments, message_fragments, tcp
+from kube32.formats import boards, certificates
+from kube32_build import hardware, message_arguments, message_fragments, tcp
 from kube32_build.steps import BuildError
 from kube32_build.templating import environment
 

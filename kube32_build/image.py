@@ -24,7 +24,7 @@ from zipfile import ZipFile
 import orjson
 
 from kube32 import caches
-from kube32_build.build import BuildError, run
+from kube32_build.steps import BuildError, run
 from kube32_build.system_packages import MissingPackages
 
 SUITE = "bookworm"

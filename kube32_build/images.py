@@ -12,12 +12,13 @@ from pathlib import Path
 
 from kube32 import __version__
 from kube32.formats import firmware_image
+from kube32.formats._partition_table import TABLE_AT, Partition
+from kube32.formats.boards import Board
 from kube32_build import _padding, _symbols, partitions, project, signing
-from kube32_build.boards import Board
-from kube32_build.build import BuildError
 from kube32_build.firmware_signature import missing_signature
 from kube32_build.parts import FLASH_JSON, Part, PartsError, parts
 from kube32_build.signing import SigningKey
+from kube32_build.steps import BuildError
 
 MANIFEST = "manifest.json"
 FAMILIES = {"esp32s3": "ESP32-S3", "esp32": "ESP32"}
@@ -111,7 +112,7 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
             raise BuildError(f"{built / 'partitions.bin'} is not a partition table with OTA slots")
         files = {
             "bootloader": ("bootloader.bin", BOOTLOADER_AT[board.chip]),
-            "partition-table": ("partitions.bin", partitions.TABLE_AT),
+            "partition-table": ("partitions.bin", TABLE_AT),
             "ota_data_initial": ("ota_data_initial.bin", offsets["data, ota"]),
             "kube32": ("firmware.bin", offsets["app, ota_0"]),
         }
@@ -123,9 +124,9 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
         raise BuildError(f"{error.filename}: cannot be read: {error.strerror}") from None
 
 
-def _app_slots(contents: dict[Part, bytes]) -> dict[int, partitions.Partition]:
+def _app_slots(contents: dict[Part, bytes]) -> dict[int, Partition]:
     """The app partitions of the table among the parts, by offset."""
-    table = next((content for part, content in contents.items() if part.offset == partitions.TABLE_AT), b"")
+    table = next((content for part, content in contents.items() if part.offset == TABLE_AT), b"")
     return {one.offset: one for one in partitions.from_binary(table) if one.type == 0}
 
 
@@ -145,7 +146,7 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
     slots = _app_slots(contents)
     if not slots:
         raise BuildError(
-            f"the supplied firmware's partition table at offset {partitions.TABLE_AT:#x} is missing "
+            f"the supplied firmware's partition table at offset {TABLE_AT:#x} is missing "
             "or has no app partition"
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
@@ -160,7 +161,7 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
             f"rebuild it with kube32-build build {board.id}"
         )
     for part, content in contents.items():
-        if part not in programs and part.offset >= partitions.TABLE_AT:
+        if part not in programs and part.offset >= TABLE_AT:
             continue
         if len(content) <= _CHIP_AT or content[0] != _MAGIC:
             raise BuildError(f"{part.path} is not an ESP application image")

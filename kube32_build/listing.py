@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from dataclasses import asdict
 
-from kube32_build.boards import Board
+from kube32.formats.boards import Board
 
 _TITLES = ("BOARD", "CHIP", "FLASH", "PSRAM", "HEAP", "NETWORK", "DESCRIPTION")
 _NOTE = (

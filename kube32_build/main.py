@@ -9,6 +9,8 @@ from click.core import ParameterSource
 
 from kube32 import __version__, system
 from kube32.contract import paths
+from kube32.formats._partition_table import PartitionError
+from kube32.formats.boards import FULL_FLASH_BYTES, VARIABLE, Board, default_table
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.help_sections import InSections
 from kube32.formats.terminal import escape_output
@@ -32,7 +34,6 @@ from kube32_build import (
     xtensa,
 )
 from kube32_build._conformance.command import conformance
-from kube32_build.boards import FULL_FLASH_BYTES, Board, default_table
 from kube32_build.device import verbs as device_verbs
 from kube32_build.device._decode_verb import decode
 from kube32_build.device.report_verb import report
@@ -41,6 +42,7 @@ from kube32_build.installer.command import installer
 from kube32_build.link._command import link
 from kube32_build.setup.command import setup
 from kube32_build.signing import SigningKey
+from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 
@@ -69,7 +71,7 @@ _PATH = click.Path(path_type=Path)
 @click.option(
     "--boards",
     type=_PATH,
-    envvar=chosen.VARIABLE,
+    envvar=VARIABLE,
     show_envvar=True,
     metavar="FOLDER",
     help="Directory of custom board definitions (NAME.yaml).",
@@ -165,7 +167,7 @@ def build_firmware(
             print(xtensa.build())
         elif chip_board and chip_board.is_esp:
             if (variant, target) != ("release", "all"):
-                raise build.BuildError(
+                raise BuildError(
                     "--variant and --target apply only to host builds; omit them to build the chip image, "
                     f"or use --board {chip_board.id} for a host build"
                 )
@@ -304,7 +306,7 @@ def show_partitions(
         layout = partitions.read(file, flash_bytes, chip, worker_only=worker_only)
         if output is not None:
             output.write_bytes(partitions.binary(layout))
-    except partitions.PartitionError as error:
+    except PartitionError as error:
         raise failing.failed(str(error)) from None
     except OSError as error:
         raise failing.failed(f"{output}: cannot be written: {error.strerror}") from None

@@ -12,11 +12,7 @@ from pathlib import Path
 
 from kube32.contract import limits_for, paths
 from kube32.formats import _partition_table
-from kube32.formats._partition_table import APP_ALIGNMENT as APP_ALIGNMENT
-from kube32.formats._partition_table import SECTOR as SECTOR
-from kube32.formats._partition_table import TABLE_AT as TABLE_AT
-from kube32.formats._partition_table import Partition as Partition
-from kube32.formats._partition_table import PartitionError as PartitionError
+from kube32.formats._partition_table import SECTOR, Partition, PartitionError
 from kube32.formats.boards import Board, default_table
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.text_files import read_text

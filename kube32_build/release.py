@@ -15,8 +15,9 @@ from pathlib import Path
 from kube32.python import runtime
 from kube32.sdk.errors import SdkError
 from kube32_build import _origin, image
-from kube32_build.archives import CHECKSUMS as CHECKSUMS
-from kube32_build.build import ROOT, BuildError, alone, run
+from kube32_build.archives import CHECKSUMS
+from kube32_build.build import ROOT
+from kube32_build.steps import BuildError, alone, run
 
 # Everything that the wheel is made of.
 _SOURCES = ("pyproject.toml", "README.md", "LICENSE", "host", "kube32_build")

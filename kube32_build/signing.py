@@ -12,12 +12,12 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
+from kube32.formats.boards import Board
 from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, encoding_of, read_bounded
 from kube32.system.files import open_fd
 from kube32.system.shell import pip_install
 from kube32_build import firmware_signature
-from kube32_build.boards import Board
 from kube32_build.steps import BuildError
 
 VARIABLE = "KUBE32_SIGNING_KEY"

@@ -22,7 +22,7 @@ import yaml
 
 from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.build import BuildError, alone, run
+from kube32_build.steps import BuildError, alone, run
 from kube32_build.system_packages import MissingPackages, not_installed
 
 CACHE = (paths.build_dir() / "toolchain" / "xtensa").resolve()

@@ -17,10 +17,11 @@ from kube32.cli.firmware import (
     without_firmware,
 )
 from kube32.contract import paths
-from kube32.formats import firmware_image
+from kube32.formats import boards, firmware_image
+from kube32.formats.board_fields import BoardError
+from kube32.formats.boards import VARIABLE, Board
 from kube32.formats.firmware_image import FirmwareImage, ImageError
-from kube32_build import boards, chosen, failing, images, project, signing, signing_commands
-from kube32_build.boards import Board
+from kube32_build import chosen, failing, images, project, signing, signing_commands
 from kube32_build.device import firmware
 from kube32_build.device.errors import DeviceError
 from kube32_build.device.verbs import sha256_option
@@ -134,7 +135,7 @@ def _known(context: click.Context) -> list[Board]:
     own = chosen.own_folder(context)
     try:
         return [boards.board(each, own) for each in boards.names(own)]
-    except boards.BoardError as error:
+    except BoardError as error:
         raise click.UsageError(str(error)) from None
 
 
@@ -180,7 +181,7 @@ def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
     if node.board and not own and node.kind != _LINUX:
         raise CliError(
             f"node {node.node} runs an image for the unknown board {node.board}: "
-            f"set {chosen.VARIABLE} to the folder of its board file, or give --image FILE"
+            f"set {VARIABLE} to the folder of its board file, or give --image FILE"
         )
     fitting = own or [board for board in fitting if board.id == name] or fitting
     built = {board.id: found for board in fitting if (found := _programs(board))}

@@ -3,7 +3,8 @@
 from pathlib import Path
 
 from kube32_build import toolchain
-from kube32_build.build import ROOT, BuildError, alone, compile_all, configure, described, folder
+from kube32_build.build import ROOT, compile_all, configure, described, folder
+from kube32_build.steps import BuildError, alone
 
 BOARD = "qemu-xtensa"
 _FIRMWARE = ROOT / "firmware"

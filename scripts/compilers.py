@@ -13,10 +13,11 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kube32_build import boards, debian, project
+from kube32_build import debian, project
 from kube32_build.steps import BuildError, alone
 
 from kube32.contract import paths
+from kube32.formats import boards
 
 _TOOLCHAIN = paths.build_dir() / "toolchain"
 _NEWER = _TOOLCHAIN / "gcc-16" / "bin" / "x86_64-conda-linux-gnu-g++"

@@ -14,9 +14,10 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kube32_build import boards, firmware
+from kube32_build import firmware
 
 from kube32.contract import paths
+from kube32.formats import boards
 
 BASELINE = "9676abcf"
 BUILD = paths.build_dir() / "lint"

@@ -12,11 +12,11 @@ from kube32.conformance.runner import uninterrupted
 from kube32.conformance.side import connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import NAMES
+from kube32.formats.boards import Board
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.objects import annotation
 from kube32.system._tether import tether_to
 from kube32_build._conformance.ownership import NODE_NAME
-from kube32_build.boards import Board
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port

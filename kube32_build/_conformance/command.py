@@ -7,9 +7,9 @@ import click
 
 from kube32.cli._conformance_options import OPTION_SECTIONS, shared_options
 from kube32.formats._option_sections import OptionSections
+from kube32.formats.boards import Board
 from kube32.system import shell
 from kube32_build import chosen
-from kube32_build.boards import Board
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import psram_option, sha256_option, told
 
@@ -75,7 +75,8 @@ def conformance(
     with told():
         from kube32.cli import conformance as verb
         from kube32.cli.errors import CliError
-        from kube32_build._conformance.run import BoardRun, Request
+        from kube32_build._conformance.installing import Request
+        from kube32_build._conformance.run import BoardRun
 
         request = Request(board, source, sha256, take, wait_s, ignore_psram, path, mac, junit, chosen.known())
         has_default_report = context.get_parameter_source("junit") == click.core.ParameterSource.DEFAULT

@@ -5,10 +5,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from kube32.formats.boards import Board
 from kube32.system import files
 from kube32_build import esp
 from kube32_build._conformance import cable, ownership
-from kube32_build.boards import Board
 from kube32_build.device import _identity, _ports, firmware, flashing, matching, provisioning, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware

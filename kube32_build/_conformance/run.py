@@ -8,13 +8,13 @@ from functools import cache
 from kube32.conformance import suite
 from kube32.conformance.errors import CannotRun, Skipped
 from kube32.conformance.runner import Result
+from kube32.formats._partition_table import PartitionError
+from kube32.formats.board_fields import BoardError
 from kube32_build._conformance import cable, cluster, installing, workspace
 from kube32_build._conformance.cluster import blocking
-from kube32_build._conformance.installing import Request as Request
+from kube32_build._conformance.installing import Request
 from kube32_build._conformance.logbook import Logbook
 from kube32_build._conformance.ownership import NODE_NAME
-from kube32_build.boards import BoardError
-from kube32_build.build import BuildError
 from kube32_build.device import _decoding, _identity
 from kube32_build.device.errors import DeviceError
 from kube32_build.device.firmware import Firmware
@@ -22,7 +22,7 @@ from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
 from kube32_build.device.verbs import _has_flash
 from kube32_build.link import _control, _records
-from kube32_build.partitions import PartitionError
+from kube32_build.steps import BuildError
 
 
 class BoardRun:

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import click
 
+from kube32.formats.boards import Board
 from kube32.formats.text_files import TextError, encoding_of, read_bounded
-from kube32_build.boards import Board
 from kube32_build.causes import cause_of
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.verbs import _decoder, _symbol_options, told

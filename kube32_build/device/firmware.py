@@ -5,11 +5,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from kube32.formats._partition_table import TABLE_AT, Partition
+from kube32.formats.boards import Board
 from kube32_build import archives, images
-from kube32_build.boards import Board
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import Location
-from kube32_build.partitions import TABLE_AT, Partition, from_binary
+from kube32_build.partitions import from_binary
 from kube32_build.parts import Part, PartsError, listed_board, listed_version, parts
 from kube32_build.signing import SigningKey
 from kube32_build.steps import BuildError

@@ -5,14 +5,14 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from kube32_build.boards import Board
+from kube32.formats._partition_table import Partition
+from kube32.formats.boards import Board
 from kube32_build.device import _identity, journals, matching, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
 from kube32_build.device.ports import Port
 from kube32_build.device.watching import await_start
-from kube32_build.partitions import Partition
 
 # The first start formats the storage before the console answers.
 PATIENCE_S = 30

@@ -6,12 +6,13 @@ from itertools import count
 from pathlib import Path
 
 from kube32.contract import K32L
+from kube32.formats._partition_table import TABLE_AT, Partition
 from kube32.formats.k32l import Geometry, resolve, scan
 from kube32.system.files import open_fd
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Loader, Progress
 from kube32_build.device.old_storage import NoFileSystem, read_file
-from kube32_build.partitions import TABLE_AT, TABLE_BYTES, Partition, from_binary
+from kube32_build.partitions import TABLE_BYTES, from_binary
 
 FILE = "journal.img"
 _FAT = (1, 0x81)

@@ -7,6 +7,7 @@ from kube32.backup import images, plan, startup
 from kube32.backup.model import Backup
 from kube32.backup.options import Choices
 from kube32.client.mdns import host_of
+from kube32.formats._partition_table import Partition
 from kube32.formats.components import CONTROL_PLANE
 from kube32_build.device import _identity, journals, provisioning
 from kube32_build.device.errors import DeviceError, Exit
@@ -14,7 +15,6 @@ from kube32_build.device.flashing import check_unlocked
 from kube32_build.device.loader import SECTOR, Loader, connected
 from kube32_build.device.ports import Port, whereabouts
 from kube32_build.device.screen import Terminal
-from kube32_build.partitions import Partition
 
 _MODULES = (1, 0x41)
 _API_PORT = 6443

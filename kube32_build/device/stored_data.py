@@ -4,10 +4,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
 from kube32.contract import CONSTANTS, K32L, k32l
+from kube32.formats._partition_table import Partition
 from kube32.formats.k32l import FILES_PREFIX, Geometry, resolve, scan
 from kube32_build.device import journals, old_storage
 from kube32_build.device.loader import Loader
-from kube32_build.partitions import Partition
 
 # Types and subtypes of partitions.
 _JOURNAL, _MODULES, _FAT, _SPIFFS, _LITTLEFS = (1, 0x40), (1, 0x41), (1, 0x81), (1, 0x82), (1, 0x83)

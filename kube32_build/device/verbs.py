@@ -16,17 +16,17 @@ from typing import Any
 
 import click
 
+from kube32.formats.boards import Board
 from kube32.formats.firmware_image import MAX_BYTES
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.system import shell
 from kube32_build import chosen, images, project, signing_commands
-from kube32_build.boards import Board
-from kube32_build.build import BuildError
 from kube32_build.device import _decoding, _ports, firmware
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.parts import FLASH_JSON
 from kube32_build.signing import SigningKey
+from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 _NEEDED = shell.pip_install("kube32[boards]")

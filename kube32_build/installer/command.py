@@ -5,8 +5,8 @@ from pathlib import Path
 
 import click
 
+from kube32.formats.boards import Board
 from kube32_build import chosen, failing, images, project
-from kube32_build.boards import Board
 from kube32_build.device import firmware, verbs
 from kube32_build.device.firmware import Firmware
 from kube32_build.installer import page

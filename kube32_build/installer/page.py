@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32 import __version__
+from kube32.formats.boards import Board
 from kube32.formats.disk import write_atomic
 from kube32_build import images, templating
-from kube32_build.boards import Board
 from kube32_build.device.firmware import Firmware
 from kube32_build.installer import web_tools
 from kube32_build.steps import BuildError

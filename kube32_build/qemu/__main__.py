@@ -9,9 +9,10 @@ import sys
 from pathlib import Path
 
 from kube32.formats import boards
+from kube32.formats._partition_table import PartitionError
+from kube32.formats.board_fields import BoardError
 from kube32_build import esp, signing
 from kube32_build.device.errors import DeviceError
-from kube32_build.partitions import PartitionError
 from kube32_build.qemu import machine
 from kube32_build.steps import BuildError
 
@@ -54,6 +55,6 @@ if __name__ == "__main__":
     except ModuleNotFoundError as error:
         print(f"--qemu needs {error.name}: {sys.executable} -m pip install 'kube32[boards]'")
         sys.exit(2)
-    except (boards.BoardError, BuildError, DeviceError, PartitionError, OSError) as error:
+    except (BoardError, BuildError, DeviceError, PartitionError, OSError) as error:
         print(error)
         sys.exit(2)

@@ -2,9 +2,10 @@
 
 from pathlib import Path
 
+from kube32.formats._partition_table import TABLE_AT
 from kube32.formats.boards import Board
 from kube32.formats.disk import write_atomic
-from kube32_build import images, partitions
+from kube32_build import images
 from kube32_build.parts import FLASH_JSON, PartsError, parts
 from kube32_build.qemu import machine
 from kube32_build.steps import BuildError
@@ -41,7 +42,7 @@ def prepare(board: Board, image: Path, folder: Path) -> bool:
     for part, data in contents.items():
         sectors = data + b"\xff" * (-len(data) % _SECTOR_BYTES)
         place = slice(part.offset, part.offset + len(sectors))
-        if part.offset == partitions.TABLE_AT and file.exists() and content[place] != sectors:
+        if part.offset == TABLE_AT and file.exists() and content[place] != sectors:
             raise BuildError(
                 f"the image in {image} has a different partition table from {file}, whose data would be lost: "
                 "use another cluster name, or delete this cluster with kube32-sim rm"

@@ -7,8 +7,9 @@ from collections.abc import Callable, Sequence
 import click
 
 from kube32 import __version__
-from kube32_build import _origin, boards, esp, images, project
-from kube32_build.boards import Board
+from kube32.formats import boards
+from kube32.formats.boards import Board
+from kube32_build import _origin, esp, images, project
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import DownloadError
 

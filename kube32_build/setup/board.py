@@ -6,8 +6,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from kube32.formats.boards import Board
 from kube32_build import esp, partitions
-from kube32_build.boards import Board
 from kube32_build.device import _identity, firmware, flashing, matching, provisioning, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Facts, Loader, connected

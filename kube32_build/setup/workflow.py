@@ -5,9 +5,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from kube32 import __version__
+from kube32.formats.boards import Board
 from kube32.formats.firmware_image import is_older
 from kube32.formats.names import is_dns_subdomain
-from kube32_build.boards import Board
 from kube32_build.device import flashing, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port

@@ -6,10 +6,11 @@ import shutil
 from dataclasses import astuple, dataclass
 from pathlib import Path
 
-from kube32_build import boards, build, firmware, pypi_tools
+from kube32_build import build, firmware, pypi_tools
 from kube32_build.steps import BuildError, alone, run
 
 from kube32.contract import paths
+from kube32.formats import boards
 from kube32.formats.disk import write_atomic
 from measure.parts import PREFIXES, is_measured
 from measure.sites import LIMIT, Site, instrument

@@ -10,7 +10,7 @@ from urllib.parse import quote, unquote
 import pytest
 from kube32_build import emulate, toolchain, xtensa
 from kube32_build._core import core_variant
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 from tests.support.builds import build
 

@@ -5,8 +5,9 @@ from pathlib import Path
 from zlib import crc32
 
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
+from kube32.store.recovery import Write
 from tests.contract.firmware import run
 from tests.powercut.harness import Workload
 

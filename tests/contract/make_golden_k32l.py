@@ -11,8 +11,9 @@ from collections.abc import Callable
 import yaml
 
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash, PowerCut
+from kube32.store.recovery import Write
 from tests.contract.pods import GOLDEN
 
 INDEX = GOLDEN / "k32l.yaml"

@@ -8,8 +8,9 @@ import pytest
 import yaml
 
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, LogFull, Write
+from kube32.store.flash_log import FlashLog, LogFull
 from kube32.store.flash_memory import MemoryFlash, PowerCut
+from kube32.store.recovery import Write
 from kube32.store.ring_room import RingRoom
 from tests.contract.firmware import run
 from tests.contract.k32l import (

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from kube32_build import emulate, xtensa
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 from tests.contract import arithmetic, firmware
 

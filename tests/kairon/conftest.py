@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kube32_build.build import BuildError, alone
 from kube32_build.guest import guest
+from kube32_build.steps import BuildError, alone
 from kube32_build.system_packages import MissingPackages
 
 from kairon.runtime.qemu import command, cpus, host

@@ -7,8 +7,9 @@ from dataclasses import dataclass, field
 from random import Random
 
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, LogFull, Write
+from kube32.store.flash_log import FlashLog, LogFull
 from kube32.store.flash_memory import MemoryFlash, PowerCut
+from kube32.store.recovery import Write
 from kube32.store.ring_room import RingRoom
 
 # Sectors, bytes of a sector, bytes of a page, the largest record.

@@ -7,11 +7,10 @@ from contextlib import ExitStack
 from functools import cache, partial
 from pathlib import Path
 
-from kube32_build import boards
-
 from kube32.cli import manifests, modules
 from kube32.cli.python import _wiring
 from kube32.contract import ABI
+from kube32.formats import boards
 from kube32.formats.hardware.parts import from_option
 from kube32.formats.hardware.requests import FAMILIES, Request, request_of
 from kube32.hardware.board import Board

@@ -8,7 +8,8 @@ from kube32.cli.python import installing
 from kube32.contract import LIMITS
 from kube32.formats.hardware.screen import Screen
 from kube32.wasm.abi.files import FileFunctions
-from kube32.wasm.files import FileTable, Mount
+from kube32.wasm.files import FileTable
+from kube32.wasm.mounts import Mount
 from tests.python.cluster import write
 from tests.python.rig import AGAIN, Pod
 

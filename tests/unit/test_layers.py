@@ -144,7 +144,7 @@ def test_every_room_of_kairon_stands_in_the_rule() -> None:
 
 
 def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() -> None:
-    """Except for the two files that talk to a cluster, for update and setup."""
+    """Except for the files that talk to a cluster or read its stored data."""
     for path in (ROOT / "kube32_build").rglob("*.py"):
         allowed = ["system", "contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
         if path.name == "release.py":
@@ -159,7 +159,7 @@ def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() ->
             allowed += ["api"]
         if path.match("device/kubeconfig.py") or path.match("device/report*.py"):
             allowed += ["cli", "client"]
-        if path.match("device/restor*.py"):
+        if path.match("device/restor*.py") or path.match("device/stored_data.py"):
             allowed += ["backup", "client"]
         if path.match("link/_records.py"):
             allowed += ["sim"]  # links are recorded beside its clusters

@@ -11,9 +11,10 @@ from kube32.contract import K32L, k32l
 from kube32.formats import state_records
 from kube32.formats.k32l import FILES_PREFIX, Geometry, Scan, resolve, scan
 from kube32.formats.state_records import StateRecord
-from kube32.store.flash_log import LogFull, Write
+from kube32.store.flash_log import LogFull
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
+from kube32.store.recovery import Write
 
 MODULES_BYTES = k32l.MODULES_PARTITION_BYTES
 _SECTOR = K32L.sector_bytes

@@ -16,7 +16,7 @@ from kube32.formats.k32l import FILES_PREFIX, stored_bytes
 from kube32.formats.objects import Obj, is_finished, name_of, node_of, spec_of, uid_of, version_of
 from kube32.formats.state_records import StateRecord
 from kube32.store.entry import encode
-from kube32.store.flash_log import Write
+from kube32.store.recovery import Write
 
 # What the control plane's own Node needs to register.
 _SPARE_BYTES = 4096

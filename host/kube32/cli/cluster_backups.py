@@ -188,11 +188,12 @@ def restore(
 
 def _psram_of(name: str) -> int:
     from kube32.formats import boards
+    from kube32.formats.board_fields import BoardError
     from kube32.formats.components import CONTROL_PLANE
 
     try:
         board = boards.board(name, boards.user_folder())
-    except boards.BoardError as error:
+    except BoardError as error:
         raise CliError(str(error)) from None
     if CONTROL_PLANE not in board.components:
         raise CliError(f"--control-plane {name}: this board cannot be a control plane; use devkit")

@@ -6,10 +6,12 @@ from pathlib import Path
 from kube32.cli import device_file, device_settings
 from kube32.cli.errors import CliError
 from kube32.cli.projects import planning
+from kube32.cli.projects._ownership import label
 from kube32.formats import _findings
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj, spec_of
-from kube32.sdk.projects import DEVICES, RULES, Project
+from kube32.sdk._project_files import DEVICES, RULES
+from kube32.sdk.projects import Project
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +40,7 @@ def read(folder: Path, node: str = "") -> DeviceProject:
     rules = folder / RULES if files.uses(RULES) else None
     project = DeviceProject(entries, rules, device_file.project_name(folder), node)
     for device in project.devices:
-        planning.label(device, project.name)
+        label(device, project.name)
         if node:
             planning.bind(device, node)
     return project

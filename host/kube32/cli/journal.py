@@ -33,8 +33,9 @@ from kube32.formats.k32l import (
 from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds
 from kube32.store.flash import FileFlash, FlashError
-from kube32.store.flash_log import FlashLog, LogFull, Write
+from kube32.store.flash_log import FlashLog, LogFull
 from kube32.store.journal import projected_life
+from kube32.store.recovery import Write
 
 _MOST_BYTES = 0xFFFF * K32L.sector_bytes
 _FEWEST_SECTORS = 4

@@ -17,17 +17,10 @@ from kube32.cli.words import plain_name
 from kube32.formats._option_sections import OptionSections
 from kube32.formats._user_files import read_once
 from kube32.formats.objects import Obj
+from kube32.sdk._languages import LANGUAGES
+from kube32.sdk._project_files import PYTHON_MAIN
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import (
-    DEVICE_TEMPLATES,
-    EMPTY_TEMPLATE,
-    LANGUAGE_NAMES,
-    LANGUAGES,
-    PYTHON,
-    PYTHON_MAIN,
-    TEMPLATES,
-    Project,
-)
+from kube32.sdk.projects import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES, Project
 from kube32.system import loop, shell
 
 _HERE = Path()

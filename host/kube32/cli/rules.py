@@ -3,10 +3,7 @@
 from collections.abc import Callable
 from pathlib import Path
 
-from kube32.cli._rule_pods import overview as overview
-from kube32.cli._rule_pods import run as run
-from kube32.cli._rule_pods import stop as stop
-from kube32.cli._rule_pods import stop_for_restart as stop_for_restart
+from kube32.cli._rule_pods import stop
 from kube32.cli.cluster import Cluster
 from kube32.cli.errors import CliError
 from kube32.cli.projects import _deploy, _lock

@@ -75,7 +75,7 @@ def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None
 
     Also warns of rules that are valid but unlikely to do what you mean.
     """
-    from kube32.cli.rules import overview
+    from kube32.cli._rule_pods import overview
 
     def verb() -> int:
         compiled = _compiled(context.obj, file, devices)

@@ -9,8 +9,8 @@ from functools import cache, partial
 from kube32.contract import LIMITS, NAMES, text
 from kube32.formats.objects import Obj, annotation
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, digest, parse_module
+from kube32.wasm.code import CODE_SECTION
 from kube32.wasm.places import source_line
-from kube32.wasm.validate import CODE_SECTION
 
 _OFFSET = re.compile(text.traps.byte(offset="(0x[0-9a-f]{1,8})"))
 _KEPT_BUILDS = 4  # pods of earlier builds may still be running

@@ -12,6 +12,7 @@ from kube32.conformance.side import Node, Side, connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import NAMES
 from kube32.formats import _flash_storage, boards
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import annotation, spec_of, status_of
 from kube32.formats.quantity import parse as parse_quantity
 
@@ -99,7 +100,7 @@ def _custom_board(node: Node) -> str:
         return ""
     try:
         board = node.board_among(boards.readable_layouts(boards.user_folder()))
-    except boards.BoardError as error:
+    except BoardError as error:
         raise CannotRun(str(error)) from None
     if not board:
         print(

@@ -5,7 +5,6 @@ from typing import Any, cast
 
 from kube32.contract.data import load
 from kube32.contract.texts import EventName
-from kube32.contract.texts import text as text
 
 _DATA = cast(dict[str, Any], load("messages.yaml"))
 

@@ -5,7 +5,6 @@ from typing import Any, cast
 
 from kube32.contract.data import load
 from kube32.contract.limits import PROFILES
-from kube32.contract.names import NAMES as NAMES
 
 _DATA = cast(dict[str, Any], load("resources.yaml"))
 STORED, COMPUTED, METRICS, REVIEW = "stored", "computed", "metrics", "review"

@@ -11,12 +11,7 @@ from typing import Any
 
 from kube32.contract import CONSTANTS, limits_for, paths
 from kube32.formats import _flash_storage
-from kube32.formats.board_fields import CHIPS as CHIPS
-from kube32.formats.board_fields import ESP_CHIPS as ESP_CHIPS
-from kube32.formats.board_fields import NETWORKS as NETWORKS
-from kube32.formats.board_fields import PROFILES as PROFILES
-from kube32.formats.board_fields import BoardError as BoardError
-from kube32.formats.board_fields import Field
+from kube32.formats.board_fields import ESP_CHIPS, BoardError, Field
 from kube32.formats.board_inheritance import BOARD_ID, board_files, merged_fields
 from kube32.formats.components import CONTROL_PLANE, NATIVE_CODE, all_components
 from kube32.formats.hardware.layout import Layout, LayoutError, read_layouts

@@ -41,7 +41,7 @@ from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
 from kube32.kubelet.node import resumable
-from kube32.kubelet.node.clocks import WallClock, boot_seconds
+from kube32.kubelet.node.clocks import WallClock
 from kube32.kubelet.node.departure import Departure
 from kube32.kubelet.node.fence import Fence
 from kube32.kubelet.node.keeper import Keeper
@@ -54,9 +54,8 @@ from kube32.kubelet.pods.stored import starts_from_spec
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.kubelet.state.node_services import CallService, NodeServices
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.system.clocks import boot_seconds
 from kube32.wasm import ChannelHub, Engine, Heap, interp_mops
-
-__all__ = ["Credentials", "Kubelet", "NodeOptions"]
 
 _LOG = logging.getLogger(__name__)
 _HALT_GRACE_S = 2.0

@@ -18,7 +18,7 @@ from kube32.python._settings import Settings
 from kube32.python._socket_use import SocketUse
 from kube32.python._values import ANYTHING, Call, Handle, Named, Values, one
 from kube32.python._variables import variables_of
-from kube32.sdk._loader import nodes_of as nodes_of
+from kube32.sdk._loader import nodes_of
 from kube32.sdk.errors import SdkError
 
 _GRANTS = {

@@ -12,8 +12,7 @@ from kube32.contract import NAMES, limits_for
 from kube32.formats._projects import COMPONENT, RULES_COMPONENT
 from kube32.formats._user_files import file_at
 from kube32.formats.objects import Obj, labels_of, name_of, spec_of
-from kube32.formats.rule_sets import LABEL as LABEL
-from kube32.formats.rule_sets import SUMMARY_KEY as SUMMARY_KEY
+from kube32.formats.rule_sets import LABEL, SUMMARY_KEY
 from kube32.formats.text_files import TextError
 from kube32.rules import reader
 from kube32.rules._project_zone import zone_beside

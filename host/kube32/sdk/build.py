@@ -10,9 +10,10 @@ from pathlib import Path
 from kube32.contract import limits_for
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 from kube32.sdk import compilers
+from kube32.sdk._languages import LANGUAGES
 from kube32.sdk.errors import SdkError
 from kube32.sdk.names import without_lines
-from kube32.sdk.projects import LANGUAGES, Project
+from kube32.sdk.projects import Project
 from kube32.sdk.rendering import C_HEADER, C_HELPERS, bindings
 
 # Cargo.toml may say otherwise, for those who build without us.

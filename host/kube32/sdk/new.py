@@ -5,17 +5,10 @@ from pathlib import Path
 
 from kube32.contract import ABI, NAMES, paths
 from kube32.sdk import _editors
+from kube32.sdk._languages import LANGUAGES
+from kube32.sdk._project_files import MANIFEST, PYTHON_MAIN
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import (
-    DEVICE_TEMPLATES,
-    EMPTY_TEMPLATE,
-    LANGUAGE_NAMES,
-    LANGUAGES,
-    MANIFEST,
-    PYTHON,
-    PYTHON_MAIN,
-    TEMPLATES,
-)
+from kube32.sdk.projects import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,61}[a-z0-9])?")

@@ -5,13 +5,8 @@ from pathlib import Path
 from typing import Any
 
 from kube32.sdk import manifests
-from kube32.sdk._languages import LANGUAGES as LANGUAGES
-from kube32.sdk._languages import Language as Language
-from kube32.sdk._project_files import DEVICES as DEVICES
-from kube32.sdk._project_files import MANIFEST as MANIFEST
-from kube32.sdk._project_files import PYTHON_MAIN as PYTHON_MAIN
-from kube32.sdk._project_files import RULES as RULES
-from kube32.sdk._project_files import files_of
+from kube32.sdk._languages import LANGUAGES
+from kube32.sdk._project_files import MANIFEST, files_of
 from kube32.sdk.errors import SdkError
 
 PYTHON = "python"

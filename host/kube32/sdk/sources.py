@@ -11,8 +11,8 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
+from kube32.sdk._languages import LANGUAGES
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import LANGUAGES
 
 # What compilers write at the top of the folder, and their notes about what they took.
 _BUILT = frozenset(line.strip("/") for kind in LANGUAGES.values() for line in kind.ignored.splitlines())

@@ -13,6 +13,7 @@ from pathlib import Path
 from kube32 import system
 from kube32.contract import NAMES, paths
 from kube32.formats import _board_limits, boards, firmware_image
+from kube32.formats.board_fields import BoardError
 from kube32.formats.components import CONTROL_PLANE
 from kube32.formats.disk import write_atomic
 from kube32.formats.hardware import layout_file
@@ -54,7 +55,7 @@ def read(name: str, folder: str, flag: str = "--board") -> boards.Board:
         if name not in known and (own is None or own.is_dir()):
             raise StartError(f'{flag} "{name}": unknown board; the boards are {", ".join(known)}')
         return boards.board(name, own)
-    except boards.BoardError as error:
+    except BoardError as error:
         raise StartError(str(error)) from None
 
 

@@ -16,8 +16,8 @@ from kube32.formats.k32l import Geometry
 from kube32.formats.times import clock_is_set
 from kube32.sim.options import SimOptions, StartError
 from kube32.store.flash import FileFlash, FlashError
-from kube32.store.flash_log import LogUnreadable
 from kube32.store.journal import Journal, open_log
+from kube32.store.recovery import LogUnreadable
 from kube32.store.store import Store
 
 JOURNAL = "kube32/store/journal.img"

@@ -2,6 +2,7 @@
 
 from kube32.contract import NAMES, hardware, text
 from kube32.formats import _board_limits, boards
+from kube32.formats.board_fields import BoardError
 from kube32.formats.hardware.layout import Layout
 from kube32.formats.hardware.parts import from_option
 from kube32.hardware.board import Board
@@ -48,7 +49,7 @@ def _layout(name: str) -> Layout:
             return layouts[0]
         known = boards.readable_layouts(own)
         known = known if name in known else boards.layouts(own)
-    except boards.BoardError as error:
+    except BoardError as error:
         raise StartError(str(error)) from None
     if name not in known:
         raise StartError(f'--hardware "{name}": {text.hardware.unknown_board(boards=", ".join(known))}')

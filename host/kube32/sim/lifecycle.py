@@ -11,14 +11,12 @@ from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change
 from kube32.sim import background, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
-from kube32.sim.exits import P as P
 from kube32.sim.exits import one_line_errors
 from kube32.sim.joining import DEFAULT_TTL, JoinToken, server_url
 from kube32.sim.members import record_or_none, start_boards, start_node, stop_cluster
 from kube32.sim.options import StartError, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, invitation, start_cluster
-from kube32.sim.up import checked_options
-from kube32.sim.up import up as up
+from kube32.sim.up import checked_options, up
 from kube32.sim.wiring import plug_projects
 
 _FOLLOW_S = 0.1

@@ -9,7 +9,8 @@ from kube32.formats.outside_tls import is_board
 from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
-from kube32.kubelet.kubelet import Kubelet, NodeOptions
+from kube32.kubelet.kubelet import Kubelet
+from kube32.kubelet.node.status import NodeOptions
 from kube32.proxy._socket_gateway import SocketGateway
 from kube32.proxy.calls import ServiceCalls, service_links
 from kube32.proxy.egress import Egress

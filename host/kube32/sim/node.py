@@ -8,7 +8,8 @@ from typing import Any, Protocol
 from kube32.client.api import ApiClient
 from kube32.client.transport import Transport
 from kube32.contract import NAMES
-from kube32.kubelet.kubelet import Credentials, Kubelet
+from kube32.kubelet.endpoints.server import Credentials
+from kube32.kubelet.kubelet import Kubelet
 from kube32.kubelet.node.departure import Departure
 from kube32.kubelet.node.keeper import Keeper
 from kube32.kubelet.node.status import NodeOptions

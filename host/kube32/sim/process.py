@@ -19,8 +19,7 @@ from kube32.formats.disk import is_full, write_atomic
 from kube32.formats.terminal import escape_output
 from kube32.sim.options import StartError, prepare_data_dir
 from kube32.system import files, loop
-from kube32.system.processes import allow_many_connections as allow_many_connections
-from kube32.system.processes import keep_heap_small as keep_heap_small
+from kube32.system.processes import allow_many_connections, keep_heap_small
 
 _LOCK_TRIES = 5
 _LOCK_AGAIN_S = 0.02

@@ -31,8 +31,6 @@ from kube32.store.recovery import (
 )
 from kube32.store.ring_room import RingRoom
 
-__all__ = ["FlashLog", "LogFull", "LogUnreadable", "Report", "Write"]
-
 Rescue = Callable[[bytes], Write | None]
 # Sectors that a commit opens at most for what it reclaims: each costs its writer an erase. A record that takes more is
 # moved alone, and only when free sectors are few: until then there may be time for it.

@@ -17,8 +17,9 @@ from kube32.formats.k32l import FILES_PREFIX, stored_bytes
 from kube32.store.entry import Change, Entry, parsed_if_as_long, same_content
 from kube32.store.errors import JournalFailed, StorageFull
 from kube32.store.flash import Flash, FlashError
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.persist_policy import Persist
+from kube32.store.recovery import Write
 
 _log = logging.getLogger(__name__)
 # After a shorter time the pace is not known.

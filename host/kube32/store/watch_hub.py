@@ -11,12 +11,10 @@ from threading import Lock, RLock
 
 from kube32.contract import Limits
 from kube32.store.entry import Change, Entry, restamp
-from kube32.store.errors import SlowWatcher, TooManyStreams, WatchExpired
+from kube32.store.errors import TooManyStreams, WatchExpired
 from kube32.store.reading import ReadingStore
 from kube32.store.ring import EventRing, Match, resource_of_key
 from kube32.store.watch_stream import Scope, WatchEvent, WatchStream
-
-__all__ = ["SlowWatcher", "TooManyStreams", "WatchEvent", "WatchExpired", "WatchHub", "WatchStream"]
 
 _REFRESH_SHARE = 1 / 8
 

@@ -8,7 +8,7 @@ from kube32.formats import _board_limits
 from kube32.formats._cards import raw_readings
 from kube32.formats._projects import zone_of
 from kube32.formats.blockers import blockers_of
-from kube32.formats.boards import BoardError
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import (
     Obj,
     annotation,

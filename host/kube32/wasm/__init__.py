@@ -8,7 +8,7 @@ if TYPE_CHECKING:
     from kube32.formats.wasm_module import ModuleRefused
     from kube32.wasm.channels import ChannelHub, ChannelTable
     from kube32.wasm.engine import Engine, LoadedModule
-    from kube32.wasm.files import FileTable, Mount
+    from kube32.wasm.files import FileTable
     from kube32.wasm.heap import Heap, NoMemory
     from kube32.wasm.host import (
         Call,
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
         Trap,
     )
     from kube32.wasm.instance import Instance
+    from kube32.wasm.mounts import Mount
     from kube32.wasm.speed import interp_mops
 
 __all__ = [

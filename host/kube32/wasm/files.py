@@ -14,8 +14,6 @@ from kube32.wasm._open_file import LARGEST as _LARGEST
 from kube32.wasm._open_file import OpenFile as _File
 from kube32.wasm.mounts import Mount, MountTable, NoRoom, NoSuchPath, Place
 
-__all__ = ["FileTable", "Mount"]
-
 _ERRORS = ABI.errors
 _NOENT, _BADF, _INVAL = _ERRORS["K32_ERR_NOENT"], _ERRORS["K32_ERR_BADF"], _ERRORS["K32_ERR_INVAL"]
 _MFILE, _NOSPC = _ERRORS["K32_ERR_MFILE"], _ERRORS["K32_ERR_NOSPC"]

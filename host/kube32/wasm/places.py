@@ -9,14 +9,13 @@ from itertools import islice
 from kube32.contract import ABI, text
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import _constants
-from kube32.wasm.code import bodies, leb, locals_of
+from kube32.wasm.code import CODE_SECTION, bodies, leb, locals_of
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
 from kube32.wasm.native import Frame
 from kube32.wasm.rewrite import _replaced_body, original_offset, replacements
 from kube32.wasm.symbols import demangled
-from kube32.wasm.validate import CODE_SECTION
 
 _FUNCTION_NAMES = 1
 _NAME_CHARACTERS = ABI.limits["symbol_characters"]

@@ -4,8 +4,7 @@ import wasmtime
 
 from kube32.contract import text
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused
-from kube32.wasm.code import CODE_SECTION as CODE_SECTION
-from kube32.wasm.code import SELECT_TYPED, bodies, instructions, leb, locals_of
+from kube32.wasm.code import CODE_SECTION, SELECT_TYPED, bodies, instructions, leb, locals_of
 
 _LONG_REFERENCE = 0x63
 _LONG_FUNCREF = b"\x63\x70"

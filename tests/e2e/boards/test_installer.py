@@ -5,9 +5,11 @@ import shutil
 import subprocess
 
 import pytest
-from kube32_build import boards, partitions
+from kube32_build import partitions
 from kube32_build.system_packages import MissingPackages
 
+from kube32.formats import boards
+from kube32.formats._partition_table import TABLE_AT
 from tests.conftest import BIN, node_program
 from tests.e2e.support import web_serial
 from tests.e2e.support.browser import browser
@@ -97,7 +99,7 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
             assert board.flash[SETTINGS] == board.flash[JOURNAL] == b"settings, state."
 
             small = partitions.binary(partitions.of_board(boards.board("generic-s3-4mb")))
-            board.flash[partitions.TABLE_AT : partitions.TABLE_AT + len(small)] = small
+            board.flash[TABLE_AT : TABLE_AT + len(small)] = small
             before = bytes(board.flash)
             assert "would lose any objects and files in: modules, journal." in await start_installing(
                 page, erase=False

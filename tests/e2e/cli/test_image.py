@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 from kube32_build import image, release
-from kube32_build.build import BuildError
+from kube32_build.steps import BuildError
 
 from tests.conftest import SimCluster, own_port
 from tests.patience import PATIENCE, PATIENCE_S

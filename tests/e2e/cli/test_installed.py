@@ -13,10 +13,11 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from kube32_build import boards, firmware, project, release
+from kube32_build import firmware, project, release
 from packaging.requirements import Requirement
 
-from kube32.sdk.projects import LANGUAGES
+from kube32.formats import boards
+from kube32.sdk._languages import LANGUAGES
 from kube32.sim.addresses import own_addresses
 from tests.conftest import BIN, OTHER_PROGRAM, ROOT, own_port
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need

@@ -9,8 +9,9 @@ import time
 from pathlib import Path
 
 import pytest
-from kube32_build import boards, project
+from kube32_build import project
 
+from kube32.formats import boards
 from kube32.sim.clusters import process_of
 from tests.conftest import BIN, ROOT, node_program, own_port
 from tests.e2e.support.home import ASK

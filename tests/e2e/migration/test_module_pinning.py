@@ -10,8 +10,8 @@ import wasmtime
 from kube32.contract import K32L, limits_for
 from kube32.formats.k32l.records import Geometry
 from kube32.store.flash import FileFlash
-from kube32.store.flash_log import Write
 from kube32.store.journal import open_log
+from kube32.store.recovery import Write
 from tests.conftest import SimCluster
 from tests.e2e.support.parties import CONTROL, Parties
 from tests.e2e.support.world import Obj, World

@@ -2,11 +2,11 @@
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import boards, firmware, partitions
+from kube32_build import firmware, partitions
 from kube32_build.main import app
 
 from kube32.contract import CONSTANTS
-from kube32.formats import _flash_storage
+from kube32.formats import _flash_storage, boards
 
 BLANK_OFFSETS = """\
 nvs,     data, nvs,    0x9000,   0x6000

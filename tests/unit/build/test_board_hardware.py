@@ -3,8 +3,9 @@
 import re
 
 import pytest
-from kube32_build import boards, firmware, project
+from kube32_build import firmware, project
 
+from kube32.formats import boards
 from kube32.formats.hardware.layout import LayoutError, read_layouts
 
 LED = {"chip": "ws2812", "pin": 21}

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import boards
-from kube32_build.boards import BoardError
 from kube32_build.main import app
 
 from kube32.contract import paths
+from kube32.formats import boards
+from kube32.formats.board_fields import BoardError
 from kube32.sim import boards as simulated
 from kube32.sim.options import StartError
 

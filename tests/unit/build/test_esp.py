@@ -6,10 +6,12 @@ import shutil
 import sys
 
 import pytest
-from kube32_build import boards, esp, project
-from kube32_build.build import BuildError
+from kube32_build import esp, project
 from kube32_build.device import doctor
+from kube32_build.steps import BuildError
 from tests.unit.device import images
+
+from kube32.formats import boards
 
 
 @pytest.fixture

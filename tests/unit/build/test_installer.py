@@ -6,13 +6,15 @@ import shutil
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import boards, project
+from kube32_build import project
 from kube32_build.installer import page, web_tools
 from kube32_build.main import app
 from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 from tests.unit.device import images
 from tests.unit.device.web import served
+
+from kube32.formats import boards
 
 
 @pytest.fixture

@@ -1,11 +1,12 @@
 """Rewording a message cannot change which value the firmware puts in which placeholder."""
 
 import pytest
-from kube32_build import boards, firmware
+from kube32_build import firmware
 from kube32_build.message_fragments import FRAGMENTS, shortened
 from kube32_build.steps import BuildError
 
 from kube32.contract.texts import sections
+from kube32.formats import boards
 
 
 def header_with(monkeypatch, wording):

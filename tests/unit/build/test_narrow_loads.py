@@ -4,8 +4,10 @@ import shutil
 import subprocess
 
 import pytest
-from kube32_build import _narrow_loads, boards, esp, project
+from kube32_build import _narrow_loads, esp, project
 from tests.unit.device import images
+
+from kube32.formats import boards
 
 pytestmark = pytest.mark.long
 pytest.importorskip("elftools", reason="pyelftools is not installed")

@@ -8,9 +8,9 @@ import pytest
 from click.testing import CliRunner
 from kube32_build import partitions
 from kube32_build.main import app
-from kube32_build.partitions import PartitionError
 
 from kube32.contract import k32l, limits_for
+from kube32.formats._partition_table import PartitionError
 
 WRONG = sorted((Path(__file__).parent / "partitions").glob("invalid_*.csv"))
 

@@ -11,7 +11,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build import boards, esp, firmware, project
+from kube32_build import esp, firmware, project
+
+from kube32.formats import boards
 
 pytestmark = pytest.mark.long
 

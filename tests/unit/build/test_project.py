@@ -16,12 +16,13 @@ import yaml
 from click.testing import CliRunner, Result
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
-from kube32_build import boards, firmware, project, tcp
+from kube32_build import firmware, project, tcp
 from kube32_build.main import app
 from tests.lane import examples
 
 from kube32.contract import limits_for
-from kube32.formats import yaml_io
+from kube32.formats import boards, yaml_io
+from kube32.formats.board_fields import BoardError
 
 pytestmark = pytest.mark.long
 
@@ -116,14 +117,14 @@ def test_only_an_image_with_native_code_has_the_compiler(is_on, tmp_path) -> Non
 def test_native_code_needs_an_esp32_s3(line, tmp_path) -> None:
     path = tmp_path / "mine.yaml"
     path.write_text(f"extends: esp32-ethernet\n{line}\n")
-    with pytest.raises(boards.BoardError, match=":2: native code is supported only for the chip esp32s3"):
+    with pytest.raises(BoardError, match=":2: native code is supported only for the chip esp32s3"):
         boards.read(path)
 
 
 def test_the_mqtt_component_needs_the_control_plane(tmp_path) -> None:
     path = tmp_path / "mine.yaml"
     path.write_text("extends: devkit\ncomponents: [mqtt]\n")
-    with pytest.raises(boards.BoardError, match="mqtt needs control-plane"):
+    with pytest.raises(BoardError, match="mqtt needs control-plane"):
         boards.read(path)
 
 
@@ -138,7 +139,7 @@ def test_a_board_file_without_components_is_a_worker_and_unknown_ones_are_refuse
         ("[[]]", "not a list of component"),
     ):
         path.write_text(f"{text}components: {value}\n")
-        with pytest.raises(boards.BoardError, match=message):
+        with pytest.raises(BoardError, match=message):
             boards.read(path)
 
 
@@ -181,7 +182,7 @@ def test_texts_of_a_boards_file_stay_texts(text: str) -> None:
 
         try:
             made = rendered(text)
-        except boards.BoardError as refused:
+        except BoardError as refused:
             assert not text.isprintable() and re.search("single lines? of text", str(refused))
             return
         for name, plain in rendered("plain").items():

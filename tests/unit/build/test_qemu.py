@@ -3,12 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from kube32_build import boards, images, partitions
+from kube32_build import images, partitions
 from kube32_build.qemu import flash, machine
 from kube32_build.steps import BuildError
 from tests.unit.device import images as stand_ins
 
 from kube32.contract import NAMES
+from kube32.formats import boards
 
 DEVKIT = boards.board("devkit-qemu")
 JOURNAL = 0x6A0000

@@ -10,13 +10,13 @@ import pytest
 from click.testing import CliRunner
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
-from kube32_build import boards, esp, firmware_signature, project, signing
+from kube32_build import esp, firmware_signature, project, signing
 from kube32_build.main import app
 from kube32_build.parts import parts
 from tests.signing import key_file
 from tests.unit.device import images
 
-from kube32.formats import firmware_image
+from kube32.formats import boards, firmware_image
 
 pytestmark = pytest.mark.long
 pytest.importorskip("espsecure", reason="esptool is not installed")

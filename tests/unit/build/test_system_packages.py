@@ -5,6 +5,7 @@ import subprocess
 
 import pytest
 from kube32_build import build, toolchain
+from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 from tests.conftest import ROOT
 
@@ -37,12 +38,12 @@ def test_nothing_else_imports_the_installer():
 
 def test_a_32_bit_node_names_the_library_that_cannot_be_downloaded(monkeypatch, tmp_path):
     def offline(*_):
-        raise build.BuildError("apt-get failed:\nE: Unable to locate package libmbedtls-dev:i386")
+        raise BuildError("apt-get failed:\nE: Unable to locate package libmbedtls-dev:i386")
 
     monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
     monkeypatch.setattr(build.debian, "unpack", offline)
     monkeypatch.setattr(build, "need_native", lambda *_: None)
     monkeypatch.setattr(build, "need_32_bits", lambda *_: None)
     monkeypatch.setattr(build, "configure", lambda *_: pytest.fail("the build continued"))
-    with pytest.raises(build.BuildError, match=r"32-bit mbedTLS.*Unable to locate package"):
+    with pytest.raises(BuildError, match=r"32-bit mbedTLS.*Unable to locate package"):
         build.build("devkit", target="k32node")

@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kube32_build import build, debian, emulate, toolchain, xtensa
-from kube32_build.build import BuildError
+from kube32_build import debian, emulate, toolchain, xtensa
+from kube32_build.steps import BuildError, run
 
 pytestmark = pytest.mark.long
 
@@ -236,7 +236,7 @@ def test_without_the_newer_compiler_the_installed_one_is_used_and_that_is_said(
 def instructions(code: str, folder: Path) -> set[str]:
     """The instructions that the compiler makes of some C."""
     (folder / "code.c").write_text(code)
-    build.run(
+    run(
         [
             str(toolchain.tool("gcc")),
             "-O2",

@@ -5,13 +5,14 @@ from dataclasses import replace
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import boards, images, updating
+from kube32_build import images, updating
 from kube32_build.main import app
 from kube32_build.updating import meant
 from tests.unit.device.images import archive, write
 
 from kube32.cli.errors import CliError
 from kube32.cli.firmware import Standing
+from kube32.formats import boards
 
 KNOWN = [boards.board("cardputer"), boards.board("devkit"), boards.board("native")]
 

@@ -17,8 +17,9 @@ from kube32.cli.errors import CliError
 from kube32.contract import limits_for
 from kube32.formats.k32l import Geometry, RecordType, resolve, scan
 from kube32.store.flash import FileFlash
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.journal import open_log
+from kube32.store.recovery import Write
 
 BOARD = limits_for("board")
 SECTOR = 4096

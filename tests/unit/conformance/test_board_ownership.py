@@ -9,8 +9,9 @@ from kube32_build.device import journals
 
 from kube32.contract import text
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
+from kube32.store.recovery import Write
 
 IDLE = {"node": "shed", "role": "worker", "state": text.board.no_server()}
 JOINED = {"node": "shed", "role": "worker", "state": "ready", "tls": "on", "pods": "2"}

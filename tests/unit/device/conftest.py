@@ -6,11 +6,12 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from kube32_build import boards
 from kube32_build.main import app
 from tests.unit.device import images
 from tests.unit.device.chip import Chip, Mode
 from tests.unit.device.wires import PtyWire
+
+from kube32.formats import boards
 
 NODE = "K32_STATUS:node=tiny\r\nK32_STATUS:version=0.1.0\r\nK32_STATUS:state=ready\r\nK32_OK:STATUS\r\n"
 
@@ -116,9 +117,9 @@ def three_boards(monkeypatch: pytest.MonkeyPatch) -> None:
     """Detection sees the Cardputer, both devkits and custom boards, whichever other boards are shipped."""
     names, board = boards.names, boards.board
     others = set(names()) - {"cardputer", "devkit", "devkit-octal"}
-    for module in ("kube32_build.boards", "kube32.formats.boards"):
-        monkeypatch.setattr(f"{module}.names", lambda own=None: sorted(set(names(own)) - others))
-        monkeypatch.setattr(
-            f"{module}.board",
-            lambda name, own=None: replace(board(name, own), flash_in_package=name == "cardputer"),
-        )
+    monkeypatch.setattr(boards, "names", lambda own=None: sorted(set(names(own)) - others))
+    monkeypatch.setattr(
+        boards,
+        "board",
+        lambda name, own=None: replace(board(name, own), flash_in_package=name == "cardputer"),
+    )

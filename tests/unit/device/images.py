@@ -6,7 +6,9 @@ import shutil
 import struct
 from pathlib import Path
 
-from kube32_build import boards, images, partitions
+from kube32_build import images, partitions
+
+from kube32.formats import boards
 
 APP_BYTES = 300_000
 

@@ -6,6 +6,8 @@ import struct
 
 from kube32_build import partitions
 
+from kube32.formats._partition_table import Partition
+
 LAYOUT = """
 nvs,      data, nvs,   0x9000,   0x8000
 phy_init, data, phy,   0x11000,  0x1000
@@ -25,7 +27,7 @@ def table() -> bytes:
     found = []
     for number, line in enumerate(LAYOUT.strip().splitlines(), 1):
         name, kind, subtype, offset, size = (column.strip() for column in line.split(","))
-        made = partitions.Partition(
+        made = Partition(
             number, name, {"app": 0, "data": 1}[kind], types[subtype], int(offset, 0), int(size, 0)
         )
         found.append(made)

@@ -11,8 +11,9 @@ from tests.unit.device.conftest import Run, Usb, new_chip
 
 from kube32.contract import K32L, limits_for
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
+from kube32.store.recovery import Write
 
 JOURNAL = slice(0x6A0000, 0x7A0000)
 

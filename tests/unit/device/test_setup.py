@@ -4,10 +4,11 @@ import io
 import shutil
 
 import pytest
-from kube32_build import boards
 from tests.unit.device import images
 from tests.unit.device.chip import Mode
 from tests.unit.device.conftest import new_chip
+
+from kube32.formats import boards
 
 CP210X = 0x10C4
 

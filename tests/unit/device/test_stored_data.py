@@ -4,7 +4,7 @@ import io
 from dataclasses import replace
 
 import pytest
-from kube32_build import boards, partitions
+from kube32_build import partitions
 from kube32_build._conformance import installing
 from kube32_build.device import firmware, stored_data
 from kube32_build.device.errors import DeviceError
@@ -16,9 +16,12 @@ from tests.unit.device.conftest import new_chip
 from tests.unit.device.scripted_board import holds
 
 from kube32.contract import K32L, k32l
+from kube32.formats import boards
+from kube32.formats._partition_table import Partition
 from kube32.formats.k32l import Geometry
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
+from kube32.store.recovery import Write
 
 TABLE = {one.name: one for one in partitions.read()}
 SMALL = "generic-s3-4mb"
@@ -106,9 +109,7 @@ def test_the_files_of_a_fat_partition_are_named(name, loss):
 )
 def test_another_file_system_has_files_unless_it_is_blank(written, loss):
     chip = new_chip()
-    chip.flash[0x8000:0x8C00] = partitions.binary(
-        [partitions.Partition(1, "vfs", 1, 0x83, 0x200000, 1 << 20)]
-    )
+    chip.flash[0x8000:0x8C00] = partitions.binary([Partition(1, "vfs", 1, 0x83, 0x200000, 1 << 20)])
     chip.flash[0x200000 : 0x200000 + written] = bytes(written)
     assert stored_data.loss(Reader(chip), TABLE.values()) == loss
 

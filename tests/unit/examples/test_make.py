@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from examples.demo import Progress, free_folder
 from kube32_build import build, pypi_tools
+from kube32_build.steps import run
 from tests.conftest import ROOT
 
 
@@ -80,6 +81,6 @@ def test_the_demo_shows_the_progress_of_a_build(tmp_path: Path, capsys: pytest.C
     target = f"add_custom_target(steps DEPENDS {' '.join(map(str, range(25)))})"
     lines = ["cmake_minimum_required(VERSION 3.20)", "project(steps NONE)", *steps, target]
     (tmp_path / "CMakeLists.txt").write_text("\n".join(lines))
-    build.run([pypi_tools.cmake() or "cmake", "-S", str(tmp_path), "-B", str(tmp_path / "build")])
+    run([pypi_tools.cmake() or "cmake", "-S", str(tmp_path), "-B", str(tmp_path / "build")])
     build.compile_all(tmp_path / "build", "steps", Progress())
     assert capsys.readouterr().out.split() == [f"{percent}%" for percent in range(0, 101, 10)]

@@ -13,8 +13,9 @@ from tests.lane import examples
 from kube32.contract import LIMITS
 from kube32.formats.k32l import Geometry, RecordType, Scan, resolve, scan
 from kube32.store import Journal, Store
-from kube32.store.flash_log import FlashLog, LogFull, LogUnreadable, Write
+from kube32.store.flash_log import FlashLog, LogFull
 from kube32.store.flash_memory import MemoryFlash
+from kube32.store.recovery import LogUnreadable, Write
 
 GEOMETRY = Geometry(12, 1024, 256)
 # More of them: `make fuzz`.

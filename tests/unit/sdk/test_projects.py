@@ -8,10 +8,11 @@ import pytest
 
 from kube32.contract import ABI
 from kube32.sdk import compilers
+from kube32.sdk._languages import LANGUAGES
 from kube32.sdk.build import build
 from kube32.sdk.errors import SdkError
 from kube32.sdk.new import new_project
-from kube32.sdk.projects import LANGUAGES, Project
+from kube32.sdk.projects import Project
 from kube32.sdk.rendering import bindings
 
 

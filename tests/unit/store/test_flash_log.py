@@ -3,8 +3,9 @@
 import pytest
 
 from kube32.formats.k32l import Geometry, scan
-from kube32.store.flash_log import FlashLog, LogFull, LogUnreadable, Write
+from kube32.store.flash_log import FlashLog, LogFull
 from kube32.store.flash_memory import MemoryFlash, PowerCut
+from kube32.store.recovery import LogUnreadable, Write
 
 GEOMETRY = Geometry(64)
 

@@ -67,7 +67,8 @@ def test_leases_and_events_are_forgotten(world: World) -> None:
 
 
 def test_an_object_that_is_no_json_is_left_out_and_said(world: World) -> None:
-    from kube32.store.flash_log import FlashLog, Write
+    from kube32.store.flash_log import FlashLog
+    from kube32.store.recovery import Write
 
     log: FlashLog = world.journal._log
     log.commit(

@@ -9,9 +9,10 @@ import pytest
 from kube32.contract import NAMES, limits_for
 from kube32.formats.k32l import Geometry, stored_bytes
 from kube32.store import Journal, Store
-from kube32.store.flash_log import FlashLog, Write
+from kube32.store.flash_log import FlashLog
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log
+from kube32.store.recovery import Write
 
 BOARD = limits_for("board")
 DAY_S = 86_400

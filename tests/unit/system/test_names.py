@@ -15,7 +15,8 @@ from kube32.formats.k32s.own_sections import pack, unpack
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.volumes import Volumes
 from kube32.system import confined, names
-from kube32.wasm.files import FileTable, Mount
+from kube32.wasm.files import FileTable
+from kube32.wasm.mounts import Mount
 
 # Seeded, and not Hypothesis, whose tests are left out of the fast tier.
 PIECES = [

@@ -22,7 +22,6 @@ from kube32.api.custom.regex_syntax import (
     parse,
 )
 
-__all__ = ["PatternError", "Regex", "TooMuchWork"]
 _MAX_STATES = 10_000
 _REMEMBERED = 2_000
 

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kube32.api.admission.problems import Problems
-from kube32.api.custom.regex import PatternError, Regex
+from kube32.api.custom.regex import Regex
+from kube32.api.custom.regex_syntax import PatternError
 from kube32.contract import text
 from kube32.formats.objects import Obj
 

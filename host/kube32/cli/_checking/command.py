@@ -8,13 +8,14 @@ from kube32.cli._checking import project, report
 from kube32.cli.errors import CliError
 from kube32.cli.manifests import PodFlags
 from kube32.cli.testing import _neighbors
-from kube32.formats import _board_limits, boards
+from kube32.formats import _board_limits
 from kube32.formats._findings import Finding
 from kube32.formats._user_files import read_once
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import Obj
-from kube32.sdk._project_files import files_of
+from kube32.sdk._project_files import DEVICES, files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, Project
+from kube32.sdk.projects import Project
 
 
 @read_once()
@@ -23,7 +24,7 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
     try:
         if board:
             _board_limits.named(board, is_worker=False)
-    except boards.BoardError as error:
+    except BoardError as error:
         raise CliError(f"--board: {error}") from None
     others = [device for source in devices for device in _devices_in(source)]
     failure = _build(Project(folder))

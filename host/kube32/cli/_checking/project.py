@@ -35,11 +35,12 @@ from kube32.contract.devices import DRIVERS
 from kube32.formats import _board_limits, _findings
 from kube32.formats._findings import Finding, tolerated, within
 from kube32.formats._user_files import file_at
-from kube32.formats.boards import BoardError
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import Obj, name_of, node_of, spec_of
 from kube32.rules import RulesError, compile_text
+from kube32.sdk._project_files import DEVICES, MANIFEST
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICES, MANIFEST, Project
+from kube32.sdk.projects import Project
 
 _KEY = re.compile(r"([a-z0-9-]+)[\"']?:")
 _OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")

@@ -25,9 +25,9 @@ from kube32.formats import _board_limits
 from kube32.formats._capacity import fit, needs, resources
 from kube32.formats._capacity.offers import offers as offers_of
 from kube32.formats._capacity.resources import Need
-from kube32.formats.boards import BoardError
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import Obj, annotation, name_of, node_of, spec_of, status_of
-from kube32.sdk.projects import MANIFEST
+from kube32.sdk._project_files import MANIFEST
 
 
 @dataclass(frozen=True, slots=True)

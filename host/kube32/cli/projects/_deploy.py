@@ -19,6 +19,7 @@ from kube32.cli.projects import (
     inventory,
     planning,
 )
+from kube32.cli.projects._actions import Report
 from kube32.cli.projects._program import Program
 from kube32.cli.projects._safe_edit import restore
 from kube32.cli.projects._wanted import Wanted
@@ -58,7 +59,7 @@ def home(cluster: Cluster, wanted: Wanted) -> Cluster:
     return replace(cluster, namespace=wanted.namespace or cluster.namespace)
 
 
-def reporter(*, quiet: bool) -> deploying.Report:
+def reporter(*, quiet: bool) -> Report:
     """What prints each change."""
     return lambda line: None if quiet else print(line, flush=True)
 
@@ -77,7 +78,7 @@ async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
 
 @asynccontextmanager
 async def applied(
-    cluster: Cluster, wanted: Wanted, options: Options, report: deploying.Report
+    cluster: Cluster, wanted: Wanted, options: Options, report: Report
 ) -> AsyncIterator[tuple[Plan, Deployed]]:
     """Carries the plan out, and keeps the lock while the caller waits for the program."""
     cluster = home(cluster, wanted)
@@ -116,7 +117,7 @@ async def run(
         return [sent.obj]
 
 
-async def _report_page(cluster: Cluster, planned: Plan, report: deploying.Report) -> None:
+async def _report_page(cluster: Cluster, planned: Plan, report: Report) -> None:
     stored = [change.after for change in planned.changes]
     if address := _page_address.find(stored, planned.inventory.nodes or {}):
         if address.host:

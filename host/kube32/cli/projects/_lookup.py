@@ -12,9 +12,9 @@ from kube32.formats._projects import owners_of
 from kube32.formats.names import is_dns_label
 from kube32.formats.objects import Obj, namespace_of
 from kube32.rules.model import unknown
-from kube32.sdk._project_files import files_of
+from kube32.sdk._project_files import MANIFEST, files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import MANIFEST, Project
+from kube32.sdk.projects import Project
 
 
 def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:

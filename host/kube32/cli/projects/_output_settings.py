@@ -13,7 +13,7 @@ from kube32.formats import _findings, _outputs
 from kube32.formats._entities import mapping
 from kube32.formats.objects import Obj, name_of, spec_of
 from kube32.rules.model import quoted
-from kube32.sdk.projects import DEVICES, MANIFEST
+from kube32.sdk._project_files import DEVICES, MANIFEST
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import

@@ -20,7 +20,7 @@ from kube32.client.devices import RemoteDevice
 from kube32.contract import NAMES
 from kube32.formats._projects import is_of_page, owners_of
 from kube32.formats.objects import Obj, annotation, name_of
-from kube32.sdk.projects import DEVICES
+from kube32.sdk._project_files import DEVICES
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:

@@ -14,8 +14,9 @@ from kube32.contract import K32S, NAMES
 from kube32.formats.footprint import memory_limit, reserved_bytes
 from kube32.formats.objects import Obj, annotation
 from kube32.formats.wasm_module import ModuleInfo
+from kube32.sdk._project_files import MANIFEST
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import MANIFEST, Project
+from kube32.sdk.projects import Project
 from kube32.system import shell
 from kube32.wasm.minimum import MinimumMemory, minimum_memory
 

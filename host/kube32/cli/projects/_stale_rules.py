@@ -6,10 +6,10 @@ from collections.abc import Mapping
 from kube32.cli.cluster import Cluster
 from kube32.cli.projects.plan import Plan
 from kube32.formats.objects import Obj, annotation, is_deleting, name_of
+from kube32.formats.rule_sets import SUMMARY_KEY
 from kube32.rules import RulesError, pod_name
 from kube32.rules import format as fmt
 from kube32.rules.catalog import known
-from kube32.rules.objects import SUMMARY_KEY
 from kube32.rules.words import Words
 
 _UNFINISHED = "kube32.io/unfinished-deploy"  # of a Device; its value is the project

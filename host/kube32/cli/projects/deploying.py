@@ -8,8 +8,8 @@ from functools import partial
 from kube32.cli.cluster import Cluster
 from kube32.cli.output import print_json
 from kube32.cli.projects import _notes, _program, _sequence
-from kube32.cli.projects._actions import Report as Report
-from kube32.cli.projects._objects import warn as warn
+from kube32.cli.projects._actions import Report
+from kube32.cli.projects._objects import warn
 from kube32.cli.projects._safe_edit import modules
 from kube32.cli.projects.plan import Plan
 

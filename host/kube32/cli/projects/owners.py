@@ -17,7 +17,7 @@ from kube32.cli.projects.plan import Options, Plan
 from kube32.formats._projects import owners_of
 from kube32.formats.objects import Obj, annotation, name_of
 from kube32.formats.rule_sets import SUMMARY_KEY
-from kube32.sdk.projects import DEVICES, RULES
+from kube32.sdk._project_files import DEVICES, RULES
 
 _FORCE = "or add --force to take it over"
 _ORIGIN = "kube32.io/rules-file"

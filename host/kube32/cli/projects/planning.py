@@ -28,10 +28,8 @@ from kube32.cli.projects import (
     node_releases,
     owners,
 )
-from kube32.cli.projects._objects import MANAGER as MANAGER
-from kube32.cli.projects._objects import resource_for
-from kube32.cli.projects._ownership import claim
-from kube32.cli.projects._ownership import label as label
+from kube32.cli.projects._objects import MANAGER, resource_for
+from kube32.cli.projects._ownership import claim, label
 from kube32.cli.projects._safe_edit import modules, store
 from kube32.cli.projects._wanted import Wanted
 from kube32.cli.projects.inventory import Inventory, home_of, project_of, rules_of
@@ -44,7 +42,7 @@ from kube32.formats.objects import Obj, annotation, labels_of, name_of, namespac
 from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
-from kube32.sdk.projects import DEVICES, MANIFEST
+from kube32.sdk._project_files import DEVICES, MANIFEST
 
 
 async def make(

@@ -14,7 +14,7 @@ from kube32.python import _optional
 from kube32.python._opens import Open
 from kube32.python.certainty import Failure
 from kube32.python.program import Program
-from kube32.sdk.projects import DEVICES
+from kube32.sdk._project_files import DEVICES
 
 _TEMPORARY, _PROGRAM = "/tmp", "/python"
 _NO_DATA_SUFFIXES = (".py", ".pyi", ".pyc", ".mpy", ".md", ".yaml", ".yml", ".toml", ".lock", "~")

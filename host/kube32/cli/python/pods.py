@@ -16,9 +16,9 @@ from kube32.formats.objects import Obj, name_of
 from kube32.formats.python_pods import TICK, mount_program
 from kube32.python import _limits, archive, runtime
 from kube32.python.program import MAIN, Program
-from kube32.sdk._project_files import files_of
+from kube32.sdk._project_files import MANIFEST, files_of
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import MANIFEST, Project
+from kube32.sdk.projects import Project
 from kube32.wasm.minimum import MinimumMemory
 
 # Of a large program's old revisions together. More could fill the flash in which a board saves its pods.

@@ -132,8 +132,9 @@ def _default_board(project: Project) -> str:
 def _hardware_of(board: str, option: str) -> str:
     """The simulator's --hardware for a board: its name, or "" if it has no pins. Raises CliError."""
     from kube32.formats import boards
+    from kube32.formats.board_fields import BoardError
 
     try:
         return board if boards.board(board, boards.user_folder()).hardware else ""
-    except boards.BoardError as error:
+    except BoardError as error:
         raise CliError(f"{option}: {error}") from None

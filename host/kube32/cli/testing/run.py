@@ -24,7 +24,7 @@ from kube32.conformance.runner import Result
 from kube32.contract.hardware import PARTS
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.formats import _board_limits
-from kube32.formats.boards import BoardError
+from kube32.formats.board_fields import BoardError
 from kube32.formats.objects import name_of
 
 SIDES = ("simulator", "firmware")

@@ -15,17 +15,15 @@ from kube32.cli.testing._host_ports import Clients
 from kube32.cli.testing._incidents import Period
 from kube32.cli.testing._mock_calls import ExpectedCall
 from kube32.cli.testing._monitor import Monitor
-from kube32.cli.testing._not_yet import NotYet as NotYet
+from kube32.cli.testing._not_yet import NotYet
 from kube32.cli.testing._socket_peers import SocketPeers
 from kube32.cli.testing._socket_steps import PeerReset, PeerScript, PeerSend, PeerWait, Send
 from kube32.cli.testing._steps import screen
 from kube32.cli.testing._steps.context import STARTS_S, Context
-from kube32.cli.testing._steps.context import T as T
 from kube32.cli.testing._steps.devices import Devices
 from kube32.cli.testing._steps.disruptions import Disruptions
 from kube32.cli.testing._steps.inputs import Inputs
-from kube32.cli.testing._steps.workload import Response as Response
-from kube32.cli.testing._steps.workload import Workload, python_devices
+from kube32.cli.testing._steps.workload import Response, Workload, python_devices
 from kube32.cli.testing.cluster import TemporaryCluster
 from kube32.cli.testing.device_steps import Click, Expect, Operate
 from kube32.cli.testing.offline import Bypass

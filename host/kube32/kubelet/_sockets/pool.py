@@ -15,7 +15,7 @@ from kube32.kubelet._sockets.host_ports import Admits, TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Gateway, Reviews
 from kube32.kubelet._sockets.requests import RequestPort
 from kube32.kubelet._sockets.table import Allowance, SocketTable
-from kube32.kubelet.inputs.config import ConfigError
+from kube32.kubelet.inputs.downward import ConfigError
 from kube32.wasm import Heap, NoMemory
 
 _IPV4_FOR = {"::": "0.0.0.0", "::1": "127.0.0.1"}

@@ -9,7 +9,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, resource_of, text
 from kube32.formats._programs import plain_of
 from kube32.formats.disk import write_atomic
-from kube32.kubelet.inputs.config import ConfigError
+from kube32.kubelet.inputs.downward import ConfigError
 
 
 async def load_program(client: ApiClient, folder: Path, reference: str) -> bytes:

@@ -23,8 +23,6 @@ from kube32.kubelet.inputs.downward import (
     resource_value,
 )
 
-__all__ = ["ConfigError", "ConfigSource", "Keys", "SavedSource", "arguments", "environment", "expand"]
-
 _API_PORT = 443
 _KEY_REFS = {"configMapKeyRef": "ConfigMap", "secretKeyRef": "Secret"}
 _REFERENCE = re.compile(r"\$(?:\$|\(([^()]*)\))")

@@ -13,8 +13,8 @@ from kube32.contract import CONSTANTS, text
 from kube32.formats._programs import reference_of
 from kube32.formats.luggage import Files
 from kube32.formats.objects import Obj
-from kube32.kubelet.inputs.config import ConfigError, ConfigSource
-from kube32.kubelet.inputs.downward import InputMissing, NodeFacts, field_value, resource_value
+from kube32.kubelet.inputs.config import ConfigSource
+from kube32.kubelet.inputs.downward import ConfigError, InputMissing, NodeFacts, field_value, resource_value
 from kube32.kubelet.inputs.tokens import AccountTokens
 from kube32.system.files import open_fd, remove_tree
 from kube32.system.names import join

@@ -8,7 +8,8 @@ from pathlib import Path, PurePosixPath
 from kube32.client.api import ApiError
 from kube32.contract import ABI, NAMES, Limits, text
 from kube32.formats.objects import Obj, metadata_of, spec_of, uid_of
-from kube32.kubelet.inputs.config import ConfigError, ConfigSource, expand
+from kube32.kubelet.inputs.config import ConfigSource, expand
+from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.empty_dirs import place_of, quota_of
 from kube32.kubelet.inputs.projections import (
     KINDS,

@@ -6,10 +6,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from kube32.contract import Limits
-from kube32.system.clocks import boot_seconds
 from kube32.system.files import read_shared
-
-__all__ = ["WallClock", "boot_seconds"]
 
 
 class WallClock:

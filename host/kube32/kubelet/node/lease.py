@@ -20,7 +20,7 @@ from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.formats.objects import Obj
 from kube32.formats.times import rfc3339_micro
 from kube32.kubelet.calls.threads import NodeThreads
-from kube32.kubelet.node.clocks import boot_seconds
+from kube32.system.clocks import boot_seconds
 from kube32.system.loop import run
 
 _LOG = logging.getLogger(__name__)

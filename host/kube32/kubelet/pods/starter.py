@@ -19,7 +19,8 @@ from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs._programs import load_program
-from kube32.kubelet.inputs.config import ConfigError, ConfigSource, SavedSource, arguments, environment
+from kube32.kubelet.inputs.config import ConfigSource, SavedSource, arguments, environment
+from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.inputs.volumes import MountFailed

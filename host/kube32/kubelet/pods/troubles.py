@@ -5,8 +5,7 @@ import logging
 from kube32.client.api import ApiError
 from kube32.contract import EventName, text
 from kube32.formats.wasm_module import ModuleRefused
-from kube32.kubelet.inputs.config import ConfigError
-from kube32.kubelet.inputs.downward import InputMissing
+from kube32.kubelet.inputs.downward import ConfigError, InputMissing
 from kube32.kubelet.inputs.images import ImageError
 from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.state.context import PodContext

@@ -9,7 +9,8 @@ from hypothesis import strategies as st
 
 from kube32.api.custom.columns import shown
 from kube32.api.custom.jsonpath import JsonPath, PathError
-from kube32.api.custom.regex import PatternError, Regex, TooMuchWork
+from kube32.api.custom.regex import Regex, TooMuchWork
+from kube32.api.custom.regex_syntax import PatternError
 
 OBJECT: dict[str, Any] = {
     "metadata": {"name": "a", "annotations": {"example.com/x": "y"}},
