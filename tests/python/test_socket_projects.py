@@ -375,7 +375,9 @@ def test_the_fields_replace_the_grants_of_a_stored_deployment(tmp_path):
     stored = {"kind": "Deployment", "spec": {"template": template}}
     stored = updated(stored, "connect: [a:1, b:2]\nlisten: [2121]\nhttpPort: 80")
     assert len(grants(stored)) == 3
-    assert grants(updated(stored, "timezone: UTC")) == grants(stored)
+    alone = _program.read_compiled(tmp_path / "app/build/app.wasm", "", PodFlags())
+    assert grants(_workloads.with_module(stored, alone)) == grants(stored)
+    assert grants(updated(stored, "timezone: UTC")) == [each for each in grants(stored) if "2121" not in each]
     assert grants(updated(stored, "connect: [b:2]\nlisten: []\nhttpPort: none")) == ["it may connect to b:2"]
 
 

@@ -38,6 +38,8 @@ class SocketSettings:
     tls_sessions: int | None = None
     places: dict[str, str] = field(default_factory=dict)
     """The file and line of each field that the file has."""
+    is_of_folder: bool = False
+    """False for a module that is deployed by itself, which has no file that could ask for anything."""
 
     @property
     def wants_sockets(self) -> bool:
@@ -57,6 +59,7 @@ def read(folder: Path) -> SocketSettings:
         parsed(files, "sockets", partial(_count, len(listen or ()), largest.node_sockets)),
         parsed(files, "tlsSessions", lambda node: _whole(node, "tlsSessions", 0, largest.node_tls_sessions)),
         {name: files.settings[name].place for name in FIELDS if name in files.settings},
+        is_of_folder=True,
     )
 
 

@@ -21,6 +21,7 @@ from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
 from kube32.egress.dialer import Dialer
 from kube32.formats.hosts import https_url, is_loopback
+from kube32.formats.objects import controller_of, key_of, node_of, uid_of
 from kube32.formats.outside_tls import is_board
 from kube32.kubelet.node.status import NodeOptions
 from kube32.mqtt.bridge import bridging
@@ -217,6 +218,7 @@ async def _serve(
         raise StartError(str(error)) from None
     store = await open_store(options, limits)
     stack.push_async_callback(store.close)
+    _check_dropped_nodes(options, store)
     await _take_names(options, credentials, store)
     try:
         cluster = Cluster.open(store, credentials, options.data_dir, limits, snapshot_dir=options.snapshots)
@@ -271,6 +273,21 @@ async def _open_plain_door(place: tuple[str, int], server: ApiServer, stack: Asy
     cluster._api_ports.add(listener.bound_port)
     cluster.kubelets.proof_of = cluster.credentials.proof_of
     print(f"kube32-sim: {text.answers.plain_open(address=cluster.plain)}", flush=True)
+
+
+def _check_dropped_nodes(options: SimOptions, store: Store) -> None:
+    """Raises StartError if a lower --nodes would abandon a pod, whose state its replacement would not get."""
+    for entry in store.scan(resource_of("Pod").prefix)[0]:
+        pod = entry.obj
+        name, _, number = node_of(pod).rpartition("-")
+        is_dropped = name == options.name and number.isdecimal() and int(number) > options.nodes
+        is_movable = (controller_of(pod) or {}).get("kind") != "DaemonSet"
+        kept = options.data_dir / f"node-{number}" / "pods" / uid_of(pod) / "kept"
+        if is_dropped and is_movable and any(kept.glob("*.k32s")):
+            raise StartError(
+                f"node {node_of(pod)} has the saved pod {'/'.join(key_of(pod))}; start with --nodes {number} "
+                "and drain that node first"
+            )
 
 
 async def _take_names(options: SimOptions, credentials: Credentials, store: Store) -> None:

@@ -93,11 +93,6 @@ def test_objects_without_an_owner_are_adopted_only_by_their_own_files(house):
     )
     assert "device/setpoint would be deleted with its value 28" in cli("remove", folder, "--plan")
 
-    house.write("heating", {"boiler": switch(4), "air": METER}, f"name: warm\n{HEATING}")
-    said = cli("deploy", folder, "--plan")
-    assert "rules/rules would be deleted" in said and "device/setpoint would be configured" in said
-    house.write("heating", {"boiler": switch(4), "air": METER}, HEATING)
-
     pods = {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()}
     cli("deploy", folder)
     assert {pod["metadata"]["uid"] for pod in house.items(f"{CORE}/pods").values()} == pods

@@ -55,6 +55,9 @@ def test_a_counter_goes_on_after_ctrl_c_and_starts_afresh_after_a_kill(
         "cannot save pod default/entry, container entry, so it will restart without state: entry point"
         in process.log
     )
+    smaller = own_cluster.start("control", *listen[:2], keeps=True, wait=False)
+    assert smaller.popen.wait(PATIENCE_S) == 2
+    assert "node control-2 has the saved pod default/second; start with --nodes 2" in smaller.log
     process = own_cluster.start("control", *listen, keeps=True)
     own_cluster.kubectl("wait", "--for=condition=Ready", "pod", "--all", PATIENCE)
     answer = ask(own_cluster)

@@ -20,7 +20,10 @@ _REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n"
 
 @dataclass(frozen=True)
 class Sites:
-    """`root` is the CA of the HTTPS server, in PEM; the private one has another. The silent port never completes a connection."""
+    """`root` is the CA of the HTTPS server, in PEM; the private one has another.
+
+    The silent port never completes a connection.
+    """
 
     http_port: int
     https_port: int

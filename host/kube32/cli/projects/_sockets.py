@@ -140,12 +140,13 @@ def apply(grant: Grant, pod: Obj, container: Obj) -> None:
 
 
 def revoke(settings: SocketSettings, pod: Obj, container: Obj) -> None:
-    """Removes from a stored template the grants that the fields of devices.yaml replace."""
+    """Removes from a stored template the grants that devices.yaml replaces, and the ports that it has dropped."""
     annotations = pod["metadata"]["annotations"]
     for name, key in (("connect", NAMES.ann_connect), ("httpPort", NAMES.ann_http_socket)):
         if name in settings.places:
             annotations.pop(key, None)
-    if "listen" in settings.places:
+    was_opened_by_deploy = _NODE_IP in [each.get("name") for each in container.get("env") or ()]
+    if "listen" in settings.places or (settings.is_of_folder and was_opened_by_deploy):
         for row in container.get("ports") or ():
             row.pop("hostPort", None)
 

@@ -47,8 +47,9 @@ def with_module(deployment: Obj, program: Program) -> Obj:
     changed = copy.deepcopy(deployment)
     template = changed["spec"]["template"]
     manifests.run_module(template, program.name, program.data, program.info, program.flags)
-    if program.sockets and program.sockets.settings.places:
+    if program.sockets:
         _sockets.revoke(program.sockets.settings, template, manifests.container_of(template, program.name))
+    if program.sockets and program.sockets.settings.places:
         _program.grant_sockets(program, template)
     manifests.avoid_rolling_update(changed)
     return changed
