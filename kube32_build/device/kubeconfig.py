@@ -98,9 +98,13 @@ def summary(access: Access, target: Path) -> str:
 def read(console: Console) -> Access:
     """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises DeviceError."""
     problem = "the board is not responding on its console; check the cable"
+    refusals = set()
     for _ in range(_ATTEMPTS):
         answer = console.ask("KUBECONFIG", provisioning.ANSWER_S)
         if answer is None:
+            continue
+        if answer.refused and answer.text not in refusals:  # it may be that of a damaged line
+            refusals.add(answer.text)
             continue
         if answer.refused:
             cause = answer.text.removeprefix("KUBECONFIG: ")

@@ -143,7 +143,8 @@ class Chip:
             if self.faults.lose_every and self._frames % self.faults.lose_every == 0:
                 frame = frame[:-1] + bytes([frame[-1] ^ 0x20])
             packet = frame.replace(b"\xdb\xdc", b"\xc0").replace(b"\xdb\xdd", b"\xdb")
-            if len(packet) >= 8 and packet[0] == 0:
+            has_whole_payload = int.from_bytes(packet[2:4], "little") == len(packet) - 8
+            if has_whole_payload and packet[0] == 0:
                 self._command(packet[1], packet[8:], packet[4])
 
     def _say(self, packet: bytes) -> None:
