@@ -114,8 +114,8 @@ TEST_CASE("a new board says who it is and what it waits for") {
     Desk desk;
     const std::string status = said(desk, "K32_CMD:STATUS");
     CHECK(status.substr(0, 25) == "K32_STATUS:node=board-7\r\n");
-    CHECK(status.find("K32_STATUS:state=waits\r\nK32_STATUS:reason=waiting\r\nK32_STATUS:mac=0a0b0c\r\nK32_"
-                      "OK:STATUS") != status.npos);
+    CHECK(status.find("K32_STATUS:state=waits\r\nK32_STATUS:reason=waiting\r\nK32_STATUS:settings=checked\r\n"
+                      "K32_STATUS:mac=0a0b0c\r\nK32_OK:STATUS") != status.npos);
     node::Options options;
     const Error missing = node::read_settings(desk, options);
     CHECK(missing.text().find("K32_CMD:API:") != std::string_view::npos);

@@ -959,7 +959,7 @@ console:
 board:
   starting:  "starting"
   no_server: "no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"
-  control_plane: "the role is control-plane, which this image or board does not support; send K32_CMD:ROLE:worker"
+  control_plane: "the role is control-plane, which this image or board does not support; flash an image that does, or delete its cluster with kube32-build provision URL --token TOKEN --change-role"
   no_network: "the network is not connected yet"
   no_wifi:   "Wi-Fi is not configured: send K32_CMD:WIFI:<network>:<password>"
   wifi_not_found: "the Wi-Fi network \"{network}\" was not found: check its name, and that it is in range on 2.4 GHz"

@@ -2672,7 +2672,7 @@ class Board:
     def no_server(self) -> str:
         """no control plane is set: send K32_CMD:API:<url> and K32_CMD:TOKEN:<token>, which `kube32-sim invite` prints"""
     def control_plane(self) -> str:
-        """the role is control-plane, which this image or board does not support; send K32_CMD:ROLE:worker"""
+        """the role is control-plane, which this image or board does not support; flash an image that does, or delete its cluster with kube32-build provision URL --token TOKEN --change-role"""
     def no_network(self) -> str:
         """the network is not connected yet"""
     def no_wifi(self) -> str:
