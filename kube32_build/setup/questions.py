@@ -10,11 +10,6 @@ from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.matching import drives_pins
 
 
-def pick_board(fitting: Sequence[Board]) -> Board:
-    """The only board that fits, or the one that the user picks. Raises DeviceError."""
-    return fitting[0] if len(fitting) == 1 else ask_board(fitting, "this hardware")
-
-
 def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
     """Asks which of these boards is connected. There is no default. Raises DeviceError."""
     by_id = {board.id: board for board in fitting}

@@ -6,7 +6,6 @@ _FEATURES = {
     "sockets": (
         "kubelet/sockets/",
         "api/egress/",
-        "api/admission/sockets.",
         "api/formats/sockets.",
         "wasm/abi/sockets.",
     ),

@@ -14,7 +14,7 @@ from kube32.python._settings import Settings
 from kube32.sdk.new import new_project
 from tests.python.cluster import write
 from tests.python.packed_rig import start
-from tests.support.checking import findings, run
+from tests.support.checking import assert_marked, findings, run
 
 POD = """
     apiVersion: v1
@@ -156,3 +156,8 @@ def test_only_a_silent_measurement_may_expire(tmp_path, unit, body, may_expire):
 def test_the_units_without_expiry_are_those_of_the_drivers():
     header = (paths.FIRMWARE / "modules/drivers/expiry.h").read_text()
     assert tuple(re.search(r'others\[\] = "(.*)"', header)[1].split("\\0")) == _silence.UNITS_WITHOUT_EXPIRY
+
+
+def test_a_wrong_import_in_boot_py_is_reported_only_there(tmp_path):
+    files = {"boot.py": "from machine import Pn  # error: a pod has no machine.Pn", "main.py": "print(1)"}
+    assert_marked(tmp_path / "app", files)

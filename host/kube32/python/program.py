@@ -1,6 +1,7 @@
 """Reads a Python program: its main file and the project's modules that it imports, compiled."""
 
 import ast
+import copy
 import os
 import re
 from collections.abc import Collection, Set
@@ -156,6 +157,15 @@ def read(file: Path, *, settings: Settings | None = None) -> Program:
     return _read(file, boot if runs_boot else None, settings)
 
 
+def _imports_without_lines(tree: ast.Module) -> list[ast.stmt]:
+    """Copies at line 0, so that a finding about one is not taken for another file's line."""
+    imports = [copy.deepcopy(node) for node in tree.body if isinstance(node, ast.Import | ast.ImportFrom)]
+    for node in imports:
+        for part in (node, *node.names):
+            part.lineno = part.end_lineno = 0
+    return list(imports)
+
+
 def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     modules: dict[str, bytes] = {}
     trees: dict[Path, ast.Module] = {}
@@ -189,9 +199,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     started = {each.file: each.tree for path, each in sources.items() if each.file and path in must_compile}
     certain = certainty.places_in(started, [file, boot or file])
     if boot:  # both files have the same variables
-        trees[file].body[:0] = [
-            node for node in trees[boot].body if isinstance(node, ast.Import | ast.ImportFrom)
-        ]
+        trees[file].body[:0] = _imports_without_lines(trees[boot])
     data_files = None if settings.has_unread_files else settings.files
     needs = needs_of(trees, file, data_files=data_files, settings=settings)
     if "socket" not in _socket_imports.built_in(sources):
@@ -229,7 +237,7 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         needs,
         library,
         heap_bytes,
-        tuple(certainty.graded(warnings, certain)),
+        tuple(certainty.graded((each for each in warnings if not each.startswith(f"{file}:0:")), certain)),
         files=tuple(trees),
         unused_heap_bytes=_memory.unused_output_bytes(trees.values()) + body_bytes,
         words=_words_in(references),

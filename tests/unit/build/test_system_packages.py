@@ -24,18 +24,6 @@ def test_make_deps_covers_what_the_builds_require():
     assert {package for table in tables for package in table.values()} <= listed
 
 
-def test_nothing_else_imports_the_installer():
-    folders = ("bench", "examples", "host", "kube32_build", "tests")
-    imports = re.compile(r"^ *from kube32_build\S* import .*\binstall\b", re.M)
-    found = [
-        path
-        for folder in folders
-        for path in (ROOT / folder).rglob("*.py")
-        if imports.search(path.read_text())
-    ]
-    assert found == [ROOT / "kube32_build" / "build.py"]
-
-
 def test_a_32_bit_node_names_the_library_that_cannot_be_downloaded(monkeypatch, tmp_path):
     def offline(*_):
         raise BuildError("apt-get failed:\nE: Unable to locate package libmbedtls-dev:i386")

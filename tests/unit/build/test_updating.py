@@ -70,7 +70,8 @@ def update(tmp_path, monkeypatch):
         async def standings(cluster):
             return [replace(nodes(attic="esp32s3")[0], board=board)]
 
-        def run_in_cluster(target, verb, program):
+        def run_in_cluster(target, verb, program, *, any_release):
+            assert any_release
             try:
                 asyncio.run(verb(None))
             except CliError as error:

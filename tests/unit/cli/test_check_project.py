@@ -212,3 +212,9 @@ def test_only_the_first_unknown_layout_keys_get_a_suggestion(tmp_path):
     messages = [each["message"] for each in findings(write(tmp_path, files))]
     assert sum("has no Device 'lamp" in each for each in messages) == 50
     assert sum("did you mean 'lamp'?" in each for each in messages) == 20
+
+
+def test_a_secrets_file_without_the_pages_password_is_an_error(tmp_path):
+    devices = "page: true  # %s: the page needs a password\ndevices: {dark: {driver: flag}}"
+    assert_marked(tmp_path, {"devices.yaml": devices % "warning"})
+    assert_marked(tmp_path, {"devices.yaml": devices % "error", "secrets.yaml": "PAGE_PASWORD: long enough"})

@@ -33,7 +33,7 @@ rules:
 - {{name: damp, when: air.humidity_pct > 70, then: lamp on for 2s}}
 - {{name: vault, when: reader.present, then: safe on for 3s}}
 """
-SECRETS = (TAG, "Anna", "Jewels", "Cellar", "humidity", "77.5", "damp", "vault")
+SECRETS = (TAG, "Anna", "Jewels", "Cellar", "humidity", "77.5", "damp", "vault", '"safe"')
 
 
 @pytest.fixture

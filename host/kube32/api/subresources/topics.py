@@ -6,13 +6,11 @@ and only the first event waits for it.
 """
 
 import asyncio
-from contextlib import closing
 from typing import Any
 from urllib.parse import quote, urlencode
 
 import orjson
 
-from kube32.api._subscribers import Subscribers
 from kube32.api.cluster import Cluster
 from kube32.api.http import BodyCut, Request, Response
 from kube32.api.rbac.authorizer import node_of
@@ -80,12 +78,6 @@ async def _payload(request: Request, limits: Limits) -> bytes:
         if failure.code != 413:
             raise
         raise too_large(limit, text.answers.payload_too_large(limit=limit)) from None
-
-
-def subscribed_nodes(store: Store, namespace: str, topic: str) -> list[str]:
-    """Returns the ready nodes that run pods of this namespace which may hear the topic."""
-    with closing(Subscribers(store)) as index:
-        return [node for node, _ in _targets(store, index.of(namespace, topic), topic, "", "")]
 
 
 def _targets(

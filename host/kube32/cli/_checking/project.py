@@ -118,7 +118,10 @@ class _Checker:
         for obj, code in wanted.python_programs:
             plan.warnings += _output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
-            plan.warnings.append(wanted.page.missing_password)
+            if wanted.secrets:
+                _findings.report(CliError(wanted.page.missing_password))
+            else:  # as in a new clone, where the deployed Secret may have it
+                plan.warnings.append(wanted.page.missing_password)
         for warning in (*wanted.notes, *plan.warnings):
             with within(self._place_of(warning)):
                 warn(warning)

@@ -43,6 +43,8 @@ def for_public(content: Content, layout: Layout, undescribed: Collection[str]) -
             cards.append(card)
     rules, hidden_rules = _rules(content.rules, layout, members)
     withheld |= {content.rules["rules"][number]["name"] for number in hidden_rules} - set(members)
+    if rules:
+        rules["endpoints"] = [None if _is_withheld(name, withheld) else name for name in rules["endpoints"]]
     return replace(
         content,
         devices=cards,
@@ -50,6 +52,10 @@ def for_public(content: Content, layout: Layout, undescribed: Collection[str]) -
         layout=_layout(content.layout, withheld, {card["name"] for card in cards}),
         privacy=Privacy(members, hidden_rules, int(content.rules.get("id", 0))),
     )
+
+
+def _is_withheld(key: str, withheld: set[str]) -> bool:
+    return not withheld.isdisjoint((key, key.partition(".")[0]))
 
 
 def _without(card: Obj, names: set[str]) -> Obj:
@@ -94,7 +100,7 @@ def _is_hidden(rule: Obj, layout: Layout, members: dict[str, list[str]]) -> bool
 
 def _layout(layout: Obj, withheld: set[str], devices: set[str]) -> Obj:
     def is_shown(key: str) -> bool:
-        return key in devices or withheld.isdisjoint((key, key.partition(".")[0]))
+        return key in devices or not _is_withheld(key, withheld)
 
     settings = {key: value for key, value in layout["settings"].items() if is_shown(key)}
     return {"order": list(filter(is_shown, layout["order"])), "settings": settings}

@@ -1,7 +1,6 @@
 """Removes Devices, rules and whole projects."""
 
 import sys
-from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -204,15 +203,6 @@ async def fate_of(cluster: Cluster, found: Inventory, device: Obj) -> str:
     """Says "deleted", and what is lost with the Device."""
     value = await values.value_of(cluster, found, device)
     return f"deleted with {value}" if value else "deleted"
-
-
-async def delete_devices(
-    cluster: Cluster, found: Inventory, devices: list[Obj], report: Callable[[str], None]
-) -> None:
-    """Turns outputs off first. Returns when the drivers have stopped, so that their pins and slots are free."""
-    actions = Actions()
-    await _add_devices(actions, cluster, found, devices)
-    await actions.run(report)
 
 
 async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, devices: list[Obj]) -> None:
