@@ -124,7 +124,7 @@ stacks:
     - kube32::SnapshotReader::step 64
     - kube32::SnapshotReader::read_section_header 96
     - kube32::SnapshotReader::end_section 48
-    - kube32::SnapshotReader::read_events 144
+    - kube32::SnapshotReader::read_channels 144
     - kube32::SnapshotReader::take_text 144
     - kube32::SnapshotReader::too_many 160
     - kube32::filled 64
@@ -149,16 +149,18 @@ stacks:
     - kube32::{anonymous}::compress 320
     - kube32::{anonymous}::rounds 32
 code:
-  base: 7587
+  base: 8399
   formats: 39536
   json: 13149
   storage: 89341
-  wasm: 181850
+  wasm: 182082
 static_ram:
   base: 2172
   wasm: 17
 functions:
   base/delta kube32::apply_delta: 740
+  base/error kube32::fragments::joined: 318
+  base/error kube32::fragments::starts: 258
   base/memory kube32::memory::has_room_for: 564
   base/node_log kube32::node_log::add: 363
   base/node_log kube32::node_log::kept: 2064
@@ -330,6 +332,7 @@ functions:
   wasm/abi/http kube32::wasm::HostCall::k32_resp_header: 632
   wasm/abi/pod kube32::wasm::put_request: 410
   wasm/abi/pod kube32::wasm::refuse_as_too_large: 279
+  wasm/abi/sockets kube32::wasm::HostCall::k32_net_tls: 268
   wasm/abi/table kube32::wasm::AbiImports::find: 786
   wasm/abi/table kube32::wasm::check_exports: 515
   wasm/abi/wasi kube32::wasm::HostCall::store_strings: 292
