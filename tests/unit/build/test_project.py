@@ -253,7 +253,7 @@ def test_options_from_older_defaults_do_not_win(tmp_path: Path) -> None:
 
 def test_a_render_that_broke_off_is_done_again(tmp_path: Path) -> None:
     """A limit for files stands for a full disk: the largest cannot be written."""
-    limit = 'ulimit -f 60; exec "$0" -m kube32_build.main render board devkit -o "$1"'
+    limit = 'ulimit -f 200; exec "$0" -m kube32_build.main render board devkit -o "$1"'
     done = subprocess.run(
         ["bash", "-c", limit, sys.executable, str(tmp_path)], capture_output=True, text=True, check=False
     )
