@@ -137,10 +137,8 @@ def test_the_page_follows_its_project(own_cluster):
     assert "back to card by live migration" in cluster.cli("deploy", heating(house), "--node", "card")
     assert moved.wait(cluster).history().means[0][0] == OLD_VALUE
 
-    assert "deployment/heating-page" in cluster.cli("deploy", heating(house, page=""), code=None)
-    assert "deployment/heating-page deleted with its history" in cluster.cli(
-        "deploy", heating(house, ""), "--prune"
-    )
+    said = cluster.cli("deploy", heating(house, page=""), code=None)
+    assert "deployment/heating-page deleted with its history" in said
     cluster.until("the port is closed", lambda: moved.ask("state")[0] == 0)
     cluster.cli("deploy", heating(house))
     cluster.cli("remove", "heating", "--yes")

@@ -37,7 +37,9 @@ def _migrate() -> None:
         place, size = _ROOT, bytearray(4)
         for part in parts[:-1]:
             if attempt(_k32.fs_mkdir, place + part) == _ENOSPC:  # the program would miss its files
-                raise OSError(_ENOSPC, f"no space for the folder of {name.decode()}")
+                raise OSError(
+                    _ENOSPC, f"no space for the folder of {name.decode()}; delete a file of the PVC"
+                )
             place += part + b"/"
         if not parts[-1]:
             is_unused_marker = not attempt(_k32.fs_list_after, place[:-1], b"", bytearray(100))
