@@ -27,7 +27,7 @@ _ESCAPE = b"\x1d"
 # A guest's agent that does not listen so soon is told of.
 _FIRST_WAIT_S = 3
 _PAUSE_S = 0.3
-_RESTART = "then stop and start the machine (stop deletes its local disk)"
+_RESTART = "then stop and start the machine (with any local disk, stop needs --discard-disk)"
 
 
 async def execute(

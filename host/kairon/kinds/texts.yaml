@@ -35,7 +35,7 @@ node_too_new: {message: "node {node} runs Kairon {version}, more than one minor 
 node_reachable: {reason: NodeReady, message: "node {node} and its agent are ready"}
 fixed_after_creation: {message: "the change to {fields} takes effect after the machine is stopped and started (with any local disk, stop needs --discard-disk)"}
 limits_not_applied: {message: "cannot apply spec.resources.limits: {why}"}
-hotplug_failed: {message: "cannot resize the running machine: {why}; revert spec.resources, or make sure that any maxCpu and maxMemory allow the new size, then stop and start the machine (stopping deletes any local disk)"}
+hotplug_failed: {message: "cannot resize the running machine: {why}; revert spec.resources, or make sure that any maxCpu and maxMemory allow the new size, then stop and start the machine (with any local disk, stop needs --discard-disk)"}
 
 # Why a Machine cannot be
 no_resources: {message: "set cpu and memory in spec.resources, or set spec.instanceTypeName"}
@@ -65,7 +65,7 @@ claim_size: {message: "PersistentVolumeClaim {name} has no storage request: recr
 fields_ignored: {reason: FieldsIgnored, type: Warning, message: "these fields have no effect when spec.network.mode is user: {fields}"}
 fields_refused: {message: "these fields have no effect when spec.network.mode is user: {fields}; remove them"}
 forwards_need_user_mode: {message: "spec.network.forwards requires spec.network.mode to be user"}
-tap_no_address: {message: "the machine has no tap address: stop it, then start it (stopping deletes any local disk)"}
+tap_no_address: {message: "the machine has no tap address: stop it, then start it (with any local disk, stop needs --discard-disk)"}
 tap_exhausted: {message: "the tap network {subnet} has no free address: delete unused machines, or use a larger kairon-runtime --tap-network"}
 policy_needs_tap: {message: "the policy cannot filter these machines, which were not created with spec.network.mode tap, so their network links are down: {machines}"}
 policy_cannot_audit: {message: "the policy cannot audit these machines, which were not created with spec.network.mode tap: {machines}"}

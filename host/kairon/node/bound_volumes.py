@@ -118,7 +118,7 @@ class BoundVolumes:
             if name_of(claim) in (*wanted, *status_of(other).get("claims", ())):
                 raise Impossible(
                     f"PersistentVolumeClaim {name_of(claim)} is in use by machine {holder}: "
-                    "use another PVC, or stop that machine, which deletes its local disk but keeps its PVCs"
+                    "use another PVC, or stop that machine, which keeps its PVCs (a local disk needs --discard-disk)"
                 )
         return await self._annotate(claim, NAMES.ann_used_by, name_of(machine))
 

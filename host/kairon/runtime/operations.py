@@ -45,7 +45,7 @@ class Operations:
             raise NotOffered(
                 "the machine was created without a second guest agent channel: "
                 "set spec.guestAgent.console (agent.enabled in the runtime API), "
-                "then stop and start the machine, which deletes its local disk"
+                "then stop and start the machine (with any local disk, stop needs --discard-disk)"
             )
         order = read(Exec, await body(request))
         limits = agent.Limits(order.timeout_seconds, order.wait_seconds)

@@ -9,6 +9,8 @@ from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
 from kairon.ctl.machines import set_power
 from kairon.kinds.tables import MACHINE, MIGRATION
+from kairon.runtime.errors import BadRequest
+from kairon.runtime.qemu import _uefi
 from kairon.ui.actions import perform
 
 
@@ -111,3 +113,11 @@ async def test_a_consent_is_not_left_on_a_machine_without_a_node(world):
     cluster = Cluster(world.client, "default")
     await set_power(cluster, "web", "Stopped", 0, discard_disk=True)
     assert not (await cluster.machine("web"))["metadata"].get("annotations")
+
+
+def test_the_remedy_for_damaged_uefi_variables_has_the_consent(tmp_path, monkeypatch):
+    template = tmp_path / "variables"
+    template.write_bytes(bytes(8))
+    monkeypatch.setattr(_uefi, "_VARIABLES", template)
+    with pytest.raises(BadRequest, match="kaironctl stop --discard-disk"):
+        _uefi._decoded("AAAA")

@@ -56,7 +56,7 @@ async def test_a_user_who_cannot_read_leases_is_warned_before_a_stop(world: Worl
             return await super().get(kind, *arguments)
 
     await start(world, exec_access="off")
-    with pytest.raises(CtlError, match=r"kairon-node --exec.*stop deletes its local disk"):
+    with pytest.raises(CtlError, match=r"kairon-node --exec.*stop needs --discard-disk"):
         await relay.execute(Cluster(User(world.client.transport), "default"), "m", ["/bin/id"], 5, channel)
 
 

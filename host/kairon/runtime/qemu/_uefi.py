@@ -65,7 +65,7 @@ def _decoded(exported: str) -> bytes:
     if len(content) != size or not stream.eof:
         raise BadRequest(
             f"the UEFI variables are damaged, or do not have the {size} bytes of this node's OVMF: "
-            "migrate the machine back, or discard them with kaironctl stop"
+            "migrate the machine back, or discard them with kaironctl stop --discard-disk"
         )
     return content
 

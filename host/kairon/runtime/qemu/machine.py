@@ -387,7 +387,7 @@ class QemuGuest:
             raise NotOffered(
                 "the machine was created without a guest agent: "
                 "set spec.guestAgent.enabled (qga.enabled in the runtime API), "
-                "then stop and start the machine, which deletes its local disk"
+                "then stop and start the machine (with any local disk, stop needs --discard-disk)"
             )
         if self.status != "running":
             raise VmmFault(f"the guest agent is unavailable while the machine is {self.status}")
