@@ -37,7 +37,8 @@ lists:
   unsupported_probes: [exec, grpc]
   # An annotation of an Ingress or a LoadBalancer Service restricts access if its key contains a word of
   # `proxy_words`, and the part after the slash contains one of `guard_words` and none of `guard_exceptions`.
-  # With a value of `open_values` it asks for nothing. Case is ignored.
+  # With a value of `open_values` it asks for nothing, nor with 0.0.0.0/0 if its name has one of `allow_list_words`.
+  # Case is ignored.
   proxy_words: [ingress, load-balancer, loadbalancer, nginx, haproxy, traefik, konghq, contour, apisix, zalando, openshift,
                 gke.io, higress, ngrok, cilium, f5.com, citrix]
   guard_words: [auth, oidc, jwt, api-key, apikey, satisfy,
@@ -45,7 +46,8 @@ lists:
                 ssl, tls, https, hsts, cert, protocol, entrypoint, listen-ports, frontendconfig, redirect,
                 snippet, middleware, plugin, filter, predicate, polic, waf, security, protect]
   guard_exceptions: [cors, proxy-redirect, proxy-protocol, health, aws-load-balancer-type, affinity]
-  open_values: ["false", "off", http, tcp, web, internet-facing, external, 0.0.0.0/0]
+  open_values: ["false", "off", http, tcp, web, internet-facing, external]
+  allow_list_words: [allow, whitelist, load-balancer-source-range, inbound-cidrs]
 
 # The keys that a Secret of each type must have.
 secret_keys:

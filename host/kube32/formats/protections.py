@@ -59,6 +59,8 @@ def _restricts(key: str, value: str) -> bool:
     name = key.rpartition("/")[2]
     if name.endswith("allow-http"):
         return value != "true"
+    if value == f"{_EVERY_ADDRESS}/0" and _has_word(name, "allow_list_words"):
+        return False
     is_guard = _has_word(name, "guard_words") and not _has_word(name, "guard_exceptions")
     return is_guard and _has_word(key, "proxy_words") and value not in ("", *LISTS["open_values"])
 

@@ -32,6 +32,9 @@ def found(annotation):
         "k8s.apisix.apache.org/http-to-https=true",
         "ingress.cilium.io/force-https=enabled",
         "zalando.org/skipper-filter=a",
+        "nginx.ingress.kubernetes.io/denylist-source-range=0.0.0.0/0",
+        "k8s.apisix.apache.org/blocklist-source-range=0.0.0.0/0",
+        "service.beta.kubernetes.io/aws-load-balancer-internal=0.0.0.0/0",
     ],
 )
 def test_a_protection_is_named(annotation):
@@ -49,6 +52,10 @@ def test_a_protection_is_named(annotation):
         "alb.ingress.kubernetes.io/scheme=internet-facing",
         "kubectl.kubernetes.io/last-applied-configuration={}",
         "meta.helm.sh/release-name=auth",
+        "nginx.ingress.kubernetes.io/whitelist-source-range=0.0.0.0/0",
+        "haproxy.org/allow-list=0.0.0.0/0",
+        "alb.ingress.kubernetes.io/inbound-cidrs=0.0.0.0/0",
+        "service.beta.kubernetes.io/load-balancer-source-ranges=0.0.0.0/0",
     ],
 )
 def test_other_annotations_are_accepted(annotation):

@@ -23,6 +23,9 @@ bool restricts(std::string_view key, std::string_view value) {
     if (name.ends_with("allow-http")) {
         return value != "true";
     }
+    if (value == "0.0.0.0/0" && has_word(name, admission::allow_list_words)) {
+        return false;
+    }
     const bool is_guard =
         has_word(name, admission::guard_words) && !has_word(name, admission::guard_exceptions);
     return is_guard && has_word(key, admission::proxy_words) && !value.empty() &&

@@ -8,9 +8,12 @@ ingresses:
   - [422, TRY, Ingress, {annotations: {kubernetes.io/ingress.allow-http: "false"}}]
   - [201, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/ssl-redirect: "False", kubernetes.io/ingress.allow-http: "true",
       nginx.ingress.kubernetes.io/cors-allow-origin: "*", traefik.ingress.kubernetes.io/router.entrypoints: web, example.com/author: a}}]
+  - [422, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/denylist-source-range: 0.0.0.0/0}}]
+  - [201, TRY, Ingress, {annotations: {nginx.ingress.kubernetes.io/whitelist-source-range: 0.0.0.0/0}}]
   - [201, ADD, Ingress]
   - [422, EDIT, Ingress/sample, {annotations: {konghq.com/plugins: a}}]
 services:
+  - [422, TRY, Service, {spec: {type: LoadBalancer}, annotations: {service.beta.kubernetes.io/aws-load-balancer-internal: 0.0.0.0/0}}]
   - [422, TRY, Service, {spec: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24]}}]
   - [422, TRY, Service, {spec: {type: LoadBalancer}, annotations: {service.beta.kubernetes.io/load-balancer-source-ranges: 192.0.2.0/24,
       service.beta.kubernetes.io/aws-load-balancer-internal: "true"}}]
