@@ -197,11 +197,11 @@ bool RouteTable::has_ingress_policy(std::string_view space) const {
             return true;
         }
     }
-    return false;
+    return whole()["closed"].is("true");
 }
 
 bool RouteTable::admits(const client::Object &pod, uint16_t port, bool is_udp, uint32_t address) const {
-    bool is_open = table_ != nullptr;
+    bool is_open = table_ != nullptr && !whole()["closed"].is("true");
     for (const JsonView policy : whole()["ingressPolicies"]) {
         if (!policy["namespace"].is(pod.namespace_()) ||
             !selects(policy["podSelector"], pod["metadata"]["labels"])) {

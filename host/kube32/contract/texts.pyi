@@ -1131,6 +1131,10 @@ class Workloads:
         """PVC {namespace}/{name} belongs to node {node}"""
     def computed_full(self, *, kind: object, name: object, limit: object) -> str:
         """{kind} {name} is not listed: Endpoints, EndpointSlices and ReplicaSets are limited to {limit} bytes in total (cluster_computed_bytes). Pods and traffic are not affected"""
+    def policy_reduced(self, *, limit: object) -> str:
+        """The route table has no space for this NetworkPolicy, because the policies of each direction are limited to {limit} bytes in total. Its ingress rules admit nobody to the host ports of its namespace, and its egress rules make every pod there depend on the control plane for calls. Shorten or delete policies"""
+    def routes_refused(self, *, size: object) -> str:
+        """The node did not accept the route table of {size} bytes, so its Ingress port, NodePorts and host ports are closed, and its pods reach only the Services of Devices and rules. Delete or shorten Services, Ingresses or NetworkPolicies, or free memory on the node"""
     def routes_full(self, *, kind: object, limit: object) -> str:
         """Requests are not routed to this {kind}: the route table is limited to {limit} bytes (routes_bytes)"""
     def kubelets_busy(self, *, limit: object) -> str:

@@ -38,7 +38,8 @@ class SocketGateway:
 
     def admits(self, pod: Obj, port: HostPort, address: str) -> bool:
         """Whether ingress rules let this peer reach a host port of the pod. False before the first route table."""
-        policies = self._table().ingress_policies
+        table = self._table()
+        policies = None if table.is_closed else table.ingress_policies
         source = Destination(address, port.container_port, protocol="UDP" if port.is_udp else "TCP")
         return policies is not None and admits(policies, pod, source)
 

@@ -84,10 +84,12 @@ class RouteTable:
     ingress_policies: tuple[Obj, ...] | None = None
     # Whether the cluster is known to have no MQTT broker.
     lacks_broker: bool = False
+    # Whether this table replaces one that the node has refused. It admits no outside client.
+    is_closed: bool = False
 
     def has_ingress_policy(self, namespace: str) -> bool:
         """Whether ingress rules may apply to a pod of the namespace."""
-        return any(namespace_of(policy) == namespace for policy in self.ingress_policies or ())
+        return self.is_closed or any(namespace_of(each) == namespace for each in self.ingress_policies or ())
 
     def is_restricted(self, namespace: str, labels: Mapping[str, str]) -> bool:
         """Whether a NetworkPolicy for egress may select a pod with these labels."""
@@ -122,6 +124,7 @@ def parse(data: bytes) -> RouteTable:
             found.get("deviceRoutes") is True,
             tuple(map(_ingress_policy, found.get("ingressPolicies", ()))),
             found.get("noBroker") is True,
+            found.get("closed") is True,
         )
     except orjson.JSONDecodeError as error:
         raise TableError(f"the route table is not JSON: {error}") from None

@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 
 from kube32.contract import NAMES
-from kube32.controllers.routes.table import Cluster, make
+from kube32.controllers.routes.table import Cluster, make, make_closed
 
 
 def obj(name: str, namespace: str = "default", **parts: Any) -> dict[str, Any]:
@@ -187,3 +187,30 @@ def test_a_device_gets_a_route_only_if_its_service_does_not_lead_to_its_driver_a
     assert device_rows(own, others=["impostor"]) == device_rows(own, target="absent") == [route]
     (blocked,) = device_rows(own, owner="another")
     assert "device" not in blocked and blocked["ports"][0]["endpoints"] == []
+
+
+def test_a_closed_table_fits_every_node_and_keeps_only_devices_and_rules():
+    port = {"port": 80, "protocol": "TCP", "nodePort": 30080}
+    services = [
+        service("a-web", port, selector={"app": "web"}),
+        service("home-rules", port, selector={NAMES.label_rules: "home"}),
+        *(service(f"lamp-{n:03}", port, selector={NAMES.label_device: "lamp"}) for n in range(300)),
+    ]
+    ingresses = [ingress("web", rules=[rule("a-web", {"number": 80})])]
+    policy = obj("egress", spec={"policyTypes": ["Egress"]})
+    whole = make(Cluster(services, [], ingresses, [], [], [], [policy]))
+    data = make_closed(whole, {("default", one["metadata"]["name"]): one for one in services})
+    closed = orjson.loads(data)
+    assert len(data) <= 16384 < len(whole) and b"nodePort" not in data
+    assert [row["name"] for row in closed["services"][:2]] == ["home-rules", "lamp-000"]
+    assert (closed["closed"], closed["ingresses"], closed["restricted"]) == (True, [], ["default"])
+
+
+def test_a_policy_that_does_not_fit_restricts_its_whole_namespace():
+    spec = {"policyTypes": ["Ingress", "Egress"], "podSelector": {"matchLabels": {"a": "b"}}, "ingress": [{}]}
+    policies, reduced = [obj("first", spec=spec), obj("second", spec=spec)], []
+    cluster = Cluster([], [], [], [], [], [], policies, policy_bytes=10, on_reduced=reduced.append)
+    table = orjson.loads(make(cluster))
+    assert table["ingressPolicies"] == [{"namespace": "default"}]
+    assert table["policies"] == [{"namespace": "default", "podSelector": {}}]
+    assert reduced == policies * 2

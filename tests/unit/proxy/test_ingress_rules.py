@@ -54,3 +54,10 @@ def test_a_host_port_admits_nobody_before_the_first_table():
     peer = {"metadata": {"namespace": "home"}}, HostPort(2121, 21, False), "192.0.2.1"
     assert not SocketGateway(None, None, RouteTable).admits(*peer)
     assert SocketGateway(None, None, table_of).admits(*peer)
+
+
+def test_a_host_port_admits_nobody_with_a_closed_table():
+    peer = {"metadata": {"namespace": "home"}}, HostPort(2121, 21, False), "192.0.2.1"
+    table = table_of([], closed=True)
+    assert not SocketGateway(None, None, lambda: table).admits(*peer)
+    assert table.has_ingress_policy("home")

@@ -11,6 +11,7 @@
 #include "kube32/generated/api_mqtt.hpp"
 #include "kube32/generated/limits.hpp"
 #include "kube32/generated/messages.hpp"
+#include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
 
 #include <list>
@@ -35,12 +36,18 @@ std::string incarnation_of(const Value &node) {
                node.at("status.addresses"), annotation(node, names::ann_ingress));
 }
 
+// A kubelet without listeners has no such path, and needs no table.
+bool is_accepted(const KubeletAnswer &reply) {
+    return reply.status == 404 || (reply.status == 200 && reply.body.is_object());
+}
+
 struct RouteSender {
     RouteSender(async::Loop &loop, const Value &object)
         : node(name_of(object)), incarnation(incarnation_of(object)), push(loop) {}
 
     const std::string node, incarnation;
     uint32_t version = 0; // of the table that was sent last
+    uint32_t accepted_version = 0;
     uint32_t failures = 0;
     uint64_t ended_ms = 0;
     bool is_pushing = false;
@@ -163,6 +170,32 @@ class RouteController final : public Controller {
     async::Task<void> push(RouteSender &sender, Value table) {
         sender.is_pushing = true;
         sender.version = version_;
+        KubeletAnswer reply = co_await put(sender, table);
+        const bool is_too_large = reply.status == 413;
+        // An older table may leave open what is now closed or deleted.
+        const bool stays_outdated =
+            sender.accepted_version != sender.version && sender.failures + 1 >= failures_until_unreachable;
+        std::string closed;
+        if (is_accepted(reply)) {
+            sender.accepted_version = sender.version;
+        } else if ((is_too_large || stays_outdated) && !make_route_table(cluster, closed, true) &&
+                   !check_memory(closed.size())) {
+            const KubeletAnswer second = co_await put(sender, Value(closed));
+            const Value node = cluster.get(Kind::Node, sender.node);
+            if (node && is_accepted(second)) {
+                sender.accepted_version = 0;
+                cluster.record(node, names::event_component_routes, "Warning", "NotRouted",
+                               say(text::workloads::routes_refused, uint64_t(table.str().size())));
+            }
+            // The same table would be too large again, but another failure may pass.
+            if (is_too_large) {
+                reply = second;
+            }
+        }
+        note_reply(sender, reply);
+    }
+
+    async::Task<KubeletAnswer> put(RouteSender &sender, Value table) {
         net::Client::Request request;
         request.method = "PUT";
         request.target = "/routes";
@@ -178,17 +211,15 @@ class RouteController final : public Controller {
             reply.body = co_await stream.read_json(4096);
         }
         sender.silence = failure.message();
-        note_reply(sender, reply);
+        co_return reply;
     }
 
     void note_reply(RouteSender &sender, const KubeletAnswer &reply) {
-        // A kubelet without listeners has no such path, and needs no table.
-        const bool is_accepted = reply.status == 404 || (reply.status == 200 && reply.body.is_object());
         sender.is_pushing = false;
         sender.ended_ms = cluster.loop.now_ms();
-        sender.failures = is_accepted ? 0 : sender.failures + 1;
+        sender.failures = is_accepted(reply) ? 0 : sender.failures + 1;
         const Value &ports = reply.body["nodePorts"];
-        if (is_accepted && (!answers_.has(sender.node) || answers_[sender.node] != ports)) {
+        if (is_accepted(reply) && (!answers_.has(sender.node) || answers_[sender.node] != ports)) {
             answers_.set(sender.node, ports);
             queue_all(Kind::Service);
             queue_all(Kind::Node);

@@ -13,11 +13,16 @@
 #include "kube32/generated/messages_workloads.hpp"
 #include "kube32/generated/names.hpp"
 
+#include <utility>
+
 namespace kube32::controllers {
 
 using namespace api;
 
 namespace {
+
+// The routes_bytes of a node without PSRAM, which a control plane with other profiles does not know.
+constexpr size_t closed_table_bytes = 16384;
 
 // No node has a pod named NAME:PORT, so each sends these requests to the API server, which applies the
 // ingress rules.
@@ -65,10 +70,52 @@ bool selects_only_driver(const Cluster &cluster, const Value &device, const Valu
     return true;
 }
 
+Value policy_row(bool is_ingress, std::string_view space, const Value &spec) {
+    const Value &selector = spec["podSelector"];
+    if (is_ingress) {
+        return make_json("{ingress:?,namespace:$,podSelector:?}", spec["ingress"], space, selector);
+    }
+    return make_json("{namespace:$,podSelector:$}", space, selector ? selector : make_json("{}"));
+}
+
 // Writes the table as text, one port or rule at a time: as a Value it would take several times the memory.
 class RouteWriter {
   public:
-    RouteWriter(Cluster &cluster, std::string &text) : cluster_(cluster), text_(text) {}
+    RouteWriter(Cluster &cluster, std::string &text, bool is_closed)
+        : cluster_(cluster), text_(text), is_closed_(is_closed) {}
+
+    // Returns whether there are policies of this type. They may take a quarter of the table. One that does
+    // not fit is reduced to a row that selects its whole namespace and admits nothing.
+    bool write_policies(std::string_view type) {
+        const bool is_ingress = type == "Ingress";
+        const size_t limit = limits::routes_bytes / 4;
+        size_t used = 0;
+        bool has_any = false;
+        Value reduced;
+        for (const Value &policy : cluster_.list(Kind::NetworkPolicy)) {
+            if (!policy.at("spec.policyTypes").contains(type)) {
+                continue;
+            }
+            if (!std::exchange(has_any, true)) {
+                text_ += is_ingress ? "\"ingressPolicies\":[" : "\"policies\":[";
+            }
+            const std::string_view space = namespace_of(policy);
+            const Value row = policy_row(is_ingress, space, policy["spec"]);
+            if (used + row.dump_size() <= limit) {
+                used += row.dump_size();
+                append(row);
+                continue;
+            }
+            cluster_.record(policy, names::event_component_routes, "Warning", "NotRouted",
+                            say(text::workloads::policy_reduced, uint64_t(limit)));
+            if (!reduced.contains(space)) {
+                reduced.push(space);
+                append(policy_row(is_ingress, space, Value::none()));
+            }
+        }
+        text_ += has_any ? "]," : "";
+        return has_any;
+    }
 
     // By namespace and name, which is not quite the order of keys.
     void write_all(Kind kind) {
@@ -92,6 +139,8 @@ class RouteWriter {
             }
             if (is_full_) {
                 text_.resize(before);
+            }
+            if (is_full_ && !is_closed_) {
                 cluster_.record(
                     object, names::event_component_routes, "Warning", "NotRouted",
                     say(text::workloads::routes_full, object["kind"], uint64_t(limits::routes_bytes)));
@@ -111,11 +160,16 @@ class RouteWriter {
 
     // `open_bytes` at the end are left out, so that items can follow.
     void write_item(const Value &item, size_t open_bytes = 0) {
-        constexpr size_t closing_bytes = 48;
-        const size_t bytes = item.dump_size() + closing_bytes;
-        is_full_ = is_full_ || text_.size() + bytes > limits::routes_bytes;
-        lacks_memory = lacks_memory || (!is_full_ && !memory::has_room_for(text_, bytes));
-        if (!is_full_ && !lacks_memory) {
+        const size_t limit = is_closed_ ? closed_table_bytes : size_t(limits::routes_bytes);
+        is_full_ = is_full_ || text_.size() + item.dump_size() + closing_bytes > limit;
+        if (!is_full_) {
+            append(item, open_bytes);
+        }
+    }
+
+    void append(const Value &item, size_t open_bytes = 0) {
+        lacks_memory = lacks_memory || !memory::has_room_for(text_, item.dump_size() + closing_bytes);
+        if (!lacks_memory) {
             text_ += text_.ends_with('[') ? "" : ",";
             item.dump(text_);
             text_.resize(text_.size() - open_bytes);
@@ -129,6 +183,9 @@ class RouteWriter {
         }
         const bool is_device =
             spec["selector"].has(names::label_device) || spec["selector"].has(names::label_driver);
+        if (is_closed_ && !is_device && !spec["selector"].has(names::label_rules)) {
+            return;
+        }
         write_item(make_json("{address:?,device:?,name:$,namespace:$,ports:[]}",
                              spec.is("clusterIP", "None") ? Value::none() : spec["clusterIP"], is_device,
                              name_of(service), namespace_of(service)),
@@ -136,7 +193,11 @@ class RouteWriter {
         const std::vector<PodFacts> pods = pods_of_service(cluster_, service);
         for (const Value &port : spec["ports"]) {
             if (port.is("protocol", "TCP") && !is_full_) {
-                write_item(port_route(cluster_, namespace_of(service), service, port, pods));
+                Value route = port_route(cluster_, namespace_of(service), service, port, pods);
+                if (is_closed_) {
+                    route.erase("nodePort");
+                }
+                write_item(route);
             }
         }
         text_ += spec.is("sessionAffinity", "ClientIP") ? "],\"sticky\":true}" : "]}";
@@ -192,24 +253,17 @@ class RouteWriter {
         text_ += "]}";
     }
 
+    static constexpr size_t closing_bytes = 48;
+
     Cluster &cluster_;
     std::string &text_;
+    const bool is_closed_;
     bool is_full_ = false;
 };
 
-// Nodes apply these to host ports. On a node that cannot, only the end of a selected pod closes
-// them. A pod without a controller stays, because nothing would recreate it.
-Value ingress_policies(Cluster &cluster) {
-    Value found;
-    for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
-        if (policy.at("spec.policyTypes").contains("Ingress")) {
-            found.push(make_json("{ingress:?,namespace:$,podSelector:?}", policy.at("spec.ingress"),
-                                 namespace_of(policy), policy.at("spec.podSelector")));
-        }
-    }
-    if (!found) {
-        return found;
-    }
+// On a node that cannot apply ingress rules to host ports, only the end of a selected pod closes them. A pod
+// without a controller stays, because nothing would recreate it.
+void stop_unprotected_pods(Cluster &cluster) {
     for (const Value &pod : cluster.list(Kind::Pod)) {
         const std::string why = egress::why_unenforceable(cluster, pod);
         if (!why.empty() && egress::is_isolated(cluster, pod)) {
@@ -219,7 +273,6 @@ Value ingress_policies(Cluster &cluster) {
             }
         }
     }
-    return found;
 }
 
 } // namespace
@@ -236,34 +289,41 @@ bool is_ingress_served(const Cluster &cluster, const Value &ingress) {
             cluster.get(Kind::IngressClass, name.str()).is("spec.controller", names::ingress_controller));
 }
 
-Failure make_route_table(Cluster &cluster, std::string &into) {
-    RouteWriter writer(cluster, into);
-    const Value isolating = ingress_policies(cluster);
+Failure make_route_table(Cluster &cluster, std::string &into, bool is_closed) {
+    RouteWriter writer(cluster, into, is_closed);
     into = "{\"deviceRoutes\":true,";
-    if (isolating) {
-        into += cat("\"ingressPolicies\":", isolating, ",");
-    }
-    into += "\"ingresses\":[";
-    writer.write_all(Kind::Ingress);
-    Value restricted;
-    std::string policies;
-    for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
-        if (!policy.at("spec.policyTypes").contains("Egress")) {
-            continue;
+    if (is_closed) {
+        into += "\"closed\":true,\"ingresses\":[],";
+    } else {
+        if (writer.write_policies("Ingress")) {
+            stop_unprotected_pods(cluster);
         }
-        if (!restricted.contains(namespace_of(policy))) {
-            restricted.push(namespace_of(policy));
-        }
-        const Value &selector = policy.at("spec.podSelector");
-        policies += cat(policies.empty() ? ",\"policies\":[" : ",", "{\"namespace\":\"", namespace_of(policy),
-                        "\",\"podSelector\":", selector ? cat(selector) : cat("{}"), "}");
+        into += "\"ingresses\":[";
+        writer.write_all(Kind::Ingress);
+        into += "],";
     }
     const Value broker =
         cluster.get(Kind::Secret, mqtt::contract::secret_namespace, mqtt::contract::secret_name);
-    into += broker ? "],\"localEvents\":true" : "],\"localEvents\":true,\"noBroker\":true";
-    into += cat(policies, restricted ? "],\"restricted\":" : "", restricted, ",\"services\":[");
-    writer.write_all(Kind::Device);
-    writer.write_all(Kind::Service);
+    into += broker ? "\"localEvents\":true," : "\"localEvents\":true,\"noBroker\":true,";
+    if (!is_closed) {
+        writer.write_policies("Egress");
+    }
+    Value restricted;
+    for (const Value &policy : cluster.list(Kind::NetworkPolicy)) {
+        if (policy.at("spec.policyTypes").contains("Egress") && !restricted.contains(namespace_of(policy))) {
+            restricted.push(namespace_of(policy));
+        }
+    }
+    // Without any route, no call needs to be restricted.
+    const bool has_routes = !is_closed || restricted.dump_size() <= closed_table_bytes / 2;
+    if (restricted && has_routes) {
+        into += cat("\"restricted\":", restricted, ",");
+    }
+    into += "\"services\":[";
+    if (has_routes) {
+        writer.write_all(Kind::Device);
+        writer.write_all(Kind::Service);
+    }
     into += "]}";
     return writer.lacks_memory ? out_of_memory() : Failure();
 }

@@ -6,7 +6,9 @@
 namespace kube32::controllers {
 
 // The same objects always give the same JSON. What exceeds routes_bytes is left out, with an Event. 503.
-api::Failure make_route_table(api::Cluster &cluster, std::string &into);
+// A closed table is for a node that refuses the whole one. It fits every node, opens nothing to outside
+// clients, and has only the routes of Devices and rules.
+api::Failure make_route_table(api::Cluster &cluster, std::string &into, bool is_closed = false);
 // The name of the Ingress' class.
 const Value &ingress_class_of(const Value &ingress);
 // Whether its class has our controller, or it has no class.

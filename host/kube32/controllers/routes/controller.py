@@ -14,10 +14,10 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.client.tasks import Backoff, Tasks
-from kube32.contract import NAMES, EventName, Limits, resource_of, text
+from kube32.contract import NAMES, EventName, EventText, Limits, resource_of, text
 from kube32.controllers.routes.held_up import HeldUp
 from kube32.controllers.routes.node_ports import NodePorts
-from kube32.controllers.routes.table import Cluster, class_of, make, served
+from kube32.controllers.routes.table import Cluster, class_of, make, make_closed, served
 from kube32.egress.policy import has_unprotected_ports, is_isolated
 from kube32.formats.objects import (
     Key,
@@ -45,6 +45,7 @@ _PUSH_TIMEOUT_S = 10.0
 _FAILURES_TOLD = 3
 _SILENCE = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT)
 _UNREACHABLE = "NetworkUnavailable"
+_NOT_ROUTED = EventText("NotRouted", "Warning", "{cause}")
 
 
 class RoutesController:
@@ -77,6 +78,7 @@ class RoutesController:
         self._pods = pods
         self._nodes = nodes
         self._limits = limits
+        self._policy_bytes = limits.routes_bytes // 4
         self._events = events
         self._ports = NodePorts(client, services, nodes, events)
         # The uids of Ingresses with an event about why nothing comes to them.
@@ -167,6 +169,8 @@ class RoutesController:
                 self._tasks,
                 self._tell_reach,
                 self._ports,
+                lambda: make_closed(self._table, self._services.items),
+                self._report_refusal,
             )
             self._changed.set()
 
@@ -183,6 +187,8 @@ class RoutesController:
                 () if self._devices is None else self._devices.items.values(),
                 self._pods.items,
                 lacks_broker=self._broker is not None and not self._broker.items,
+                policy_bytes=self._policy_bytes,
+                on_reduced=self._report_reduced,
             )
         )
         self._table = table
@@ -192,6 +198,15 @@ class RoutesController:
         self._report_unprotected_ports()
         self._report_closed("Ingress", served(self._ingresses.items.values(), self._classes.items.values()))
         self._report_closed("Service", self._services.items.values())
+
+    def _report_reduced(self, policy: Obj) -> None:
+        self._events.record(
+            policy, _NOT_ROUTED, cause=text.workloads.policy_reduced(limit=self._policy_bytes)
+        )
+
+    def _report_refusal(self, name: str) -> None:
+        if node := self._nodes.get("", name):
+            self._events.record(node, _NOT_ROUTED, cause=text.workloads.routes_refused(size=len(self._table)))
 
     def _network_policies(self) -> Collection[Obj]:
         return () if self._policies is None else self._policies.items.values()
@@ -330,11 +345,17 @@ class _Sender:
         tasks: Tasks,
         tell: Callable[[str, str], Awaitable[None]],
         ports: NodePorts,
+        closed_table: Callable[[], bytes],
+        report_refusal: Callable[[str], None],
     ) -> None:
         self.life = life
         self._client = client
         self._node = node
         self._table = table
+        self._closed_table = closed_table
+        self._report_refusal = report_refusal
+        self._accepted = b""
+        self._is_too_large = False
         self._ports = ports
         self._push_s = limits.routes_push_ms / 1000
         self._tell = tell
@@ -360,7 +381,7 @@ class _Sender:
         while True:
             self._offered.clear()
             wanted = self._wanted
-            if not await self._push():
+            if not await self._push(failures):
                 failures += 1
                 if self._cause and failures >= _FAILURES_TOLD:
                     await self._tell(self._node, self._cause)
@@ -378,12 +399,27 @@ class _Sender:
             except TimeoutError:
                 continue
 
-    async def _push(self) -> bool:
+    async def _push(self, failures: int) -> bool:
+        """Sends the table, or else the closed one: an older table may leave open what is now closed or deleted."""
+        table = self._table()
+        if await self._put(table):
+            self._accepted = table
+            return True
+        is_too_large = self._is_too_large
+        stays_outdated = table != self._accepted and failures + 1 >= _FAILURES_TOLD
+        if not (is_too_large or stays_outdated) or not await self._put(self._closed_table()):
+            return False
+        self._accepted = b""
+        self._report_refusal(self._node)
+        # The same table would be too large again, but another failure may pass.
+        return is_too_large
+
+    async def _put(self, table: bytes) -> bool:
         path = f"{resource_of('Node').object_path('', quote(self._node, safe=''), 'proxy')}/routes"
         headers = {"Content-Type": "application/json"}
         try:
             answer = await self._client.raw(
-                "PUT", path, headers=headers, body=self._table(), timeout_s=_PUSH_TIMEOUT_S
+                "PUT", path, headers=headers, body=table, timeout_s=_PUSH_TIMEOUT_S
             )
             async with answer:
                 # A kubelet without listeners has no such path, and needs no table.
@@ -392,7 +428,11 @@ class _Sender:
                     await self._client.check(answer)
                     ports = orjson.loads(await answer.read()).get("nodePorts") or {}
                 self._ports.answered(self._node, ports)
+                self._cause = ""
         except (ApiError, OSError, ValueError) as error:
+            self._is_too_large = (
+                isinstance(error, ApiError) and error.code == HTTPStatus.REQUEST_ENTITY_TOO_LARGE
+            )
             answered = isinstance(error, ApiError) and error.code not in _SILENCE
             self._cause = "" if answered else str(error) or type(error).__name__
             _LOG.info("cannot send the route table to node %s: %s", self._node, str(error) or "no response")

@@ -1,11 +1,11 @@
 """Makes the route table for nodes, as JSON. The same objects always make the same bytes. Pure."""
 
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 import orjson
 
-from kube32.contract import NAMES
+from kube32.contract import LIMITS, NAMES, limits_for
 from kube32.controllers.routes._devices import device_routes
 from kube32.egress.policy import is_isolated, restricts_egress, restricts_ingress
 from kube32.formats.devices import _service_spec
@@ -24,6 +24,7 @@ from kube32.formats.protections import unenforced
 
 _SERVICE_LABEL = "kubernetes.io/service-name"
 _CLASS_ANNOTATION = "kubernetes.io/ingress.class"
+_CLOSED_TABLE_BYTES = limits_for("board").routes_bytes
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +44,9 @@ class Cluster:
     devices: Iterable[Obj] = ()
     pods_by_key: Mapping[Key, Obj] = field(default_factory=dict)
     lacks_broker: bool = False
+    # What the policies of each direction may add to the table, and what is called with each that does not fit.
+    policy_bytes: int = LIMITS.routes_bytes // 4
+    on_reduced: Callable[[Obj], None] = lambda policy: None
 
 
 def make(cluster: Cluster) -> bytes:
@@ -69,15 +73,64 @@ def make(cluster: Cluster) -> bytes:
         found["noBroker"] = True
     if policies := sorted(filter(restricts_egress, cluster.policies), key=key_of):
         found["restricted"] = sorted({*map(namespace_of, policies)})
-        found["policies"] = [
-            {"namespace": namespace_of(each), "podSelector": spec_of(each).get("podSelector") or {}}
-            for each in policies
-        ]
+        found["policies"] = _bounded(policies, _egress_policy, cluster)
     if isolating := sorted(filter(restricts_ingress, cluster.policies), key=key_of):
-        found["ingressPolicies"] = list(map(_ingress_policy, isolating))
+        found["ingressPolicies"] = _bounded(isolating, _ingress_policy, cluster)
         for row in routes:
             _route_through_api(row, known, cluster.pods_by_key, isolating)
     return orjson.dumps(found, option=orjson.OPT_SORT_KEYS)
+
+
+def make_closed(table: bytes, services: Mapping[Key, Obj]) -> bytes:
+    """Returns the table for a node that refuses the whole one.
+
+    It fits every node, opens nothing to outside clients, and has only the routes of Devices and rules.
+    """
+    whole = orjson.loads(table)
+    closed: Obj = {"closed": True, "ingresses": [], "services": []}
+    closed |= {key: whole[key] for key in ("deviceRoutes", "localEvents", "noBroker") if key in whole}
+    if restricted := whole.get("restricted"):
+        # Without any route, no call needs to be restricted.
+        if len(orjson.dumps(restricted)) > _CLOSED_TABLE_BYTES // 2:
+            return orjson.dumps(closed, option=orjson.OPT_SORT_KEYS)
+        closed["restricted"] = restricted
+    free = _CLOSED_TABLE_BYTES - len(orjson.dumps(closed))
+    for row in whole["services"]:
+        for port in row["ports"]:
+            port.pop("nodePort", None)
+        size = len(orjson.dumps(row)) + 1
+        if size <= free and _is_for_devices(row, services):
+            closed["services"].append(row)
+            free -= size
+    return orjson.dumps(closed, option=orjson.OPT_SORT_KEYS)
+
+
+def _is_for_devices(row: Obj, services: Mapping[Key, Obj]) -> bool:
+    selector = spec_of(services.get((row["namespace"], row["name"]), {})).get("selector") or {}
+    is_device = "device" in row or row["name"].startswith(NAMES.device_route_prefix)
+    return is_device or NAMES.label_rules in selector
+
+
+def _bounded(policies: list[Obj], row_of: Callable[[Obj], Obj], cluster: Cluster) -> list[Obj]:
+    """A policy that does not fit is reduced to a row that selects its whole namespace and admits nothing."""
+    rows, reduced = [], set()
+    free = cluster.policy_bytes
+    for policy in policies:
+        row, namespace = row_of(policy), namespace_of(policy)
+        size = len(orjson.dumps(row))
+        if size <= free:
+            rows.append(row)
+            free -= size
+            continue
+        cluster.on_reduced(policy)
+        if namespace not in reduced:
+            reduced.add(namespace)
+            rows.append(row_of({"metadata": policy["metadata"]}))
+    return rows
+
+
+def _egress_policy(policy: Obj) -> Obj:
+    return {"namespace": namespace_of(policy), "podSelector": spec_of(policy).get("podSelector") or {}}
 
 
 def _ingress_policy(policy: Obj) -> Obj:
