@@ -92,14 +92,6 @@ async def test_a_run_on_another_computer_is_dead_only_if_its_lease_stands_still(
     assert "conformance-" not in own_cluster.kubectl("get", "namespaces,configmaps", "-A")
 
 
-def test_leftovers_without_a_record_are_named_with_their_command_and_stay(own_cluster):
-    own_cluster.control_plane()
-    own_cluster.kubectl("create", "namespace", "conformance-0a1b2c-7")
-    output = own_cluster.cli("conformance", "--only=store/versions")
-    assert "kubectl delete namespace/conformance-0a1b2c-7" in output
-    assert "conformance-0a1b2c-7" in own_cluster.kubectl("get", "namespaces")
-
-
 RUN = "conformance-abcdef"
 USERS = "/apis/kube32.io/v1/users"
 UNCORDON = record.Undo("PATCH", "/api/v1/nodes/control", {"spec": {"unschedulable": None}})

@@ -87,7 +87,7 @@ def test_an_unusable_image_is_refused_by_name(pair, make, script, cause):
     make(script)
     for _ in range(2):
         assert f"image os {cause}" in create(pair.source, expected=400)["error"]
-    assert list(pair.source.root.glob("vms/*")) == []
+    assert list(pair.source.root.glob("vms/*")) == [] and not copies(pair.source)
 
 
 def truncated(options):
@@ -99,7 +99,7 @@ def test_a_truncated_image_is_refused(pair, make, kind):
     make(truncated(f"-O {kind}"))
     for _ in range(2):
         assert "image os is truncated" in create(pair.source, expected=400)["error"]
-    assert list(pair.source.root.glob("vms/*")) == []
+    assert list(pair.source.root.glob("vms/*")) == [] and not copies(pair.source)
 
 
 @pytest.mark.parametrize("script", ["echo 404 >os", ": >os"])

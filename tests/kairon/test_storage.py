@@ -114,7 +114,7 @@ def test_any_name_works_for_a_volume(pair):
         assert Path(one["path"]).stat().st_size == 2 << 20
     assert send(pair, identity)["phase"] == "completed"
     commit(pair)
-    serials = {disk["serial"] for disk in pair.target.machine()["hardware"]["disks"] if "serial" in disk}
+    serials = {disk["serial"] for disk in pair.target.machine()["hardware"]["disks"] if disk["serial"]}
     assert len(serials) == len(names) and max(map(len, serials)) == 20
 
 

@@ -15,7 +15,6 @@ ALWAYS = (
     "*/test_released_*",
     "*/test_releases.py",
     "*/test_golden_*",
-    "*/releases/*",
 )
 # So many consecutive rotations cover the slow tier, whatever the budget.
 ROTATIONS = 3

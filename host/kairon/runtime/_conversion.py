@@ -40,7 +40,7 @@ class Conversions:
         self._damage: dict[str, str] = {}
 
     async def damage(self, image: Path, base: str) -> str:
-        """What is wrong with a result of `base` or with its original, or "". The image must be self-contained."""
+        """What is wrong with a result of `base`, or "". The image must be self-contained."""
         if base not in self._damage:
             self._damage[base] = await _image_checks.damage(image, disks._format(image))
         return self._damage[base]
@@ -104,7 +104,8 @@ class Conversions:
             await _check_self_contained(image, kind)
             if kind in _NATIVE:
                 return image
-            self._damage[base] = await _image_checks.damage(image, kind)
+            if damage := await _image_checks.damage(image, kind):
+                raise BadRequest(damage)
             await self._to_qcow2(image, kind, converted)
         except NoRoom:
             self._needed_bytes[base] = free_bytes

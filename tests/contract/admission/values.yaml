@@ -121,7 +121,7 @@ variants:
     - spec: {completionMode: Indexed, completions: 2, parallelism: 2, backoffLimitPerIndex: 1, maxFailedIndexes: 1}
     - spec: {suspend: false, parallelism: 2, podFailurePolicy: {rules: [{action: Ignore, onPodConditions: [{type: a}]}]}}
   Ingress:
-    - spec: {defaultBackend: {service: {name: a, port: {name: http}}}, tls: [{hosts: [a], secretName: a}]}
+    - spec: {defaultBackend: {service: {name: a, port: {name: http}}}}
     - spec: {rules: [{host: a}, {}, {host: b}, {host: c}, {host: d}]}
   Event: [{series: {count: 2, lastObservedTime: "2025-01-01T00:00:00.000000Z"}}]
   Device:

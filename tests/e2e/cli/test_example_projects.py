@@ -89,7 +89,7 @@ def test_deploy_checks_everything_first_and_leaves_unchanged_devices_alone(own_c
     assert "no node of this cluster has pins" in refusal()
     own_cluster.worker("card", "--hardware", "devkit")
     for file, old, new, cause in (
-        ("devices.yaml", "{driver: switch, pins:", "{driver: switch, pin:", "devices.yaml:8: "),
+        ("devices.yaml", "{driver: switch, pins:", "{driver: switch, pin:", "devices.yaml:7: "),
         ("rules.yaml", "warning on", "warnin on", "did you mean 'warning'"),
     ):
         text = (project / file).read_text()

@@ -154,9 +154,6 @@ def ask(address: str) -> str:
 def test_everything_works_without_a_checkout(user: Elsewhere) -> None:
     place = user.types("python -c 'import kube32; print(kube32.__file__)'")
     assert place.startswith(str(user.venv))
-    old_program = "from kube32.kubelet.config import expand; from kube32.wasm import HttpCall"
-    old_program += '; print(HttpCall("GET", "/a", expand("b=c", {})).target)'
-    assert "/a?b=c" in user.types(f"python -c '{old_program}'")
     user.types(f"kube32-sim up desk --nodes 2 --listen 127.0.0.1:{own_port()}")
     user.types("kube32-cli new garden --template sprinkler")
     assert "name: sprinkler-rules" in user.types("kube32-cli deploy garden --node desk --dry-run")

@@ -545,9 +545,12 @@ class Site(House):
 
     def on_lost_secrets(self):
         before = self.snapshot()
-        for text, flags in (("TOKEN: %s\nwifi:\n  name: x", ["--prune"]), (None, [])):
-            assert "--prune" not in deploy_as_planned(self, replace(self.heat, secrets=text), *flags)
-            assert self.snapshot() == before
+        nested = replace(self.heat, secrets="TOKEN: %s\nwifi:\n  name: x").write(self)
+        refusal = invoke(self, "deploy", nested, "--prune")
+        assert refusal.exit_code == 2 and "secrets.yaml:2: values cannot be nested" in refusal.output
+        assert self.snapshot() == before
+        assert "--prune" not in deploy_as_planned(self, replace(self.heat, secrets=None))
+        assert self.snapshot() == before
 
 
 INCIDENTS = [name for name in vars(Site) if name.startswith("on_")]

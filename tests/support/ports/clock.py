@@ -24,6 +24,7 @@ from kube32_build.link import _line, _process
 
 _STEP_S = 0.0001  # each wait takes this long at least, so that a busy loop reaches its deadline
 _select = select.select
+_sleep = time.sleep
 
 
 class _Task:
@@ -41,6 +42,7 @@ class Clock:
         self.failures = []
         self._pump = pump
         self._tasks = deque([_Task()])  # the first one is running
+        self._strangers = set(threading.enumerate()) - {threading.current_thread()}
         self._install(monkeypatch.setattr)
 
     def wait(self, is_ready, timeout_s=None):
@@ -53,7 +55,10 @@ class Clock:
             task.turn.acquire()
 
     def sleep(self, seconds):
-        self.wait(lambda: False, seconds)
+        if threading.current_thread() in self._strangers:  # such as the ticker of an earlier test's engine
+            _sleep(seconds)
+        else:
+            self.wait(lambda: False, seconds)
 
     def select(self, readers, writers, others, timeout_s=None):
         def is_ready():

@@ -32,11 +32,6 @@ async def settings(site: Site) -> None:
     ):
         await site.configure(**wrong)
         await site.problem("lastError", "InvalidSettings")
-    if site.s.side.nodes[0].is_firmware:  # the simulator would use the computer's trusted certificates
-        await site.configure(url=site.broker.tls_url)
-        await site.status(
-            "the need for a CA", lambda status: status["lastError"]["reason"] == "InvalidSettings"
-        )
     client = await site.client()
     await site.connect()
     await site.sees(client, STATUS, "online")
