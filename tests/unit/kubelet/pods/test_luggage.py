@@ -119,7 +119,9 @@ async def test_a_volume_that_is_too_large_keeps_the_pod_where_it_is_without_a_st
 
     monkeypatch.setattr(container.thread, "freeze", noted)
     (blocker,) = await refusal(node)
-    assert blocker.startswith(f"emptyDir volume work has {ROOM + 15} bytes, and a snapshot holds at most {ROOM} ")
+    assert blocker.startswith(
+        f"emptyDir volume work has {ROOM + 15} bytes, and a snapshot holds at most {ROOM} "
+    )
     assert not frozen
     assert await file_of(node, "/room/none") == b""
 
