@@ -13,7 +13,7 @@ import wasmtime
 
 from kube32.cli import rollout
 from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _board_fit, _deploy, _folder
+from kube32.cli.projects import _board_fit, _deploy, _folder, planning
 from kube32.cli.projects.plan import Options
 from kube32.formats import _board_limits
 from kube32.formats._capacity import resources
@@ -66,6 +66,12 @@ def sites(request, tmp_path_factory):
         yield board, Site(simulated, "control"), firmware
 
 
+def forced_trial(site, case):
+    """Deploys what the capacity model refuses, so that the firmware's own limit shows."""
+    with mock.patch.object(planning, "_check_boards", mock.AsyncMock()):
+        return site.trial(case)
+
+
 def disagreement(case, simulated, firmware):
     outcome = simulated.trial(case)
     lowered = [line for line in outcome.warnings if "of memory instead" in line]
@@ -90,7 +96,7 @@ def disagreement(case, simulated, firmware):
         return lowering_disagreement(outcome, firmware.trial(case))
     spare = FRAGMENTED.get((case.board, case.limit), 1.1)
     with mock.patch.object(rollout, "_MEMORY_S", 3):  # no other pod is about to free memory
-        larger = firmware.trial(replace(case, amount=math.ceil(case.amount * spare)))
+        larger = forced_trial(firmware, replace(case, amount=math.ceil(case.amount * spare)))
     print(f"{case}: {outcome.warnings[0]}; firmware, with more: {larger.failure!r:.150}")
     if re.search(REFUSALS[case.limit], larger.failure):
         return ""
@@ -142,7 +148,7 @@ def test_the_firmware_has_the_amount_of_the_model(sites, tmp_path, limit, resour
     full, excess = Case(board, limit, amount, SEED), Case(board, limit, amount + 1, SEED)
     assert _board_fit.check(simulated.read(full), board).problems == []
     assert firmware.trial(full) == Outcome("", [])
-    assert re.search(REFUSALS[limit], firmware.trial(excess).failure)
+    assert re.search(REFUSALS[limit], forced_trial(firmware, excess).failure)
 
     folder = write(
         tmp_path / "excess",

@@ -409,7 +409,8 @@ class Site(House):
             self.start(name)
 
     def start(self, name):
-        options = ("--hardware", "cardputer") if name in BOARDS else ()
+        # Both projects meet on one board during a move, which a simulated Cardputer would refuse.
+        options = ("--hardware", "cardputer" if name == "card" else "devkit") if name in BOARDS else ()
         if name == "card":
             self.cluster.board(name, *options, keeps=True)
         else:
