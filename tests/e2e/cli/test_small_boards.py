@@ -55,9 +55,9 @@ def test_dev_names_a_limit_that_fits_beside_another_pod(desk, user, monkeypatch)
     )
     desk.kubectl("wait", "--for=condition=Ready", "pod/other", "--timeout=180s")
     with user.develops("--node", "tiny") as dev:
-        option = dev.until("hint: the pod takes 64Ki").rpartition("run with ")[2]
-        dev.interrupt()
-        assert "is deployed, but not running the last build" in dev.until("To delete it")
+        refusal = dev.until("node tiny lacks")
+        (option,) = re.findall(r"the pod takes 64Ki of memory, but can run with (--memory \d+Ki)", refusal)
+        assert not desk.get("deployments")["items"]
     user.types(f"kube32-cli deploy --node tiny {option}")
     user.answers("Hello! You are visitor 1.")
 
