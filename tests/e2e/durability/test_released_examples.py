@@ -34,6 +34,8 @@ LISTINGS = (
     "tests/e2e/cli/test_first_pod.py::test_the_guide_as_it_is",
     "tests/e2e/cli/test_first_project.py",
     "tests/e2e/cli/test_readme.py",
+)
+NIGHTLY_LISTINGS = (
     "tests/e2e/cli/test_thermostat.py",
     "tests/python/test_guide_examples.py::test_an_example_passes_a_strict_test",
 )
@@ -92,10 +94,11 @@ def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypat
     assert not failures
 
 
-@pytest.mark.parametrize("listing", LISTINGS)
+@pytest.mark.parametrize("listing", LISTINGS + NIGHTLY_LISTINGS)
 def test_the_listings_of_its_manual_work(tmp_path, latest, listing):
     """The tests that follow today's manual follow that of the release instead."""
-    command = [sys.executable, "-m", "pytest", "-m", "not nightly", f"--basetemp={tmp_path}/run", listing]
+    tier = "nightly" if listing in NIGHTLY_LISTINGS else "not nightly"
+    command = [sys.executable, "-m", "pytest", "-m", tier, f"--basetemp={tmp_path}/run", listing]
     environment = os.environ | {manual.VARIABLE: str(latest.tree)}
     done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
