@@ -69,7 +69,7 @@ def report_blocked_evacuation(view: View, migration: Obj, old: Obj | None) -> No
 
 
 class Evacuation:
-    """Live-migrates the VMs of cordoned nodes. A stopped machine has none, and is placed anew when it starts."""
+    """Live-migrates the VMs of cordoned nodes. A stopped machine has none, and is placed again when it starts."""
 
     def __init__(self, view: View) -> None:
         self._view = view

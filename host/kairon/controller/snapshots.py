@@ -151,7 +151,7 @@ class Snapshots:
         return _LOOK_S
 
     async def _freeze(self, snapshot: Obj, machine: Obj) -> float | None:
-        """Takes the snapshots while the guest stands still. Raises Failed if it does not."""
+        """Takes the snapshots while the guest is paused. Raises Failed if it does not."""
         answer = annotation(machine, NAMES.ann_quiesce_status)
         frozen = answer == _request_of(snapshot)
         asked = self._asked.setdefault(uid_of(snapshot), self._now())

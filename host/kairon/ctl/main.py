@@ -279,7 +279,7 @@ _power("halt", "Halted", "Shut down a machine, keeping its local disk.")
 @_wait
 @click.pass_obj
 def stop(target: Target, name: str, discard_disk: bool, wait: float) -> None:
-    """Power off a machine, so that its next start creates it anew.
+    """Power off a machine, so that its next start creates a new VM.
 
     PVCs are kept. A machine with a local disk needs --discard-disk; halt keeps that disk.
     """
