@@ -15,6 +15,8 @@ from kube32.formats.times import unix_ns
 
 _RESET_CODE = 1  # of machine.reset()
 _SUMMARY = re.compile(re.escape(NAMES.handler_failed_prefix) + r"(.+?):(\d+): (\w+)")
+# How a traceback ends if the step `unplug` has failed the reading of a Python Device.
+_UNPLUGGED = re.compile(r'File "kube32\._driver_simulation", line \d+, in _read\nOSError: .*ENODEV$')
 
 
 @dataclass(frozen=True, slots=True)
@@ -165,7 +167,8 @@ class Incidents:
         # A request can cause a trap, but the exception of a handler never ends a Python program.
         is_main_program = incident.is_exit and any(_logs.tracebacks(incident.lines))
         is_requested = incident.is_within(self.failing_requests) and not is_main_program
-        return incident.is_awaited or is_named or is_requested
+        is_unplugged = not incident.is_exit and bool(_UNPLUGGED.search(incident.details))
+        return incident.is_awaited or is_named or is_requested or is_unplugged
 
 
 def _mark_first(incidents: Iterator[Incident]) -> bool:
