@@ -61,7 +61,9 @@ def test_the_next_run_undoes_a_killed_run_but_not_a_live_one_or_a_users_cordon(
     with subprocess.Popen(command, env=cluster.environment) as killed:
         try:
             cluster.until("the changes", (tmp_path / "mine/tested").exists, 2 * PATIENCE_S)
-            assert "Removing" not in cluster.cli("conformance", "--only=store/versions")
+            beside = cluster.cli("conformance", "--only=store/versions", code=1)
+            assert "Removing" not in beside and "1 matching" in beside
+            assert "FAILED: node tiny could not take part: it is cordoned" in beside
             assert "lamp-driver" in cluster.kubectl("get", "pods", "-A")
             assert processes_in(temporary)
         finally:
