@@ -1,11 +1,12 @@
 """Makes the route table for nodes, as JSON. The same objects always make the same bytes. Pure."""
 
+import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 import orjson
 
-from kube32.contract import LIMITS, NAMES, limits_for
+from kube32.contract import NAMES, limits_for
 from kube32.controllers.routes._devices import device_routes
 from kube32.egress.policy import is_isolated, restricts_egress, restricts_ingress
 from kube32.formats.devices import _service_spec
@@ -45,7 +46,7 @@ class Cluster:
     pods_by_key: Mapping[Key, Obj] = field(default_factory=dict)
     lacks_broker: bool = False
     # What the policies of each direction may add to the table, and what is called with each that does not fit.
-    policy_bytes: int = LIMITS.routes_bytes // 4
+    policy_bytes: int = sys.maxsize
     on_reduced: Callable[[Obj], None] = lambda policy: None
 
 
