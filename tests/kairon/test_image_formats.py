@@ -109,16 +109,29 @@ def test_an_image_that_may_not_boot_is_named(pair, make, script):
         assert "image os has neither a boot signature" in create(pair.source, name)["warning"]
 
 
-async def test_a_failed_conversion_is_tried_once(make, tmp_path, monkeypatch):
+STREAM = "-O vmdk -o subformat=streamOptimized"
+# Its metadata is whole, and one of its compressed blocks is not.
+OVERWRITTEN = (
+    f"seq 400000 >>raw; qemu-img convert {STREAM} raw os;"
+    "dd if=/dev/zero of=os bs=1 count=64 seek=$(($(wc -c <os) / 2)) conv=notrunc"
+)
+
+
+@pytest.mark.parametrize(
+    ("script", "cause"),
+    [(OVERWRITTEN, "cannot be converted"), (truncated(STREAM), "is truncated")],
+    ids=["overwritten", "truncated"],
+)
+async def test_a_failed_conversion_is_tried_once(make, tmp_path, monkeypatch, script, cause):
     from kairon.runtime import disks
     from kairon.runtime._conversion import Conversions
     from kairon.runtime.errors import BadRequest
 
-    image = make(truncated("-O vmdk -o subformat=streamOptimized"))
+    image = make(script)
     (folder := tmp_path / "vms/new").mkdir(parents=True)
     conversions = Conversions(64 * MIB)
     for _ in range(2):
-        with pytest.raises(BadRequest, match="image os cannot be converted"):
+        with pytest.raises(BadRequest, match=f"image os {cause}"):
             await conversions.base(image, "os", folder)
         monkeypatch.setattr(disks, "_img", None)
 
