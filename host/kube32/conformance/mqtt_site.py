@@ -139,8 +139,13 @@ class Site:
         await pods.run_pod(self.s, name, annotations, module="events", memory="64Ki")
 
     async def post(self, pod: str, topic: str, payload: str) -> None:
+        """A node refuses the message until its route table shows the broker, which can be after `connect`."""
         path = self.s.path("Pod", pod, f"proxy/publish?topic=mqtt.{topic}")
-        await self.s.call("POST", path, payload.encode(), OCTETS)
+        await self.s.until(
+            f"pod {pod} to publish on {topic}",
+            lambda: self.s.send("POST", path, payload.encode(), OCTETS),
+            lambda response: response.code == 200,
+        )
 
     async def heard(self, pod: str, last: str = "") -> Obj:
         """What a pod has received. With `last`, it waits until that is its newest payload."""
