@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 import orjson
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench import pods
 from bench.cluster import BIN, BenchCluster
@@ -19,7 +19,7 @@ from kube32.api.identity.credentials import CLIENT_FILE
 from kube32.client.api import ApiClient
 from kube32.client.http import HttpTransport
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 ROUNDS = sized(200, 4)
 AIM_MS = 20.0

@@ -3,7 +3,7 @@
 import statistics
 from pathlib import Path
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench import pods
 from bench.cluster import BIN, BenchCluster, Process

@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
-from kube32_build import kubernetes
-from kube32_build.build import build
+from kube32_build.compile.build import build
+from kube32_build.rigs import kubernetes
 from kube32_build.system_packages import MissingPackages
 
 from bench.cluster import BIN, BenchCluster

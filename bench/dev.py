@@ -7,13 +7,13 @@ import time
 from contextlib import aclosing
 from pathlib import Path
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench.cluster import BIN, START_S, BenchCluster, Process
 from bench.harness import Report, percentile, sized
 from bench.programs import BenchFailed
 from kube32.client.board import RemoteBoard
-from kube32.sdk.new import new_project
+from kube32.project.new import new_project
 
 SAVES = sized(20, 1)
 AIM_MS = 1000.0

@@ -2,18 +2,20 @@
 
 from pathlib import Path
 
-from kube32_build import esp_sizes, images, project
+from kube32_build.generate import project
+from kube32_build.image import images
+from kube32_build.measure import esp_sizes
 from kube32_build.steps import BuildError
 
 from bench.harness import Report
-from kube32.formats import boards
+from kube32.boards import catalog
 
 
 def run() -> Path:
     """Prints the table, returns the JSON's path: it also has each board's memories, libraries and largest parts."""
     report = Report("firmware", "The firmware on boards")
     report.facts["boards"] = {}
-    for board in map(boards.board, boards.names()):
+    for board in map(catalog.board, catalog.names()):
         if not board.is_esp:
             continue
         try:

@@ -9,13 +9,13 @@ from contextlib import aclosing
 from pathlib import Path
 
 import psutil
-from kube32_build.fleet import Fleet
+from kube32_build.rigs.fleet import Fleet
 
 from bench.harness import ROOT, Report, resident_bytes, sized
 from kube32.bridge.node import HEARTBEAT_S
 from kube32.client.api import ApiClient
 from kube32.client.connect import connect
-from kube32.formats.objects import Obj, name_of
+from kube32.model.objects import Obj, name_of
 
 SITES = (sized(2, 1), sized(20, 2))
 PODS_PER_SITE, ROUNDS = sized(50, 2), sized(20, 3)

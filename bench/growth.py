@@ -10,7 +10,7 @@ import shutil
 from pathlib import Path
 from statistics import median
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench import growth_loads, pods
 from bench.callgrind import Callgrind

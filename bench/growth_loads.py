@@ -9,7 +9,7 @@ from functools import partial
 
 from bench.programs import BenchFailed
 from kube32.client.api import ApiClient, ApiError
-from kube32.formats.objects import Obj, name_of
+from kube32.model.objects import Obj, name_of
 
 SPACE = "default"
 TIMEOUT_S = 600

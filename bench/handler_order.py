@@ -4,7 +4,7 @@ import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench.sequences import LONGEST, TABLE, Ops, Profile, dispatches, python_profiles, weighted
 

@@ -7,7 +7,7 @@ from contextlib import aclosing
 from pathlib import Path
 
 import yaml
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench import signals
 from bench.cluster import BIN, BenchCluster

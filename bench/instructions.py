@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench import pods
 from bench.callgrind import Callgrind, Profile

@@ -20,8 +20,8 @@ from functools import cache
 from pathlib import Path
 
 import wasmtime
-from kube32_build import emulate, toolchain, xtensa
-from kube32_build.build import ROOT, build
+from kube32_build.compile import emulate, toolchain, xtensa
+from kube32_build.compile.build import ROOT, build
 from kube32_build.steps import BuildError
 
 from bench import workloads

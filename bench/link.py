@@ -4,7 +4,7 @@ import statistics
 from pathlib import Path
 
 import orjson
-from kube32_build.build import build, need_32_bits
+from kube32_build.compile.build import build, need_32_bits
 
 from bench import pods
 from bench.cluster import BenchCluster, free_port

@@ -6,7 +6,7 @@ import statistics
 from itertools import pairwise
 from pathlib import Path
 
-from kube32_build.build import build, need_32_bits
+from kube32_build.compile.build import build, need_32_bits
 
 from bench import pods
 from bench.cluster import BenchCluster
@@ -14,7 +14,7 @@ from bench.harness import Report, sized
 from bench.move import SPACE, pod_of, push, until_running
 from bench.programs import BenchFailed
 from kube32.client.api import ApiClient
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 NODE = "card"
 HARDWARE = ("--hardware", "cardputer-adv", "--sim-i2c", "bme688,sht4x,bh1750")

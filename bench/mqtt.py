@@ -9,7 +9,7 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 import orjson
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench.cluster import BIN, BenchCluster
 from bench.harness import Report, percentile, sized

@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 import wasmtime
-from kube32_build import emulate, toolchain, xtensa
+from kube32_build.compile import emulate, toolchain, xtensa
 from kube32_build.steps import BuildError
 
 from bench.harness import OUTPUT, Report

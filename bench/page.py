@@ -9,17 +9,17 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import aiohttp
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from bench.callgrind import Callgrind
 from bench.cluster import BIN, BenchCluster
 from bench.harness import OUTPUT, Report, sized
 from bench.move import SPACE
 from bench.programs import BenchFailed, output
-from kube32._page.format import CONTENT_TYPE
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
 from kube32.client.devices import RemoteDevice
+from kube32.page.format import CONTENT_TYPE
 
 NODE, HEATER_PIN, PASSWORD = "control", 15, "only for the bench"
 FILES = {

@@ -13,7 +13,7 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 from kube32_build import debian
-from kube32_build.build import build
+from kube32_build.compile.build import build
 from kube32_build.steps import BuildError
 
 from bench import python_pins
@@ -21,9 +21,10 @@ from bench.callgrind import Profile
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
 from kube32.contract import limits_for
-from kube32.python import _library, _private_modules, archive, runtime
-from kube32.python._references import references_of
+from kube32.python import runtime
 from kube32.python.builder import source
+from kube32.python.packing import archive, library, private_modules
+from kube32.python.source.references import references_of
 
 MEMORY_BYTES = 256 << 10
 HEAP_BYTES = 238 << 10  # what that leaves beside the runtime's data and stacks
@@ -116,10 +117,10 @@ def _applications() -> dict[str, dict[str, str]]:
 def _imported(name: str, text: str) -> dict[str, bytes]:
     """The compiled modules of a program: those of the library, or a driver from PyPI."""
     if name not in _DRIVERS:
-        paths = _library.reached({"main.py": references_of(ast.parse(text), "main.py")})
-        modules = _private_modules.packed({path: _library.compiled(path) for path in paths})
+        paths = library.reached({"main.py": references_of(ast.parse(text), "main.py")})
+        modules = private_modules.packed({path: library.compiled(path) for path in paths})
         if name == "dates":  # it measures a private module of the library
-            modules["_calendar.py"] = _library.compiled("_calendar.py")
+            modules["_calendar.py"] = library.compiled("_calendar.py")
         return modules
     folder = runtime.cache_dir() / "drivers" / _DRIVERS[name]
     if not folder.exists():

@@ -13,8 +13,9 @@ import wasmtime
 from bench.harness import Report
 from bench.programs import BenchFailed
 from kube32.contract import ABI
-from kube32.python import _library, _private_modules, archive, runtime
-from kube32.python._references import references_of
+from kube32.python import runtime
+from kube32.python.packing import archive, library, private_modules
+from kube32.python.source.references import references_of
 
 DEVKIT_US_PER_INSTRUCTION = 0.0285
 """The time of pystone on the emulated devkit, divided by its instructions."""
@@ -39,8 +40,8 @@ class _CountedPod:
     """Runs a program and one tick. `writes` and `edges` have the remaining fuel at each such host call."""
 
     def __init__(self, loaded: tuple[Any, Any], source: str) -> None:
-        modules = _library.modules_for({"main.py": references_of(ast.parse(source), "main.py")})
-        modules = _private_modules.packed(modules)
+        modules = library.modules_for({"main.py": references_of(ast.parse(source), "main.py")})
+        modules = private_modules.packed(modules)
         modules["main.py"] = runtime.compiler().compile("main.py", source)
         self._code = io.BytesIO(archive.program(modules).encode())
         self.writes: list[int] = []

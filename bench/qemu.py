@@ -15,8 +15,8 @@ from functools import partial
 from pathlib import Path
 
 import aiohttp
-from kube32_build._guest_processes import kill_guests
 from kube32_build.guest import guest
+from kube32_build.rigs.guest_processes import kill_guests
 
 from bench.cluster import BIN, BenchCluster, free_port
 from bench.harness import Report, machine_load, sized

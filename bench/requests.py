@@ -17,7 +17,7 @@ from bench.load import Load, Rate, drive, tool
 from bench.programs import BenchFailed
 from bench.same_answers import PIECE, PIECES
 from kube32.client.api import ApiClient
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 SPACE = "default"
 ECHO_AIM, STREAM_AIM = 0.5, 0.9

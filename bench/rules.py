@@ -5,21 +5,22 @@ import statistics
 import time
 from pathlib import Path
 
-from kube32_build.build import build, need_32_bits
+from kube32_build.compile.build import build, need_32_bits
 
 from bench.cluster import BIN, BenchCluster
 from bench.harness import Report, sized
 from bench.memory import heap_of
 from bench.move import SPACE
 from bench.programs import BenchFailed
-from kube32.cli import rollout, rules
-from kube32.cli.cluster import Cluster
-from kube32.cli.projects.plan import Options
 from kube32.client.board import RemoteBoard
+from kube32.client.cluster import Cluster
 from kube32.contract import limits_for
+from kube32.deploy import rules
+from kube32.deploy.plan import Options
 from kube32.formats import quantity
-from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import Obj
+from kube32.model.footprint import pool_overhead
+from kube32.model.objects import Obj
+from kube32.operations import rollout
 from kube32.rules.objects import MEMORY
 
 NODE = "card"

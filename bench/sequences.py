@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from itertools import groupby
 from pathlib import Path
 
-from kube32_build.build import ROOT, build
+from kube32_build.compile.build import ROOT, build
 
 from bench import python, workloads
 from bench.programs import output

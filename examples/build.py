@@ -5,7 +5,7 @@
 Each examples/NAME/NAME.c becomes NAME.wasm beside it, or in DIR. The headers in runtime/ come from the contract.
 The name driver-X stands for firmware/modules/drivers/X.c, rules-engine and rules-engine-large for the two builds of
 firmware/modules/rules, and project-page for firmware/modules/page.
-Their modules are written to the packages kube32.contract, kube32.rules and kube32._page.
+Their modules are written to the packages kube32.contract, kube32.rules and kube32.page.
 """
 
 import argparse
@@ -13,12 +13,12 @@ import json
 import tempfile
 from pathlib import Path
 
-from kube32_build.driver_header import driver_header
+from kube32_build.generate.driver_header import driver_header
 
-from kube32._page import format as page_format
 from kube32.contract import devices
 from kube32.contract.hardware import _latin1_columns
-from kube32.formats.rule_reasons import Note
+from kube32.model.rule_reasons import Note
+from kube32.page import format as page_format
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
 from kube32.sdk.errors import SdkError

@@ -23,8 +23,8 @@ from pathlib import Path
 from typing import Any
 
 import yaml
-from kube32_build._core import core_variant
-from kube32_build.build import build
+from kube32_build.compile.build import build
+from kube32_build.compile.core import core_variant
 from kube32_build.steps import BuildError
 
 from kube32.contract import paths

@@ -10,8 +10,8 @@ import tempfile
 import urllib.request
 from pathlib import Path
 
-from kube32_build.build import build
-from kube32_build.fleet import Fleet
+from kube32_build.compile.build import build
+from kube32_build.rigs.fleet import Fleet
 from kube32_build.steps import BuildError
 
 EXAMPLES = Path(__file__).resolve().parent

@@ -19,8 +19,8 @@ from contextlib import suppress
 from pathlib import Path
 from types import FrameType
 
-from kube32_build._guest_processes import kill_guests
 from kube32_build.guest import guest
+from kube32_build.rigs.guest_processes import kill_guests
 from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 

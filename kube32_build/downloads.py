@@ -58,7 +58,7 @@ class Location:
 
 def _download(url: str, limit: int) -> bytes:
     # Imported here, because every command loads this module.
-    from kube32.sdk import _https
+    from kube32.sdk import https
 
     if urlsplit(url).scheme not in ("http", "https"):
         raise ValueError("only http and https URLs are supported")
@@ -66,7 +66,7 @@ def _download(url: str, limit: int) -> bytes:
     headers = {"Accept-Encoding": "identity"}
     try:
         with (
-            _https.session(anonymous=True) as session,
+            https.session(anonymous=True) as session,
             session.get(url, headers=headers, timeout=_TIMEOUT_S, stream=True) as response,
         ):
             if not response.ok:
@@ -80,7 +80,7 @@ def _download(url: str, limit: int) -> bytes:
                 if max(announced, len(data)) > limit:
                     break
     except OSError as error:
-        raise OSError(_https.root_cause(error)) from None
+        raise OSError(https.root_cause(error)) from None
     if max(announced, len(data)) > limit:
         raise TextError(f"the file exceeds the limit of {limit} bytes")
     if len(data) < announced:

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.build import need_native
+from kube32_build.compile.build import need_native
 from kube32_build.steps import BuildError, alone, run
 
 _PACKAGES = [

@@ -8,40 +8,29 @@ import click
 from click.core import ParameterSource
 
 from kube32 import __version__, system
+from kube32.boards.catalog import FULL_FLASH_BYTES, VARIABLE, Board, default_table
+from kube32.boards.components import CONTROL_PLANE
+from kube32.boards.partition_table import PartitionError
+from kube32.console.help_sections import InSections
+from kube32.console.terminal import escape_output
 from kube32.contract import paths
-from kube32.formats._partition_table import PartitionError
-from kube32.formats.boards import FULL_FLASH_BYTES, VARIABLE, Board, default_table
-from kube32.formats.components import CONTROL_PLANE
-from kube32.formats.help_sections import InSections
-from kube32.formats.terminal import escape_output
-from kube32_build import (
-    abi,
-    budget,
-    build,
-    chip_verbs,
-    chosen,
-    emulate,
-    esp,
-    failing,
-    firmware,
-    partitions,
-    release,
-    signing,
-    signing_commands,
-    toolchain,
-    types,
-    updating,
-    xtensa,
-)
-from kube32_build._conformance.command import conformance
-from kube32_build.device import verbs as device_verbs
-from kube32_build.device._decode_verb import decode
-from kube32_build.device.report_verb import report
-from kube32_build.device.restore_verb import restore
-from kube32_build.installer.command import installer
-from kube32_build.link._command import link
-from kube32_build.setup.command import setup
-from kube32_build.signing import SigningKey
+from kube32_build.commands import chip as chip_verbs
+from kube32_build.commands import chosen, failing, update
+from kube32_build.commands import device as device_verbs
+from kube32_build.commands import signing as signing_commands
+from kube32_build.commands.conformance import conformance
+from kube32_build.commands.decode import decode
+from kube32_build.commands.installer import installer
+from kube32_build.commands.link import link
+from kube32_build.commands.report import report
+from kube32_build.commands.restore import restore
+from kube32_build.commands.setup import setup
+from kube32_build.compile import build, emulate, esp, toolchain, xtensa
+from kube32_build.generate import abi, firmware, partitions, types
+from kube32_build.image import signing
+from kube32_build.image.signing import SigningKey
+from kube32_build.measure import budget
+from kube32_build.packaging import release
 from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
@@ -356,7 +345,7 @@ for verb in (
     report,
     conformance,
     decode,
-    updating.update_node,
+    update.update_node,
     *signing_commands.COMMANDS,
 ):
     app.add_command(verb)

@@ -13,11 +13,12 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kube32_build import debian, project
+from kube32_build import debian
+from kube32_build.generate import project
 from kube32_build.steps import BuildError, alone
 
+from kube32.boards import catalog
 from kube32.contract import paths
-from kube32.formats import boards
 
 _TOOLCHAIN = paths.build_dir() / "toolchain"
 _NEWER = _TOOLCHAIN / "gcc-16" / "bin" / "x86_64-conda-linux-gnu-g++"
@@ -80,7 +81,7 @@ def units() -> list[tuple[Path, Path]]:
     for name in _BOARDS:
         folder = paths.build_dir() / "compilers" / name
         shutil.rmtree(folder, ignore_errors=True)
-        project.write(boards.board(name), folder)
+        project.write(catalog.board(name), folder)
         component = folder / project.COMPONENT
         for unit in (*sorted(component.glob("unity/*.cpp")), component / "src/wasm/interpreter.cpp"):
             found.setdefault(unit.read_bytes(), (component, unit))

@@ -9,11 +9,11 @@ import argparse
 import os
 from xml.etree import ElementTree
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 from measure.cluster import JOBS, FirmwareCluster, compare
 
+from kube32.boards.cluster_limits import PROFILE
 from kube32.conformance.routes import contract_routes
-from kube32.formats.cluster_limits import PROFILE
 
 
 def check_routes(arguments: list[str]) -> int:

@@ -12,8 +12,9 @@ from pathlib import Path
 
 from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
-from measure import build, lines, record
 from measure.cluster import JOBS
+
+from measure import build, lines, record
 
 # Percent of lines. They leave a margin, because some lines depend on timing.
 FLOORS = {

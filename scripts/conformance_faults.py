@@ -13,7 +13,7 @@ import tempfile
 from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
-from kube32_build.build import build
+from kube32_build.compile.build import build
 
 from kube32.conformance.fault_cluster import FaultCluster
 

@@ -10,7 +10,6 @@ from functools import partial
 from pathlib import Path
 
 from kube32_build.steps import BuildError
-from measure import build, record, sandbox
 from measure.cluster import JOBS
 from measure.forks import forking
 from measure.parts import PARTS, PREFIXES
@@ -20,6 +19,7 @@ from measure.trials import Trials
 
 from kube32.cli.conformance import until_signal
 from kube32.conformance.scenario import all_scenarios
+from measure import build, record, sandbox
 
 
 def score(latest: build.Build, sample: list[Site], results: Path, jobs: int, folder: Path) -> None:

@@ -12,7 +12,7 @@ machines="$machines iproute2 nftables conntrack e2fsprogs openssh-client ovmf bz
 linters="clang-tidy shellcheck"
 tests="ccache wabt mmdebstrap cargo libstd-rust-dev-wasm32"
 tests="$tests wasi-libc libc++-dev-wasm32 libclang-rt-dev-wasm32 wrk valgrind webkit2gtk-driver xvfb"
-# The Xtensa test toolchain is built from files of Debian 12 (kube32_build/toolchain.yaml).
+# The Xtensa test toolchain is built from files of Debian 12 (kube32_build/compile/toolchain.yaml).
 bookworm="binutils-source binutils-xtensa-lx106 gcc-12-source gcc-xtensa-lx106 libstdc++-arm-none-eabi-dev patchelf
     picolibc-xtensa-lx106-elf qemu-system-misc lld-14"
 # For the container tools of `make kairon-kubelet`.

@@ -14,10 +14,10 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from kube32_build import firmware
+from kube32_build.generate import firmware
 
+from kube32.boards import catalog
 from kube32.contract import paths
-from kube32.formats import boards
 
 BASELINE = "9676abcf"
 BUILD = paths.build_dir() / "lint"
@@ -59,7 +59,7 @@ def passes(*command: str | Path, **environment: str) -> bool:
 
 def write_headers() -> None:
     """Renders the contract's headers, and replaces those of ESP-IDF with our declarations of them."""
-    firmware.write(boards.board("native"), BUILD / "generated")
+    firmware.write(catalog.board("native"), BUILD / "generated")
     for declarations in IDF.glob("*.h"):
         for name in re.findall(r"^// --- (\S+\.h)$", declarations.read_text(encoding="utf-8"), re.MULTILINE):
             (BUILD / "idf" / name).parent.mkdir(parents=True, exist_ok=True)

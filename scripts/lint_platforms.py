@@ -18,8 +18,8 @@ SOURCES = (Path("host/kube32"), Path("kube32_build"))
 # On Windows, the commands refuse before they use these files.
 NOT_ON_WINDOWS = (
     "host/kube32/sim/console.py",
-    "kube32_build/cloud_image.py",
-    "kube32_build/image.py",
+    "kube32_build/rigs/cloud_image.py",
+    "kube32_build/packaging/container.py",
     "kube32_build/qemu/",
     "kube32_build/system_packages.py",
 )

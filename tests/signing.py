@@ -4,7 +4,7 @@ from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kube32_build import signing
+from kube32_build.image import signing
 
 
 @cache

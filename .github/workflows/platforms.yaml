@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - run: |
           make venv
-          .venv/bin/python -c "import pathlib, kube32_build.release as r; r.make_wheel(pathlib.Path('wheel'))"
+          .venv/bin/python -c "import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path('wheel'))"
       - uses: actions/upload-artifact@v4
         with:
           name: journey-wheel

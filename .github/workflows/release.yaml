@@ -49,7 +49,7 @@ jobs:
       - name: Build the wheel, with the Python runtime
         env:
           KUBE32_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
-        run: .venv/bin/python -c 'import pathlib, kube32_build.release as r; r.make_wheel(pathlib.Path("dist"))'
+        run: .venv/bin/python -c 'import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path("dist"))'
       - uses: actions/download-artifact@v5
         with:
           pattern: kube32-*

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from kube32_build import toolchain, xtensa
-from kube32_build.build import ROOT
+from kube32_build.compile import toolchain, xtensa
+from kube32_build.compile.build import ROOT
 
 from bench.harness import OUTPUT
 from bench.programs import output

@@ -7,7 +7,7 @@ from pathlib import Path
 from kube32 import __version__
 
 PACKAGE = Path(__file__).resolve().parent
-BUNDLED = PACKAGE / "bundled"  # added to the wheel by kube32_build/bundling.py
+BUNDLED = PACKAGE / "bundled"  # added to the wheel by kube32_build/packaging/bundling.py
 INSTALLED = BUNDLED.is_dir()
 # A file in the package. It marks the container image, whose startup caches are filled when it is built.
 PRECOMPILED = "precompiled"

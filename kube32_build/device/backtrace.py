@@ -5,9 +5,9 @@ from pathlib import Path
 
 from elftools.elf.elffile import ELFFile
 
-from kube32_build import _symbols
-from kube32_build.device._decoding import Decoder
+from kube32_build.device.decoding import Decoder
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.image import symbols
 
 
 class Program(Decoder):
@@ -15,8 +15,8 @@ class Program(Decoder):
 
     def __init__(self, path: Path) -> None:
         try:
-            super().__init__(_symbols.of_elf(path))
-        except _symbols.SymbolsError as error:
+            super().__init__(symbols.of_elf(path))
+        except symbols.SymbolsError as error:
             raise DeviceError(str(error), Exit.INPUT) from None
         self._elf = ELFFile(BytesIO(path.read_bytes()))
 

@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 import serial
 
 from kube32.contract import limits_for
-from kube32.formats._link_frames import NAMES, WHOLE_FRAME
+from kube32.formats.link_frames import NAMES, WHOLE_FRAME
 from kube32_build.device import _status
-from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device._ports import PortGone
+from kube32_build.device.diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError
+from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import Port, open_port
-from kube32_build.link import _control
+from kube32_build.link import control
 
 _END = re.compile(r"K32_(OK|ERR)[: ]?(.*)")
 _END_OF = re.compile(r"K32_(?:OK|ERR):([A-Z]+)(?::|$)")
@@ -186,7 +186,7 @@ def shown(raw: bytes) -> str:
 @contextmanager
 def opened(port: Port, diagnosis: Diagnosis | None = None) -> Iterator[Console]:
     """The console at a port. Opening it disturbs neither the board nor its USB link. Raises DeviceError."""
-    device = _control.console(port) or open_port(port)
+    device = control.console(port) or open_port(port)
     try:
         yield Console(port, device, diagnosis)
     finally:

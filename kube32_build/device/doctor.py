@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
-from kube32.formats.boards import board
-from kube32_build import esp, pio, project
+from kube32.boards.catalog import board
+from kube32_build.compile import esp, pio
+from kube32_build.generate import project
 from kube32_build.steps import BuildError
 
 _ESPTOOL = (5, 7)

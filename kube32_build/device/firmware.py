@@ -5,14 +5,14 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from kube32.formats._partition_table import TABLE_AT, Partition
-from kube32.formats.boards import Board
-from kube32_build import archives, images
+from kube32.boards.catalog import Board
+from kube32.boards.partition_table import TABLE_AT, Partition
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import Location
-from kube32_build.partitions import from_binary
-from kube32_build.parts import Part, PartsError, listed_board, listed_version, parts
-from kube32_build.signing import SigningKey
+from kube32_build.generate.partitions import from_binary
+from kube32_build.image import archives, images
+from kube32_build.image.parts import Part, PartsError, listed_board, listed_version, parts
+from kube32_build.image.signing import SigningKey
 from kube32_build.steps import BuildError
 
 _OTA_DATA = (1, 0x00)

@@ -5,9 +5,9 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from kube32.formats._partition_table import Partition
-from kube32.formats.boards import Board
-from kube32_build.device import _identity, journals, matching, stored_data
+from kube32.boards.catalog import Board
+from kube32.boards.partition_table import Partition
+from kube32_build.device import identity, journals, matching, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
@@ -124,7 +124,7 @@ def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
         problem = f"the firmware is written and verified, but the board did not respond: {start.why_not}"
         if not start.has_remedy:
             problem += ". Unplug it, plug it in again, and check its output with kube32-build monitor"
-            problem += _identity.wsl_advice()
+            problem += identity.wsl_advice()
         raise DeviceError(problem, Exit.NOT_SEEN)
     return start.facts
 

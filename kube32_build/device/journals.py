@@ -5,14 +5,14 @@ from functools import partial
 from itertools import count
 from pathlib import Path
 
+from kube32.boards.partition_table import TABLE_AT, Partition
 from kube32.contract import K32L
-from kube32.formats._partition_table import TABLE_AT, Partition
 from kube32.formats.k32l import Geometry, resolve, scan
 from kube32.system.files import open_fd
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Loader, Progress
 from kube32_build.device.old_storage import NoFileSystem, read_file
-from kube32_build.partitions import TABLE_BYTES, from_binary
+from kube32_build.generate.partitions import TABLE_BYTES, from_binary
 
 FILE = "journal.img"
 _FAT = (1, 0x81)

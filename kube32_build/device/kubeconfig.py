@@ -9,20 +9,20 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from kube32.cli.cluster import Target, connected
-from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
+from kube32.client.cluster import Target, connected
 from kube32.client.kubeconfig import KubeconfigError, render_kubeconfig
 from kube32.client.kubeconfig_file import check_change, file_to_change, put_context
+from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.formats.hosts import is_loopback
+from kube32.net.hosts import is_loopback
 from kube32.system import shell
 from kube32_build.device import provisioning
-from kube32_build.device._identity import Connection
 from kube32_build.device.console import Console
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.identity import Connection
 from kube32_build.device.ports import Port
-from kube32_build.link._records import readable
+from kube32_build.link.records import readable
 
 _ATTEMPTS = 6
 

@@ -20,11 +20,11 @@ from esp_pylib.logger import EspLog, EspLogBase
 from esptool import cmds, reset
 from esptool.util import flash_size_bytes, strip_chip_name
 
-from kube32_build.device import _identity, _ports
-from kube32_build.device._ports import PortGone
+from kube32_build.device import identity, port_names
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import _FAILURES, ESPRESSIF, Port, open_port
-from kube32_build.link._control import borrowed
+from kube32_build.link.control import borrowed
 
 SECTOR = 0x1000
 REGION = 0x40000
@@ -124,7 +124,7 @@ class Loader:
     @property
     def port(self) -> Port:
         """Where the chip is now, with its MAC address."""
-        return replace(self._port, mac=_ports.mac_of({"mac": self.facts.mac}))
+        return replace(self._port, mac=port_names.mac_of({"mac": self.facts.mac}))
 
     def _connect(self) -> Facts:
         device = open_port(self._port)
@@ -270,16 +270,16 @@ class Loader:
 
         def reconnect(found: Port) -> Facts:
             try:
-                _identity.check_before_reset(meant, found, _CHECK_S / 5)
+                identity.check_before_reset(meant, found, _CHECK_S / 5)
                 self._port = found
                 return self._connect()
             except _LOST as error:
                 raise PortGone("it did not enter download mode") from error
 
         try:
-            facts = _identity.with_port(meant, reconnect, self._patience_s)
+            facts = identity.with_port(meant, reconnect, self._patience_s)
         except DeviceError as error:
-            text = f"the board at {meant.path} disconnected and did not reconnect{_identity.wsl_advice()}"
+            text = f"the board at {meant.path} disconnected and did not reconnect{identity.wsl_advice()}"
             raise DeviceError(text if error.code == Exit.PORT else str(error), Exit.BROKEN_OFF) from error
         if facts.mac != self.facts.mac:
             self.start()
@@ -293,7 +293,7 @@ def _refuse_reopening() -> None:
 
 
 def _has_vanished(port: Port) -> bool:
-    return _ports.appearance(port.device or port.path) != port.appearance
+    return port_names.appearance(port.device or port.path) != port.appearance
 
 
 def _digest(data: bytes) -> str:
@@ -351,7 +351,7 @@ def connected(port: Port, recipe: str = "", patience_s: float = 10) -> Iterator[
             raise DeviceError(f"{text}. Nothing was written", Exit.BOARD) from error
         with closing(loader):
             try:
-                _identity.check_mac(replace(loader.port, mac=port.mac), loader.port.mac)
+                identity.check_mac(replace(loader.port, mac=port.mac), loader.port.mac)
             except DeviceError:
                 loader.start()
                 raise
@@ -363,7 +363,7 @@ def _entered(port: Port, patience_s: float) -> Loader:
     deadline = time.monotonic() + _VANISHING_S
 
     def attempt(found: Port) -> Loader | None:
-        _identity.check_before_reset(port, found, _CHECK_S)
+        identity.check_before_reset(port, found, _CHECK_S)
         try:
             return Loader(found, patience_s)
         except _LOST as error:
@@ -374,6 +374,6 @@ def _entered(port: Port, patience_s: float) -> Loader:
                 raise
             raise _NotEntered from error
 
-    while (loader := _identity.with_port(port, attempt)) is None:
+    while (loader := identity.with_port(port, attempt)) is None:
         time.sleep(0.1)
     return loader

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from kube32.formats.boards import FULL_FLASH_BYTES, Board
+from kube32.boards.catalog import FULL_FLASH_BYTES, Board
 from kube32_build.device.loader import Facts
 
 # PSRAM in an ESP32-S3's package: the R2 chips have quad, the R8 and R16V chips octal.

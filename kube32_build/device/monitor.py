@@ -5,11 +5,11 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 
+from kube32.boards.components import CONTROL_PLANE
 from kube32.contract import text as texts
-from kube32.formats.components import CONTROL_PLANE
-from kube32_build.device import _identity, _ports, provisioning, storing
-from kube32_build.device._diagnosis import Diagnosis
+from kube32_build.device import identity, port_names, provisioning, storing
 from kube32_build.device.console import Answer, Console, opened
+from kube32_build.device.diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
 
@@ -25,7 +25,7 @@ def ask(
     port: Port, commands: list[str], diagnosis: Diagnosis | None = None
 ) -> Iterator[tuple[str, dict[str, str]]]:
     """Yields each command's verb and the facts that the board answers. Raises DeviceError."""
-    with _identity.Connection(port, diagnosis) as console:
+    with identity.Connection(port, diagnosis) as console:
         for command in commands:
             name = command.removeprefix(PREFIX)
             answer = _response(console, name)
@@ -36,7 +36,7 @@ def ask(
             yield name.partition(":")[0], answer.facts
 
 
-def _response(console: _identity.Connection, command: str) -> Answer | None:
+def _response(console: identity.Connection, command: str) -> Answer | None:
     """A query or a setting is repeated if it is lost. Any other command may have taken effect, and is sent once."""
     verb, colon, value = command.partition(":")
     if colon and verb in storing.VERBS:
@@ -64,7 +64,7 @@ def _check_role(role: str, status: dict[str, str]) -> None:
     provisioning.check_role(role == CONTROL_PLANE, status)
 
 
-def _silence(console: _identity.Connection, command: str) -> str:
+def _silence(console: identity.Connection, command: str) -> str:
     verb = command.partition(":")[0]
     if console.diagnosis.cause:
         return f"the board did not respond to {verb}"
@@ -90,15 +90,17 @@ class Follower:
         """Shows lines until `stop`. Raises DeviceError if the port could not be opened even once."""
         was_open, lost_at = False, time.monotonic()
         while not self._ends.is_set():
-            is_overdue = time.monotonic() - lost_at >= _identity.RETURN_S
+            is_overdue = time.monotonic() - lost_at >= identity.RETURN_S
             try:
-                with opened(_ports.locate(self._port, by_name=is_overdue), self._diagnosis) as self._console:
+                with opened(
+                    port_names.locate(self._port, by_name=is_overdue), self._diagnosis
+                ) as self._console:
                     if was_open:
                         self._show("-- reconnected")
                     was_open = True
                     self._follow(self._console)
             except DeviceError as error:
-                if not was_open and (is_overdue or not isinstance(error, _ports.PortGone)):
+                if not was_open and (is_overdue or not isinstance(error, port_names.PortGone)):
                     raise
                 if self._console is not None:
                     lost_at = time.monotonic()
@@ -128,7 +130,7 @@ class Follower:
 
 def known_commands(port: Port) -> list[str]:
     """The commands that this board has: it lists them when it is asked for one that there is not."""
-    with _identity.Connection(port) as console:
+    with identity.Connection(port) as console:
         answer = console.ask("?", 1)
     listed = answer.text.partition(" are ")[2] if answer is not None else ""
     return [command.removeprefix(PREFIX) for command in listed.split(", ") if command.startswith(PREFIX)]

@@ -13,11 +13,11 @@ import serial
 from serial.tools import list_ports
 from serial.urlhandler import protocol_socket
 
-from kube32.system._unix_paths import short_path
 from kube32.system.sockets import unix_socket
-from kube32_build.device import _ports
-from kube32_build.device._ports import PortGone
+from kube32.system.unix_paths import short_path
+from kube32_build.device import port_names
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.port_names import PortGone
 
 ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
 # The chip's own USB, and the bridges that boards with an ESP32 have. Other bridges belong to other things as well.
@@ -84,7 +84,7 @@ def all_ports() -> list[Port]:
             one.pid,
             serials.count(one.serial_number or "") > 1,
             one.location or "",
-            appearance=_ports.appearance(one.device),
+            appearance=port_names.appearance(one.device),
         )
         for one in listed
     ]
@@ -101,7 +101,7 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
     """
     listed = all_ports()
     if path:
-        return _ports.listed_as(path, listed) or Port(path, appearance=_ports.appearance(path))
+        return port_names.listed_as(path, listed) or Port(path, appearance=port_names.appearance(path))
     found = [port for port in listed if port.vendor in _BRIDGES]
     if mac:
         return _with_mac(mac, found, describe)
@@ -123,18 +123,19 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
 
 def _with_mac(mac: str, found: list[Port], describe: Callable[[Port], str]) -> Port:
     """A board behind a bridge has to be asked, so no port is opened once the board has been found."""
-    wanted = _ports.digits(mac)
-    by_serial = [port for port in found if wanted and wanted == _ports.digits(port.serial)]
+    wanted = port_names.digits(mac)
+    by_serial = [port for port in found if wanted and wanted == port_names.digits(port.serial)]
     if len(by_serial) == 1:
         return by_serial[0]
     described = {}
     for port in found:
-        described[port.path] = "" if _ports.usb_mac(port) else describe(port)
-        if wanted and wanted == _ports.digits(described[port.path].rpartition("mac ")[2]):
+        described[port.path] = "" if port_names.usb_mac(port) else describe(port)
+        if wanted and wanted == port_names.digits(described[port.path].rpartition("mac ")[2]):
             return port
     problem = f"no board with the MAC address {mac} is connected"
     if any(
-        not text and not _ports.usb_mac(port) for port, text in zip(found, described.values(), strict=True)
+        not text and not port_names.usb_mac(port)
+        for port, text in zip(found, described.values(), strict=True)
     ):
         problem += ". Behind a bridge, only a board that responds as Kube32 is found: try again with --port"
     else:
@@ -145,7 +146,7 @@ def _with_mac(mac: str, found: list[Port], describe: Callable[[Port], str]) -> P
 def whereabouts(port: Port) -> Port:
     """The port of the same USB device, which may have another path by now. `port` itself if it is not connected."""
     try:
-        return _ports.locate(port, by_name=True)
+        return port_names.locate(port, by_name=True)
     except PortGone:
         return port
 
@@ -154,8 +155,8 @@ def canonical(port: Port) -> Port:
     """The port under a name that is the same for every command, even if it was given as /dev/serial/by-id/NAME."""
     if sys.platform == "win32" or "://" in port.path:
         return port
-    listed = _ports.listed_as(port.path, all_ports()) if Path(port.path).is_symlink() else None
-    return replace(listed, path=listed.device) if listed else _ports.absolute(port)
+    listed = port_names.listed_as(port.path, all_ports()) if Path(port.path).is_symlink() else None
+    return replace(listed, path=listed.device) if listed else port_names.absolute(port)
 
 
 def _list(ports: list[Port], describe: Callable[[Port], str]) -> str:
@@ -216,8 +217,8 @@ def _may_pass(port: Port, error: Exception) -> bool:
     """Whether the port is vanishing, or is held by a link that is looking for its board."""
     if _cause(error) == _BUSY or "FileNotFoundError" in str(error):
         return True
-    has_vanished = _ports.is_absent(port.path) or _ports.appearance(port.path) != port.appearance
-    is_usb = port.vendor is not None and not _ports.is_url(port.path)
+    has_vanished = port_names.is_absent(port.path) or port_names.appearance(port.path) != port.appearance
+    is_usb = port.vendor is not None and not port_names.is_url(port.path)
     return (is_usb and has_vanished) or getattr(error, "errno", None) in _VANISHED
 
 
@@ -234,7 +235,7 @@ def look(port: Port) -> None:
 
     The process of a USB link shares the port, and so does not count.
     """
-    from kube32_build.link._control import process_ids  # it imports this module
+    from kube32_build.link.control import process_ids  # it imports this module
 
     path = Path(port.path)
     if "://" in port.path or sys.platform == "win32":

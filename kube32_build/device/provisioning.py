@@ -6,17 +6,17 @@ import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from kube32.boards.components import CONTROL_PLANE
 from kube32.contract import NAMES, limits_for
-from kube32.formats.components import CONTROL_PLANE
 from kube32.system import shell
 from kube32_build.device import storing
-from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
-from kube32_build.device._identity import Connection, wsl_advice
 from kube32_build.device.console import Answer, Console, shown
+from kube32_build.device.diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.identity import Connection, wsl_advice
 from kube32_build.device.ports import Port
-from kube32_build.link import _control, _lookup, _provisioning
-from kube32_build.link._records import Record
+from kube32_build.link import control, lookup, provisioning
+from kube32_build.link.records import Record
 
 ANSWER_S = 5
 OLD_FIRMWARE = "this board's firmware has no control plane; update it with kube32-build flash BOARD"
@@ -138,7 +138,7 @@ def _check_link(settings: Settings) -> None:
     if settings.plain:
         raise _wrong("a control plane on the USB link has no plaintext listener; leave out --plain")
     if settings.url:
-        _provisioning.server_of(settings.url)
+        provisioning.server_of(settings.url)
 
 
 def _check_cluster(url: str, token: str) -> None:
@@ -193,13 +193,13 @@ def _apply(port: Port, settings: Settings, patience_s: float) -> tuple[Port, dic
         _reboot(console)
     port = console.port
     if link is not None:
-        _control.start(link)
+        control.start(link)
     facts = await_result(port, began, patience_s, settings)
     if link is not None and _reason(facts) == NAMES.console_ready:
         _await_link(link, max(began + patience_s - time.monotonic(), ANSWER_S))
-    if settings.network and (former := _lookup.known(port)):
+    if settings.network and (former := lookup.known(port)):
         _warn_of_workers(former, settings.network)
-        _control.forget(former)
+        control.forget(former)
     return port, facts
 
 
@@ -230,7 +230,7 @@ def _status_unless_lost(console: Connection) -> dict[str, str] | None:
 
 
 def _warn_of_workers(plane: Record, network: str) -> None:
-    for worker in _provisioning.workers_of(plane):
+    for worker in provisioning.workers_of(plane):
         print(
             f"warning: the worker at {worker.port.path} reached this control plane through its USB link, which it "
             f"has left. To keep that worker in the cluster, run kube32-build setup --wifi {shell.quote(network)} "
@@ -241,7 +241,7 @@ def _warn_of_workers(plane: Record, network: str) -> None:
 
 def _await_link(link: Record, timeout_s: float) -> None:
     """A control plane is ready without a computer, so its state does not show that the link works."""
-    facts = _control.await_up(link, timeout_s)
+    facts = control.await_up(link, timeout_s)
     if link.main_port not in facts.get("listening", ()):
         problem = facts.get("problem") or "see kube32-build link status"
         raise DeviceError(f"the board is ready, but its USB link is not: {problem}", Exit.NOT_SEEN)
@@ -250,14 +250,14 @@ def _await_link(link: Record, timeout_s: float) -> None:
 def _store_with_link(console: Connection, settings: Settings) -> Record | None:
     """Returns the saved record of the board's USB link, if it will use one."""
     status = await_status(console, ANSWER_S)
-    is_linked = _provisioning.is_linked(status)
+    is_linked = provisioning.is_linked(status)
     names_role = bool(settings.url) or settings.control_plane
     is_worker = status.get("role") != CONTROL_PLANE
     if is_linked and settings.network and is_worker and not names_role:
         raise _wrong(
             "on Wi-Fi, this worker needs another address of its control plane: run kube32-build setup --wifi NETWORK"
         )
-    stays_linked = is_linked and not settings.network and (names_role or _lookup.known(console.port))
+    stays_linked = is_linked and not settings.network and (names_role or lookup.known(console.port))
     if not (settings.usb or stays_linked):
         _store_checked(console, settings, status)
         return None
@@ -266,7 +266,7 @@ def _store_with_link(console: Connection, settings: Settings) -> Record | None:
         raise DeviceError(_NO_LINK, Exit.BOARD)
     facts = _network(console) | status
     control_plane = settings.control_plane or not is_worker
-    link = _provisioning.planned(console.port, facts, settings.url, control_plane=control_plane)
+    link = provisioning.planned(console.port, facts, settings.url, control_plane=control_plane)
     link = replace(link, node=settings.name or link.node)
     if not control_plane and not link.server:
         raise _wrong("--usb needs --control-plane, or the URL and token of a cluster on this computer")

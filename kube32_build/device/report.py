@@ -10,16 +10,16 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from kube32.cli.cluster import Cluster, Target, connected
-from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster, Target, connected
 from kube32.client.kubeconfig import KubeconfigError
+from kube32.console.errors import CliError
 from kube32.contract import paths
-from kube32.formats.objects import Obj, is_true, labels_of, name_of
+from kube32.model.objects import Obj, is_true, labels_of, name_of
+from kube32_build.commands.report import _about_computer
 from kube32_build.device import monitor
-from kube32_build.device._diagnosis import Diagnosis, is_safe_boot
+from kube32_build.device.diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.ports import Port
-from kube32_build.device.report_verb import _about_computer
 
 _COMMANDS = ["STATUS", "HEAP", "TASKS", "POOL", "NET", "STORE"]
 # Of all other facts, only numbers are included.

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from kube32.backup import images, plan, startup
 from kube32.backup.model import Backup
 from kube32.backup.options import Choices
+from kube32.boards.components import CONTROL_PLANE
+from kube32.boards.partition_table import Partition
 from kube32.client.mdns import host_of
-from kube32.formats._partition_table import Partition
-from kube32.formats.components import CONTROL_PLANE
-from kube32_build.device import _identity, journals, provisioning
+from kube32_build.device import identity, journals, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.flashing import check_unlocked
 from kube32_build.device.loader import SECTOR, Loader, connected
@@ -35,7 +35,7 @@ class Prepared:
 
 def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
     """Raises DeviceError for what the console already tells, because a reset into the loader ends the board's pods."""
-    _, status = _identity.inspect(port, provisioning.ANSWER_S)
+    _, status = identity.inspect(port, provisioning.ANSWER_S)
     if not wanted.change_role:  # an interrupted restore may have left it in its loader, with no status
         if status.get("role") == CONTROL_PLANE and status.get("state") == "ready":
             raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
@@ -53,7 +53,7 @@ def store_settings(port: Port, wanted: provisioning.Settings) -> None:
     deadline = time.monotonic() + _PORT_RETURNS_S
     while True:
         try:
-            with _identity.Connection(port) as console:
+            with identity.Connection(port) as console:
                 return provisioning.store(console, wanted)
         except DeviceError as error:
             if error.code != Exit.PORT or time.monotonic() > deadline:

@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from rich.console import Console
 from rich.progress import BarColumn, DownloadColumn, Progress, TextColumn, TimeRemainingColumn
 
-from kube32.formats.terminal import escaped, unescaped
+from kube32.console.terminal import escaped, unescaped
 from kube32_build.device.loader import Progress as Advance
 
 

@@ -3,8 +3,8 @@
 from collections.abc import Iterable, Iterator, Sequence
 from functools import partial
 
+from kube32.boards.partition_table import Partition
 from kube32.contract import CONSTANTS, K32L, k32l
-from kube32.formats._partition_table import Partition
 from kube32.formats.k32l import FILES_PREFIX, Geometry, resolve, scan
 from kube32_build.device import journals, old_storage
 from kube32_build.device.loader import Loader

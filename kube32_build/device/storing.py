@@ -7,7 +7,7 @@ stores whatever arrives, so its role and SSID are read back.
 import zlib
 from collections.abc import Mapping
 
-from kube32.formats.components import CONTROL_PLANE
+from kube32.boards.components import CONTROL_PLANE
 from kube32_build.device.console import Answer, Console, shown
 
 VERBS = (

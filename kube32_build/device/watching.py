@@ -3,12 +3,12 @@
 import time
 from dataclasses import dataclass
 
-from kube32_build.device._diagnosis import Diagnosis
-from kube32_build.device._identity import Connection
-from kube32_build.device._ports import PortGone
 from kube32_build.device.console import Console
+from kube32_build.device.diagnosis import Diagnosis
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.identity import Connection
 from kube32_build.device.loader import waits
+from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import Port, whereabouts
 
 _ASK_S = 1

@@ -13,10 +13,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32 import __version__
-from kube32.formats.boards import Board
-from kube32.formats.disk import write_atomic
-from kube32_build import images, templating
+from kube32.boards.catalog import Board
+from kube32.system.disk import write_atomic
 from kube32_build.device.firmware import Firmware
+from kube32_build.generate import templating
+from kube32_build.image import images
 from kube32_build.installer import web_tools
 from kube32_build.steps import BuildError
 

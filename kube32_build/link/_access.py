@@ -3,11 +3,11 @@
 import asyncio
 from contextlib import suppress
 
-from kube32.formats import _local_kubelets
-from kube32.formats._link_frames import NAMES, PURPOSE
+from kube32.formats.link_frames import NAMES, PURPOSE
+from kube32.net import local_kubelets
 from kube32_build.device.errors import DeviceError
-from kube32_build.link import _control, _records
-from kube32_build.link._records import Record, address
+from kube32_build.link import control, records
+from kube32_build.link.records import Record, address
 
 
 async def destination(record: Record, host: str, port: int, purpose: int) -> tuple[str, int] | None:
@@ -24,19 +24,19 @@ async def destination(record: Record, host: str, port: int, purpose: int) -> tup
 
 async def _is_kubelet(api_port: int, port: int) -> bool:
     """Whether a running worker of the control plane at `api_port` has this port."""
-    if _local_kubelets.is_registered(api_port, port):
+    if local_kubelets.is_registered(api_port, port):
         return True
     return await asyncio.to_thread(_is_of_linked_board, api_port, port)
 
 
 def _is_of_linked_board(api_port: int, port: int) -> bool:
     """While a board is unplugged, another program may have its port."""
-    for folder in _records.folders():
+    for folder in records.folders():
         with suppress(DeviceError):
-            worker = _records.read(folder)
+            worker = records.read(folder)
             if worker is None or not worker.server:
                 continue
             has_ports = (address(worker.server)[1], worker.main_port) == (api_port, port)
-            if has_ports and port in _control.status(worker).get("listening", ()):
+            if has_ports and port in control.status(worker).get("listening", ()):
                 return True
     return False

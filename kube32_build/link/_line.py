@@ -12,11 +12,11 @@ import time
 from collections.abc import Callable
 from typing import Protocol
 
-from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+from kube32.formats.link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
 from kube32_build.device.ports import ESPRESSIF, WCH
-from kube32_build.link._records import Record
 from kube32_build.link._session import Session
 from kube32_build.link._streams import Streams
+from kube32_build.link.records import Record
 
 _HELLO = struct.Struct("<BII")
 _WELCOME = struct.Struct("<BI")

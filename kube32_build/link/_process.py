@@ -18,21 +18,21 @@ from typing import Any
 
 import serial
 
-from kube32.formats._link_frames import LINK_LIMITS, NAMES
-from kube32.formats._linked_boards import LOCK
-from kube32.formats.disk import write_atomic
+from kube32.boards.linked import LOCK
+from kube32.formats.link_frames import LINK_LIMITS, NAMES
 from kube32.system import files, loop
-from kube32_build.device._ports import has_unique_serial, is_url, mac_of, real_path
+from kube32.system.disk import write_atomic
 from kube32_build.device.console import shown
 from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.port_names import has_unique_serial, is_url, mac_of, real_path
 from kube32_build.device.ports import Port, open_port
-from kube32_build.link import _records
-from kube32_build.link._control import LOG, RUNNING
+from kube32_build.link import records
 from kube32_build.link._line import Line
 from kube32_build.link._recognition import Recognition
-from kube32_build.link._records import Record
 from kube32_build.link._search import Search, is_same, places
 from kube32_build.link._wire import Wire
+from kube32_build.link.control import LOG, RUNNING
+from kube32_build.link.records import Record
 
 _REOPEN_S = 0.3
 _PORT_WAITS = 15
@@ -85,7 +85,7 @@ class _Process:
 
     def _record(self) -> Record:
         with suppress(DeviceError):
-            self._last_record = _records.read(self._last_record.folder) or self._last_record
+            self._last_record = records.read(self._last_record.folder) or self._last_record
         return self._last_record
 
     def _report(self, problem: str) -> None:
@@ -286,7 +286,7 @@ def _respond(writer: asyncio.StreamWriter, facts: dict[str, Any]) -> None:
 
 def run(folder: Path, *, is_foreground: bool = False) -> None:
     """Serves the board of this folder until it is stopped. Raises DeviceError."""
-    record = _records.read(folder)
+    record = records.read(folder)
     if record is None:
         raise DeviceError(f"{folder} has no link", Exit.INPUT)
     lock = files.open_fd(folder / LOCK, os.O_RDWR | os.O_CREAT)

@@ -4,10 +4,10 @@ import re
 import time
 from collections.abc import Callable
 
-from kube32.formats._link_frames import LINK_LIMITS
-from kube32_build.device._ports import mac_of, shown_mac
+from kube32.formats.link_frames import LINK_LIMITS
 from kube32_build.device.console import _KUBE32, shown
-from kube32_build.link._records import Record
+from kube32_build.device.port_names import mac_of, shown_mac
+from kube32_build.link.records import Record
 
 _QUERIES = ("STATUS", "NET")
 _IDENTITY = ("mac", "node", "role", "linkPorts")

@@ -7,11 +7,11 @@ serial number, a link opens only its recorded socket or path, or another link's,
 import time
 from dataclasses import dataclass
 
-from kube32_build.device import _ports
+from kube32_build.device import port_names
 from kube32_build.device.ports import Port, all_ports
-from kube32_build.link import _control, _records
-from kube32_build.link._lookup import has_same_ids, is_at_path
-from kube32_build.link._records import Record
+from kube32_build.link import control, records
+from kube32_build.link.lookup import has_same_ids, is_at_path
+from kube32_build.link.records import Record
 
 _RETRY_S = 2.0  # for a port that could not be opened, while there are others to try
 _WANTED_S = 0.5
@@ -20,28 +20,28 @@ _WANTED_S = 0.5
 def places(record: Record) -> list[Port]:
     """The present ports that this link may open, the most likely first."""
     own = record.port
-    if own.vendor is None or _ports.is_url(own.path):
-        if _ports.is_absent(own.path):
+    if own.vendor is None or port_names.is_url(own.path):
+        if port_names.is_absent(own.path):
             return []
-        return [Port(own.path, own.vendor, product=own.product, appearance=_ports.appearance(own.path))]
+        return [Port(own.path, own.vendor, product=own.product, appearance=port_names.appearance(own.path))]
     listed = all_ports()
-    if _ports.has_unique_serial(own):
-        same = [one for one in listed if _ports.is_same_device(own, one)]
-        at_socket = [one for one in same if _ports.is_same_socket(own, one)]
+    if port_names.has_unique_serial(own):
+        same = [one for one in listed if port_names.is_same_device(own, one)]
+        at_socket = [one for one in same if port_names.is_same_socket(own, one)]
         return at_socket or [one for one in same if is_at_path(record, one)] or same[:1]
     similar = [one for one in listed if has_same_ids(own, one)]
-    others = [one for one in _records.readable() if one.folder != record.folder]
+    others = [one for one in records.readable() if one.folder != record.folder]
     found: dict[str, Port] = {}
     for each in (record, *(one for one in others if has_same_ids(own, one.port))):
-        found |= {one.path: one for one in similar if _ports.is_same_socket(each.port, one)}
+        found |= {one.path: one for one in similar if port_names.is_same_socket(each.port, one)}
         found |= {one.path: one for one in similar if is_at_path(each, one)}
     return list(found.values())
 
 
 def is_same(one: Port, other: Port) -> bool:
     """Whether two sightings can be of one port."""
-    is_same_path = _ports.real_path(one.path) == _ports.real_path(other.path)
-    return is_same_path or _ports.is_same_device(one, other) or _ports.is_same_socket(one, other)
+    is_same_path = port_names.real_path(one.path) == port_names.real_path(other.path)
+    return is_same_path or port_names.is_same_device(one, other) or port_names.is_same_socket(one, other)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +71,7 @@ class Search:
 
     def want(self, port: Port) -> None:
         """A command repeats this while it waits."""
-        self._wanted = _ports.real_path(port.path), time.monotonic() + _WANTED_S
+        self._wanted = port_names.real_path(port.path), time.monotonic() + _WANTED_S
 
     @property
     def has_failures(self) -> bool:
@@ -101,13 +101,13 @@ class Search:
             if path in appearances and appearances[path] == one.port.appearance
         }
         free = [one for one in present if one.path not in self._released and not self.is_lent(one)]
-        taken = _control.held_paths(besides=record) if free else set()
-        return [one for one in free if _ports.real_path(one.path) not in taken]
+        taken = control.held_paths(besides=record) if free else set()
+        return [one for one in free if port_names.real_path(one.path) not in taken]
 
     def choose(self, record: Record, present: list[Port]) -> Port | None:
         """The port to open now."""
         ports = self.eligible(record, present)
-        if wanted := [one for one in ports if _ports.real_path(one.path) == self.wanted]:
+        if wanted := [one for one in ports if port_names.real_path(one.path) == self.wanted]:
             return wanted[0]
         if len(ports) == 1 and is_at_path(record, ports[0]):
             return ports[0]
@@ -118,8 +118,8 @@ class Search:
         """Why there is no port to open."""
         own = record.port
         causes = [one.cause for one in self._released.values()]
-        if _ports.has_unique_serial(own) and not causes:
+        if port_names.has_unique_serial(own) and not causes:
             return f"the board with the serial number {own.serial} is not connected; check its USB cable"
         cause = "; ".join(causes) or f"the board is not connected at {own.path}"
-        option = f"--mac {_ports.shown_mac(own.mac)}" if own.mac else "--port PORT"
+        option = f"--mac {port_names.shown_mac(own.mac)}" if own.mac else "--port PORT"
         return f"{cause}. Plug the board in; if it is at another port, run kube32-build link start {option}"

@@ -7,7 +7,7 @@ and a busy board is never sent more than its receive ring holds.
 from collections import deque
 from collections.abc import Callable
 
-from kube32.formats._link_frames import LINK_LIMITS, TYPE, Frame
+from kube32.formats.link_frames import LINK_LIMITS, TYPE, Frame
 
 _NUMBERS = 256  # of sequence numbers and rounds
 

@@ -9,11 +9,11 @@ from contextlib import suppress
 from functools import partial
 from typing import cast
 
-from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, Frame
+from kube32.formats.link_frames import LINK_LIMITS, NAMES, TYPE, Frame
 from kube32.system import sockets
 from kube32_build.link._access import destination
-from kube32_build.link._records import Record
 from kube32_build.link._session import Session
+from kube32_build.link.records import Record
 
 _PORT = struct.Struct("<H")
 _OPEN = struct.Struct("<HB")

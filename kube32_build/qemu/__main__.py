@@ -8,11 +8,12 @@ import os
 import sys
 from pathlib import Path
 
-from kube32.formats import boards
-from kube32.formats._partition_table import PartitionError
-from kube32.formats.board_fields import BoardError
-from kube32_build import esp, signing
+from kube32.boards import catalog
+from kube32.boards.fields import BoardError
+from kube32.boards.partition_table import PartitionError
+from kube32_build.compile import esp
 from kube32_build.device.errors import DeviceError
+from kube32_build.image import signing
 from kube32_build.qemu import machine
 from kube32_build.steps import BuildError
 
@@ -32,7 +33,7 @@ def _main(given: argparse.Namespace) -> None:
     from kube32_build.device.provisioning import Settings  # these need the extra "boards"
     from kube32_build.qemu import node
 
-    board = boards.for_qemu(boards.board(given.board, boards.user_folder()))
+    board = catalog.for_qemu(catalog.board(given.board, catalog.user_folder()))
     if given.step == "prepare":
         machine.check(board)
         machine.find(board.chip)  # before a build that takes minutes

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from kube32.formats.boards import Board
+from kube32.boards.catalog import Board
 from kube32_build.qemu import machine
 from kube32_build.qemu.uart import Uart
 from kube32_build.steps import BuildError

@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
-from kube32.formats._partition_table import TABLE_AT
-from kube32.formats.boards import Board
-from kube32.formats.disk import write_atomic
-from kube32_build import images
-from kube32_build.parts import FLASH_JSON, PartsError, parts
+from kube32.boards.catalog import Board
+from kube32.boards.partition_table import TABLE_AT
+from kube32.system.disk import write_atomic
+from kube32_build.image import images
+from kube32_build.image.parts import FLASH_JSON, PartsError, parts
 from kube32_build.qemu import machine
 from kube32_build.steps import BuildError
 

@@ -5,7 +5,7 @@ import subprocess
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from kube32.formats.boards import Board
+from kube32.boards.catalog import Board
 from kube32_build.steps import BuildError
 
 PROGRAM = "qemu-system-xtensa"

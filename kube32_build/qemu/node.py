@@ -12,8 +12,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.formats.boards import Board
-from kube32.formats.disk import write_atomic
+from kube32.boards.catalog import Board
+from kube32.system.disk import write_atomic
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.console import Console, opened
 from kube32_build.device.ports import Port

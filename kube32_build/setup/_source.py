@@ -7,11 +7,13 @@ from collections.abc import Callable, Sequence
 import click
 
 from kube32 import __version__
-from kube32.formats import boards
-from kube32.formats.boards import Board
-from kube32_build import _origin, esp, images, project
+from kube32.boards import catalog
+from kube32.boards.catalog import Board
+from kube32_build.compile import esp
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import DownloadError
+from kube32_build.generate import project
+from kube32_build.image import images, origin
 
 _Say = Callable[[str], None]
 
@@ -38,19 +40,19 @@ def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[s
 
 def no_release(possible: Sequence[Board]) -> DeviceError:
     """The error for --release without an image."""
-    if address := _origin.repository():
+    if address := origin.repository():
         which = f" for this definition of {possible[0].id}" if len(possible) == 1 else ""
         cause = f"no image of version {__version__}{which} was found at {address}"
     else:
-        cause = f"the repository of this installation is unknown; set {_origin.VARIABLE}"
+        cause = f"the repository of this installation is unknown; set {origin.VARIABLE}"
     return DeviceError(f"--release: {cause}. Nothing was written", Exit.INPUT)
 
 
 def _released(possible: Sequence[Board], *, is_required: bool) -> dict[str, str]:
     """A user's board file may replace a shipped one, whose image would then drive other pins."""
-    shipped = boards.names()
-    unchanged = {board.id for board in possible if board.id in shipped and board == boards.board(board.id)}
-    released = _origin.released_images(is_required=is_required)
+    shipped = catalog.names()
+    unchanged = {board.id for board in possible if board.id in shipped and board == catalog.board(board.id)}
+    released = origin.released_images(is_required=is_required)
     return {name: url for name, url in released.items() if name in unchanged}
 
 

@@ -6,15 +6,16 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from kube32.formats.boards import Board
-from kube32_build import esp, partitions
-from kube32_build.device import _identity, firmware, flashing, matching, provisioning, stored_data
+from kube32.boards.catalog import Board
+from kube32_build.commands.device import given_image, wifi_password
+from kube32_build.compile import esp
+from kube32_build.device import firmware, flashing, identity, matching, provisioning, stored_data
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.loader import Facts, Loader, connected
 from kube32_build.device.ports import Port
-from kube32_build.device.verbs import given_image, wifi_password
+from kube32_build.generate import partitions
+from kube32_build.image.signing import SigningKey
 from kube32_build.setup import _source, questions
-from kube32_build.signing import SigningKey
 
 _DOWNLOAD_MODE = "unplug it, hold BOOT (G0 on a Cardputer), plug it in, release the button"
 
@@ -119,7 +120,7 @@ class BoardSetup(ABC):
 
     def _status(self) -> dict[str, str]:
         """What running firmware reports, without a reset. Empty only if the board shows no sign of Kube32."""
-        self._port, status = _identity.inspect(self._port, provisioning.ANSWER_S)
+        self._port, status = identity.inspect(self._port, provisioning.ANSWER_S)
         return status
 
     def _flash(self, former_name: str) -> str:
@@ -154,7 +155,7 @@ class BoardSetup(ABC):
             status = flashing.await_firmware(self._port, wishes)
         # A board that has kept its settings drives no pin until it knows its type.
         if board.hardware and image.board in ("", board.id):
-            with _identity.Connection(self._port) as console:
+            with identity.Connection(self._port) as console:
                 provisioning.store_commands(console, [f"BOARD:{board.hardware[0].name}"], status)
         return status.get("node", "")
 

@@ -10,15 +10,15 @@ from pathlib import Path
 from typing import TypeVar
 from urllib.parse import urlsplit
 
-from kube32.cli import nodes
-from kube32.cli.cluster import Cluster, Target, connected
-from kube32.cli.errors import CliError
 from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster, Target, connected
 from kube32.client.kubeconfig import KubeconfigError, NoCurrentContext, load_kubeconfig
-from kube32.formats._link_frames import NAMES
-from kube32.formats.hosts import is_loopback
+from kube32.console.errors import CliError
+from kube32.formats.link_frames import NAMES
+from kube32.net.hosts import is_loopback
+from kube32.operations.nodes import joining
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.link._provisioning import server_of
+from kube32_build.link.provisioning import server_of
 
 T = TypeVar("T")
 _ANY_NAME = "board"  # a join request needs a node name, but an invitation is not tied to it
@@ -84,7 +84,7 @@ class CurrentCluster:
         if local is not None and not self.is_up:
             closed = not local.network and not is_loopback(self.address)
             return Change(local, closed, plain and not local.plain)
-        invitation = self._call(lambda cluster: nodes.invite(cluster, _ANY_NAME))
+        invitation = self._call(lambda cluster: joining.invite(cluster, _ANY_NAME))
         lacks_network = not self._reaches(invitation["server"])
         lacks_plain = plain and not self._reaches(invitation["plainServer"])
         if not lacks_network and not lacks_plain:
@@ -130,7 +130,7 @@ class CurrentCluster:
 
     def credentials(self, name: str, *, plain: bool) -> tuple[str, str]:
         """The URL and token with which a board joins. A new plaintext token replaces that node's previous one."""
-        issued = self._call(lambda cluster: (nodes.add if plain else nodes.invite)(cluster, name))
+        issued = self._call(lambda cluster: (joining.add if plain else joining.invite)(cluster, name))
         url = urlsplit(issued["server"])
         if not self._reaches(issued["server"]):
             raise DeviceError(
@@ -138,12 +138,12 @@ class CurrentCluster:
                 "and run this again",
                 Exit.INPUT,
             )
-        host = self.address or nodes.stable_host(issued)
+        host = self.address or joining.stable_host(issued)
         return f"{url.scheme}://{host}:{url.port or 443}", issued["token"]
 
-    def node(self, name: str) -> nodes.Presence | None:
+    def node(self, name: str) -> joining.Presence | None:
         """How the cluster sees a node; None if it has none of this name."""
-        return self._call(lambda cluster: nodes.presence(cluster, name))
+        return self._call(lambda cluster: joining.presence(cluster, name))
 
     def _call(self, request: Callable[[Cluster], Awaitable[T]]) -> T:
         try:

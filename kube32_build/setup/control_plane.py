@@ -5,12 +5,12 @@ from dataclasses import replace
 from pathlib import Path
 
 from kube32 import __version__
-from kube32.formats.boards import Board
-from kube32.formats.components import CONTROL_PLANE
+from kube32.boards.catalog import Board
+from kube32.boards.components import CONTROL_PLANE
 from kube32.formats.firmware_image import is_older
+from kube32_build.commands.device import PLAIN_PORT
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import DeviceError, Exit
-from kube32_build.device.verbs import PLAIN_PORT
 from kube32_build.setup.board import BoardSetup, has_pods
 
 

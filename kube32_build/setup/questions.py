@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import click
 
-from kube32.formats.boards import Board
+from kube32.boards.catalog import Board
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.matching import drives_pins
 

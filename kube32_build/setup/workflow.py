@@ -5,13 +5,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from kube32 import __version__
-from kube32.formats.boards import Board
+from kube32.boards.catalog import Board
 from kube32.formats.firmware_image import is_older
-from kube32.formats.names import is_dns_subdomain
+from kube32.model.names import is_dns_subdomain
 from kube32_build.device import flashing, provisioning
 from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
-from kube32_build.link._provisioning import is_linked
+from kube32_build.link.provisioning import is_linked
 from kube32_build.setup import questions
 from kube32_build.setup.board import BoardSetup, Options, has_joined, has_pods
 from kube32_build.setup.cluster import Change, CurrentCluster

@@ -6,12 +6,13 @@ import shutil
 from dataclasses import astuple, dataclass
 from pathlib import Path
 
-from kube32_build import build, firmware, pypi_tools
+from kube32_build.compile import build, pypi_tools
+from kube32_build.generate import firmware
 from kube32_build.steps import BuildError, alone, run
 
+from kube32.boards import catalog
 from kube32.contract import paths
-from kube32.formats import boards
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 from measure.parts import PREFIXES, is_measured
 from measure.sites import LIMIT, Site, instrument
 
@@ -55,7 +56,7 @@ def _compile(board: str, place: Path, *definitions: str) -> Path:
     _update(listed, "".join(f"src:*/src/{prefix}*\n" for prefix in PREFIXES).encode())
     # With relocated counters the profile is a mapped file, so a node that is killed keeps its counts.
     counters = f"-fprofile-instr-generate -fprofile-list={listed} -mllvm -runtime-counter-relocation"
-    firmware.write(boards.board(board), place / "generated")
+    firmware.write(catalog.board(board), place / "generated")
     run(
         [
             *(pypi_tools.cmake() or "cmake", "-S", str(SOURCES.parent), "-B", str(place / "objects")),

@@ -9,8 +9,8 @@ from urllib.parse import urlsplit
 
 import click
 
-from kube32.cli.cluster import Target
 from kube32.cli.conformance import CLUSTERS, conformance
+from kube32.client.cluster import Target
 from kube32.client.quick_import import collect_seldom
 from kube32.conformance import _quick
 from kube32.conformance.reference import INGRESS

@@ -8,7 +8,7 @@ from difflib import SequenceMatcher
 from itertools import groupby
 from pathlib import Path
 
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 from measure.build import Build
 from measure.parts import PARTS
 from measure.sites import Site

@@ -9,7 +9,7 @@ from pathlib import Path
 from kube32_build.steps import alone
 
 from kube32.conformance.runner import Recording, Result
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 from measure import lines
 from measure.build import FOLDER, Build
 from measure.cluster import FirmwareCluster, compare

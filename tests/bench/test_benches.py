@@ -7,7 +7,7 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from kube32_build.kubernetes import program
+from kube32_build.rigs.kubernetes import program
 from kube32_build.system_packages import MissingPackages
 
 from tests.bench.shortened import FIGURES, outcome, run

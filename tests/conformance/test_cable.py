@@ -1,6 +1,6 @@
 """kube32-build conformance, with k32node behind the model of a serial port.
 
-Covers kube32_build/_conformance.
+Covers kube32_build/conformance.
 """
 
 import hashlib
@@ -19,16 +19,16 @@ from tests.conftest import BIN, SimCluster, node_program, own_port
 from tests.patience import PATIENCE_S
 from tests.support.ports import bus
 from tests.support.ports.devices import Board, K32node
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 # k32node reports the digest of its program, not of the image in the modeled flash. A link's default ports could
 # belong to a test that runs in parallel.
 COMMAND = """\
-from kube32_build._conformance import installing
-from kube32_build.link import _records
+from kube32_build.conformance import installing
+from kube32_build.link import records
 from kube32_build.main import main
 installing.digest_of = lambda image: {digest!r}
-_records.free_numbers = lambda: {ports}
+records.free_numbers = lambda: {ports}
 main()
 """
 WAITS = """\

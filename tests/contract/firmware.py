@@ -8,8 +8,8 @@ from pathlib import Path
 from urllib.parse import quote, unquote
 
 import pytest
-from kube32_build import emulate, toolchain, xtensa
-from kube32_build._core import core_variant
+from kube32_build.compile import emulate, toolchain, xtensa
+from kube32_build.compile.core import core_variant
 from kube32_build.steps import BuildError
 
 from tests.support.builds import build

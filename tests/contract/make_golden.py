@@ -16,7 +16,7 @@ import yaml
 
 from kube32.formats.k32s import HeldEvent
 from kube32.formats.k32s.own_sections import pack
-from kube32.formats.luggage import Config, SavedLog, write_config, write_log
+from kube32.model.luggage import Config, SavedLog, write_config, write_log
 from tests.contract.pods import GOLDEN, PAGE, UNIX_MS, Node, call, capture
 
 INDEX = GOLDEN / "index.yaml"

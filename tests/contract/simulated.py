@@ -10,8 +10,8 @@ from pathlib import Path
 
 from kube32.contract import ABI, LIMITS
 from kube32.formats.k32s import HeldEvent, encode
-from kube32.formats.service_call import ServiceCall
 from kube32.formats.wasm_module import ModuleRefused
+from kube32.net.service_call import ServiceCall
 from kube32.wasm import (
     ChannelHub,
     Engine,

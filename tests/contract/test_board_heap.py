@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
-from kube32_build.build import need_32_bits
+from kube32_build.compile.build import need_32_bits
 from kube32_build.steps import BuildError
 
 from tests.support.builds import build

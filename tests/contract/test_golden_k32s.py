@@ -11,8 +11,8 @@ import wasmtime
 import yaml
 
 from kube32.contract import K32S, LIMITS
-from kube32.formats.inspect import describe
 from kube32.formats.k32s import decode, encode
+from kube32.operations.migration.inspect import describe
 from tests.contract.make_golden import INDEX, RECIPES, TABLES, build
 from tests.contract.pods import GOLDEN, Node, call, capture
 

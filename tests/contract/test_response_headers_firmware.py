@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from kube32.contract import LIMITS
-from kube32.formats.headers import FRAMING
+from kube32.net.headers import FRAMING
 from kube32.wasm import Engine
 from tests.contract.firmware import script, word
 from tests.contract.prober import Call, prober

@@ -3,7 +3,7 @@
 import hashlib
 import subprocess
 
-from kube32_build import emulate
+from kube32_build.compile import emulate
 
 from tests.contract import firmware
 from tests.patience import PATIENCE_S

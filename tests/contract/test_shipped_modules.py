@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from kube32._page.module import prebuilt
 from kube32.contract.devices import driver_module
+from kube32.page.module import prebuilt
 from kube32.rules import objects
 from kube32.sdk.compilers import c_compiler
 from tests.conftest import ROOT

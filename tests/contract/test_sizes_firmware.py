@@ -1,7 +1,8 @@
 """The core does not grow unseen: code, static RAM and stacks on an Xtensa against firmware/sizes.yaml."""
 
 import pytest
-from kube32_build import budget, toolchain
+from kube32_build.compile import toolchain
+from kube32_build.measure import budget
 
 from tests.contract import firmware
 

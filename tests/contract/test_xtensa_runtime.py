@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from kube32_build import emulate, xtensa
+from kube32_build.compile import emulate, xtensa
 from kube32_build.steps import BuildError
 
 from tests.contract import arithmetic, firmware

@@ -1,1 +1,1 @@
-from tests.python.conftest import built_runtime  # noqa: F401
+from tests.e2e.python.conftest import built_runtime  # noqa: F401

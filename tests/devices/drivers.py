@@ -10,8 +10,8 @@ from functools import cache
 from pathlib import Path
 
 from kube32.contract.mqtt import ENTITIES, OUTPUT_TYPES
+from kube32.project.new import new_project
 from kube32.sdk.compilers import c_compiler
-from kube32.sdk.new import new_project
 
 PIN, ADDRESS = 1, 0x48
 THERMOMETER = {"warm": b"00:1500", "silent": b"00:8000", "slow": b"00:1501", "absent": b""}

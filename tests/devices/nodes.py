@@ -2,11 +2,11 @@
 
 import time
 
-from kube32.formats.objects import is_true, uid_of
+from kube32.model.objects import is_true, uid_of
 from kube32.python import runtime
 from tests.devices import drivers
 from tests.e2e.support.desk import CORE, DEVICES, Desk
-from tests.python.rig import packed
+from tests.unit.python.rig import packed
 
 _POD = f"{CORE}/pods/relay-driver"
 

@@ -6,13 +6,13 @@ from functools import cache
 
 import wasmtime
 
-from kube32.cli.projects import _outputs
 from kube32.client.devices import RemoteDevice
+from kube32.deploy import outputs
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
-from tests.python import rig as python
 from tests.unit.hardware.rig import ENGINE, Running
 from tests.unit.hardware.stored import Stored
+from tests.unit.python import rig as python
 
 _VARIABLES = {
     "DEVICE_NAME": "relay",
@@ -148,4 +148,4 @@ def remote_for(device, monkeypatch):
 
 async def turn_off(device, monkeypatch):
     remote_for(device, monkeypatch)
-    return await _outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})
+    return await outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})

@@ -6,8 +6,8 @@ import struct
 
 import pytest
 
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
 from tests.conftest import ROOT
 from tests.devices.rig import Driver
 
@@ -39,7 +39,7 @@ class Caller(Driver):
 @pytest.mark.parametrize("seed", [0, 1, 7])
 def test_the_dew_point_example_keeps_reading(seed):
     chance = random.Random(seed)
-    spec = _folder.read(EXAMPLE, "", PodFlags()).devices[1]["spec"]
+    spec = folder.read(EXAMPLE, "", PodFlags()).devices[1]["spec"]
     memory = int(spec["memory"].removesuffix("Ki")) << 10
     device = Caller("dew", code=spec["python"].encode(), memory=memory)
     device.run(seed % 3)

@@ -5,16 +5,16 @@ import subprocess
 
 import pytest
 
-from kube32.cli import _unused_settings
-from kube32.cli.errors import CliError
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder
-from kube32.cli.testing import plan
+from kube32.console.errors import CliError
+from kube32.project import folder as project_folder
+from kube32.project import unused_settings
+from kube32.project.manifests import PodFlags
+from kube32.testing import plan
 from tests.conftest import BIN
 from tests.devices import drivers
 from tests.devices.rig import Driver, turn_off
+from tests.e2e.python.cluster import write
 from tests.e2e.support.desk import CORE, HARDWARE, Desk
-from tests.python.cluster import write
 
 CONFIG = {"max-on-s": 3, "max-age-s": 9, "GAIN_1": 2}
 PROBE = """
@@ -52,13 +52,13 @@ def test_the_settings_that_python_does_not_use_are_named(source, unused, tmp_pat
         "own.py": f"from kube32 import driver\n{source}",
     }
     write(tmp_path / "project", files)
-    assert named(_folder.read(tmp_path / "project", "", PodFlags()).notes) == unused
+    assert named(project_folder.read(tmp_path / "project", "", PodFlags()).notes) == unused
 
 
 def test_the_settings_that_c_does_not_use_are_named():
     device = {"metadata": {"name": "a"}, "spec": {"config": CONFIG}}
-    assert named(_unused_settings.in_module(device, drivers.c_module("c-pin"))) == ["GAIN_1"]
-    assert named(_unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
+    assert named(unused_settings.in_module(device, drivers.c_module("c-pin"))) == ["GAIN_1"]
+    assert named(unused_settings.in_module(device, drivers.compile_c(str))) == ["max-on-s", "GAIN_1"]
 
 
 def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
@@ -69,7 +69,7 @@ def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
         RMT(0, pin=Pin(driver.pin("ir")), tx_carrier=(38000, 50, 1))
     """
     write(tmp_path / "a", {"devices.yaml": "devices: {a: {driver: own.py, pins: {ir: 2}}}", "own.py": source})
-    wanted = _folder.read(tmp_path / "a", "", PodFlags())
+    wanted = project_folder.read(tmp_path / "a", "", PodFlags())
     spec = wanted.devices[0]["spec"]
     assert (spec["hardware"], spec["config"]) == (
         {"rmt-tx": "pin=2,carrier=38000,duty=50"},
@@ -81,7 +81,7 @@ def test_a_transmitter_gets_the_pin_of_its_device(tmp_path):
 def test_a_driver_with_an_async_reading_can_be_deployed(tmp_path):
     source = "from kube32 import driver\n@driver.readings(n='')\nasync def read(): return {'n': 1}"
     write(tmp_path / "project", {"devices.yaml": "devices: {a: {driver: own.py}}", "own.py": source})
-    (device,) = _folder.read(tmp_path / "project", "", PodFlags()).devices
+    (device,) = project_folder.read(tmp_path / "project", "", PodFlags()).devices
     running = Driver(source, code=device["spec"]["python"].encode())
     running.run(0.5)
     assert running.request("GET /")["readings"] == {"n": 1}

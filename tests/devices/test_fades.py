@@ -4,11 +4,11 @@ import json
 
 import pytest
 
-from kube32.cli.device_actions import _operate, usage_of
-from kube32.cli.errors import CliError
+from kube32.console.errors import CliError
+from kube32.operations.device_actions import _operate, usage_of
 from kube32.python import program
 from tests.devices.rig import Board, Driver, remote_for
-from tests.python.rig import Pod, http_server
+from tests.unit.python.rig import Pod, http_server
 
 NOTE = "note: the driver of lamp cannot fade, so it"
 

@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _board_fit, _folder
-from kube32.cli.python import _sizing
+from kube32.deploy.fit import board, sizing
+from kube32.project import folder as project_folder
+from kube32.project.manifests import PodFlags
 from tests.devices.rig import Driver
 from tests.support.entities import APPLIANCE
 
@@ -36,7 +36,7 @@ def project(folder, source, count=1, **fields):
     devices = {f"part{number}": {"driver": "own.py", **fields} for number in range(count)}
     (folder / "devices.yaml").write_text(json.dumps({"name": "a", "devices": devices}))
     (folder / "own.py").write_text(source)
-    return _folder.read(folder, "", PodFlags())
+    return project_folder.read(folder, "", PodFlags())
 
 
 @pytest.mark.parametrize(
@@ -49,7 +49,7 @@ def project(folder, source, count=1, **fields):
     ],
 )
 def test_a_driver_serves_all_its_readings(tmp_path, source, fields, most_kib):
-    (pod,) = _sizing.pods_of(project(tmp_path, source, uart={}, **fields))
+    (pod,) = sizing.pods_of(project(tmp_path, source, uart={}, **fields))
     assert pod.limit <= most_kib << 10
     device = Driver(source, code=pod.obj["spec"]["python"].encode(), memory=pod.limit)
     for _ in range(12):
@@ -62,7 +62,7 @@ def test_a_driver_serves_all_its_readings(tmp_path, source, fields, most_kib):
 
 
 def test_check_reports_a_lowered_limit_that_cannot_hold_the_readings(tmp_path):
-    problems = _board_fit.check(project(tmp_path, APPLIANCE, 9), "devkit").problems
+    problems = board.check(project(tmp_path, APPLIANCE, 9), "devkit").problems
     assert len(problems) == 9
     assert problems[0].startswith("device/part0 gets 64Ki of memory, but its readings need about 128Ki")
 
@@ -71,4 +71,4 @@ def test_check_reports_a_lowered_limit_that_cannot_hold_the_readings(tmp_path):
     ("registers", "count", "fields"), [(45, 1, {}), (1, 9, {}), (45, 9, {"memory": "64Ki"})]
 )
 def test_check_accepts_a_sufficient_limit_and_one_that_the_user_chose(tmp_path, registers, count, fields):
-    assert _board_fit.check(project(tmp_path, appliance(registers), count, **fields), "devkit").problems == []
+    assert board.check(project(tmp_path, appliance(registers), count, **fields), "devkit").problems == []

@@ -6,10 +6,10 @@ import textwrap
 
 import pytest
 
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _python_memory
-from kube32.cli.python import _sizing
+from kube32.deploy.fit import python_memory, sizing
 from kube32.hardware.peers import Peer
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
 from tests.devices import drivers
 from tests.devices.rig import Driver
 
@@ -130,7 +130,7 @@ def deploy(tmp_path):
         device = {"driver": "own.py", "i2c": {"address": 72}, "uart": {}, "pins": {"pin": 1}, **fields}
         (tmp_path / "devices.yaml").write_text(json.dumps({"name": "a", "devices": {"a": device}}))
         (tmp_path / "own.py").write_text(textwrap.dedent(source))
-        (pod,) = _sizing.pods_of(_folder.read(tmp_path, "", PodFlags()))
+        (pod,) = sizing.pods_of(folder.read(tmp_path, "", PodFlags()))
         spec = pod.obj["spec"]
         return spec["python"].encode(), int(spec["memory"].removesuffix("Ki"))
 
@@ -180,7 +180,7 @@ def test_declared_outputs_run_in_the_default_limit_and_are_named(deploy, tmp_pat
     device = Driver(source, code=code, memory=kib << 10)
     assert device.send({"action": "set", "zone": True})["ok"] and device.is_on
     assert device.request("GET /describe")["outputs"] == ["zone"]
-    (warning,) = _python_memory.warnings(_folder.read(tmp_path, "", PodFlags()))
+    (warning,) = python_memory.warnings(folder.read(tmp_path, "", PodFlags()))
     assert "driver turns off zone" in warning
 
 

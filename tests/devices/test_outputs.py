@@ -5,18 +5,18 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from kube32.cli._entity_checks import problems, unprotected, unserved
-from kube32.cli.device_actions import _act, _addressed, _operate, action_of
-from kube32.cli.errors import CliError
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder
 from kube32.client.devices import RemoteDevice
-from kube32.formats._entities import Description
+from kube32.console.errors import CliError
+from kube32.deploy.entity_checks import problems, unprotected, unserved
+from kube32.model.entities import Description
+from kube32.operations.device_actions import _act, _addressed, _operate, action_of
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN, PINS
 from tests.devices.rig import Board, remote_for, turn_off
-from tests.python.cluster import write
-from tests.python.rig import Exit, Pod, http_server
+from tests.e2e.python.cluster import write
+from tests.unit.python.rig import Exit, Pod, http_server
 
 SET, TOGGLE = {"action": "set"}, {"action": "toggle"}
 ON, OFF, BLOCK = SET | {"on": True}, SET | {"on": False}, {"action": "block", "rule": "leak"}
@@ -277,7 +277,7 @@ async def test_a_start_and_a_removal_stop_a_cover_but_never_pulse_a_door(
 def test_it_works_with_the_library_and_the_memory_that_deploy_chooses(source, action, tmp_path):
     entry = "{driver: own.py, i2c: {address: 72}, pins: {pin: 1}, config: {all.restore: true}}"
     write(tmp_path / "a", {"devices.yaml": f"devices: {{a: {entry}}}", "own.py": source})
-    wanted = _folder.read(tmp_path / "a", "", PodFlags())
+    wanted = folder.read(tmp_path / "a", "", PodFlags())
     assert [note for note in wanted.notes if "restore" in note] == []
     spec = wanted.devices[0]["spec"]
     device = Board(

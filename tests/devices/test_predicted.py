@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kube32.python._description import declared_in
+from kube32.python.analysis.description import declared_in
 from tests.devices import drivers
 from tests.devices.rig import Board, Driver, remote_for
 from tests.support.checking import assert_marked, run, write

@@ -5,8 +5,8 @@ from functools import cache
 
 import pytest
 
-from kube32.cli.device_actions import _operate
-from kube32.cli.errors import CliError
+from kube32.console.errors import CliError
+from kube32.operations.device_actions import _operate
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN
 from tests.devices.rig import Board, remote_for

@@ -3,7 +3,7 @@
 import base64
 import json
 
-from kube32_build.fleet import Fleet, is_ready
+from kube32_build.rigs.fleet import Fleet, is_ready
 
 import requests
 from tests.conftest import ROOT, own_port

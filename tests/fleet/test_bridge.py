@@ -7,14 +7,14 @@ from contextlib import closing
 from http.client import HTTPConnection
 
 import pytest
-from kube32_build.fleet import BIN, PUBLISHED, is_ready
-from kube32_build.kubernetes import KUBELET_CLIENT
+from kube32_build.rigs.fleet import BIN, PUBLISHED, is_ready
+from kube32_build.rigs.kubernetes import KUBELET_CLIENT
 from kube32_build.steps import BuildError
 
 import requests
 from kube32.api.identity import pki
 from kube32.contract import LIMITS
-from kube32.formats.objects import condition, is_true
+from kube32.model.objects import condition, is_true
 from tests.fleet.lab import CORE, ask, waiting
 
 APPS = "/apis/apps/v1/namespaces/default"

@@ -4,8 +4,8 @@ import subprocess
 import sys
 
 import pytest
-from kube32_build.build import need_native
-from kube32_build.kubernetes import program
+from kube32_build.compile.build import need_native
+from kube32_build.rigs.kubernetes import program
 
 from tests.conftest import ROOT
 

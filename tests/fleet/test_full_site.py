@@ -1,8 +1,8 @@
 """A site whose control plane is the firmware, and whose only node is under memory pressure."""
 
 import pytest
-from kube32_build.build import build
-from kube32_build.fleet import is_ready
+from kube32_build.compile.build import build
+from kube32_build.rigs.fleet import is_ready
 
 from tests.conftest import own_port
 from tests.fleet.lab import CORE, Lab

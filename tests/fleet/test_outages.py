@@ -7,7 +7,7 @@ import os
 import time
 
 import pytest
-from kube32_build.fleet import is_ready
+from kube32_build.rigs.fleet import is_ready
 
 from tests.fleet.lab import CORE, ask
 

@@ -6,8 +6,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from kube32_build.fleet import Fleet, is_ready
-from kube32_build.kubernetes import program
+from kube32_build.rigs.fleet import Fleet, is_ready
+from kube32_build.rigs.kubernetes import program
 
 from tests.conftest import ROOT, own_port
 from tests.fleet.lab import USERS, waiting

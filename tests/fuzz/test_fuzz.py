@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509 import load_pem_x509_csr
-from kube32_build.build import ROOT, build
+from kube32_build.compile.build import ROOT, build
 from kube32_build.steps import BuildError
 
 from kube32.api.identity.pki import make_request

@@ -17,7 +17,7 @@ import pytest
 from kube32.conformance.broker import USERNAME, Broker
 from kube32.python import runtime
 from tests.conftest import ROOT, SimCluster
-from tests.python.cluster import HEATER, write
+from tests.e2e.python.cluster import HEATER, write
 from tests.support.entities import APPLIANCE
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]

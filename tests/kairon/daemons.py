@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from kube32_build._guest_processes import kill_guests
+from kube32_build.rigs.guest_processes import kill_guests
 
 from kairon.kinds import certificates
 from tests.patience import PATIENCE_S

@@ -11,7 +11,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from kube32_build.kubernetes import program
+from kube32_build.rigs.kubernetes import program
 
 from kairon.runtime.cgroups import Groups
 from kairon.runtime.errors import NoRoom, VmmFault

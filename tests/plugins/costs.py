@@ -2,7 +2,7 @@
 
 from collections import Counter
 
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 from tests.plugins.tiers import tier_of
 
 TABLE = "tests/costs.tsv"

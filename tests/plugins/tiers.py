@@ -15,14 +15,14 @@ MAIN_JOB = (
     "tests/e2e/durability/test_keeping.py",
     "tests/e2e/migration/test_drain.py",
     "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
-    "tests/unit/device/test_flash.py",
+    "tests/unit/build/device/test_flash.py",
 )
 # Unit tests that the fast tier leaves to the slow tier: those of optional features, and the costliest of the core.
 DEFERRED = (
     "tests/unit/api/",
     "tests/unit/bridge/",
     "tests/unit/controllers/",
-    "tests/unit/device/test_archives.py",
+    "tests/unit/build/device/test_archives.py",
     "tests/unit/kairon/",
     "tests/unit/oci/",
     "tests/unit/wasm/test_lies.py",
@@ -42,7 +42,7 @@ NOT_DEFERRED = (
 # These leave a core idle: one waits for a serial port, and the others compile, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
 START_FIRST = (
-    "tests/unit/device/test_flash.py",
+    "tests/unit/build/device/test_flash.py",
     "tests/contract/test_k32s_firmware.py",
     "tests/e2e/cli/test_readme.py",
 )

@@ -23,7 +23,7 @@ def installed(tmp_path_factory):
     if not UNDER_WINE:
         yield User(folder)
         return
-    from kube32_build import release
+    from kube32_build.packaging import release
 
     from tests.portability import wine
 

@@ -12,9 +12,9 @@ import pytest
 from tests.patience import PATIENCE_S
 from tests.portability import journey
 from tests.portability.journey import Api, eventually, free_port, readable_by_others, up
-from tests.unit.device import images
-from tests.unit.device.chip import Chip, Mode
-from tests.unit.device.wires import connected
+from tests.unit.build.device import images
+from tests.unit.build.device.chip import Chip, Mode
+from tests.unit.build.device.wires import connected
 
 pytestmark = pytest.mark.nightly
 

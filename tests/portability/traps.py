@@ -10,11 +10,11 @@ import time
 from contextlib import ExitStack
 from pathlib import Path
 
-from kube32.formats.disk import write_atomic
 from kube32.formats.times import rfc3339
 from kube32.kubelet.inputs.volumes import Volumes
 from kube32.sim.addresses import is_free
 from kube32.system import confined, files, loop, names, processes
+from kube32.system.disk import write_atomic
 
 READER = """
 import pathlib, sys, time
@@ -43,7 +43,7 @@ loop.run(main())
 """
 WRITER = """
 import os
-from kube32.formats.terminal import escape_output
+from kube32.console.terminal import escape_output
 escape_output()
 try:
     while True:

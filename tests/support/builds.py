@@ -3,7 +3,7 @@
 import os
 from functools import cache
 
-from kube32_build import build as builder
+from kube32_build.compile import build as builder
 
 
 @cache

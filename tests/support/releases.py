@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from kube32_build.build import need_native
+from kube32_build.compile.build import need_native
 from kube32_build.steps import alone
 
 from kube32.contract import paths

@@ -133,7 +133,7 @@ def test_a_room_of_kairon_knows_the_client_and_nothing_else_of_kube32(room: str)
             own = parts[0] == "kairon" and parts[1] not in {room, *KAIRON_MAY_KNOW[room]}
             # The runtime could be of any other make, and serve any other cluster.
             others = parts[0] == "kube32" and (parts[1] not in ("client", room) or room == "runtime")
-            if (own or others) and module != "kube32.formats.disk":
+            if (own or others) and module != "kube32.system.disk":
                 faults.append(f"{path}:{line}: {room} knows {module}")
     assert not faults, "\n".join(faults)
 
@@ -283,7 +283,7 @@ def test_the_cli_has_no_import_cycle() -> None:
         name = ".".join(path.relative_to(HOST.parent).with_suffix("").parts)
         graph[name] = members | {module for module, _ in found}
     order = list(graphlib.TopologicalSorter(graph).static_order())  # raises CycleError
-    assert order.index("kube32.cli.projects.planning") < order.index("kube32.cli.projects._deploy")
+    assert order.index("kube32.deploy.planning") < order.index("kube32.deploy.workflow")
 
 
 def test_no_import_of_the_api_is_for_type_checkers_only() -> None:

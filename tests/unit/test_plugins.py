@@ -187,7 +187,7 @@ def test_the_required_and_recorded_files_exist():
         ("firmware/src/json/parser.cpp", "tests/fuzz/test_fuzz.py"),
         ("firmware/src/mqtt/packets.cpp", "tests/home_assistant/test_home_assistant.py"),
         ("tests/kairon/test_versions.py", "tests/kairon/test_versions.py"),
-        ("kube32_build/_core.py", "tests/contract/test_k32l_firmware.py"),
+        ("kube32_build/compile/core.py", "tests/contract/test_k32l_firmware.py"),
     ],
 )
 def test_a_change_affects_its_tests_also_beside_an_unclassified_file(changed, test):

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kube32_build.build import ROOT
+from kube32_build.compile.build import ROOT
 
 CONVERTED = ROOT / "build" / "wasm-spec"
 

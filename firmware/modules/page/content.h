@@ -1,4 +1,4 @@
-// Reads the project's content, which host/kube32/_page/module.py appends to this module as a passive data
+// Reads the project's content, which host/kube32/page/module.py appends to this module as a passive data
 // segment. A board keeps that segment in flash, so it takes none of the pod's memory.
 #ifndef CONTENT_H
 #define CONTENT_H

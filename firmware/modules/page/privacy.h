@@ -1,4 +1,4 @@
-// Removes from a response what a public page does not show. host/kube32/cli/projects/_page_privacy.py decides
+// Removes from a response what a public page does not show. host/kube32/project/page/privacy.py decides
 // what that is. The response shrinks in place, and one that is no JSON object becomes empty.
 #ifndef PRIVACY_H
 #define PRIVACY_H

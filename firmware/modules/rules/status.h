@@ -1,6 +1,6 @@
 // The response to GET /. A sequence has "running", and then "left_ms". For GET /why, each rule also has
 // "why": its cause, a note, a time in milliseconds, the age of its last firing, and a Device and a rule that
-// the note is about. formats/rule_reasons.py words it.
+// the note is about. model/rule_reasons.py words it.
 #ifndef STATUS_H
 #define STATUS_H
 

@@ -2,7 +2,7 @@
 // - net/tls_buffers.hpp reads the header of `esp_mbedtls_ssl_buf` to prevent a buffer overflow.
 // - receive_window.cpp and send_queue.cpp use the structures below lwIP's sockets.
 // - The linker wrappers replace functions that are not public.
-// Check these before you allow another version here and in kube32_build/esp.py.
+// Check these before you allow another version here and in kube32_build/compile/esp.py.
 #include <esp_idf_version.h>
 #include <mbedtls/version.h>
 #include <sdkconfig.h>

@@ -1,6 +1,6 @@
 /* A shared object for the binutils and the compiler (GCC 13 and newer), which read what a core has from
    XTENSA_GNU_CONFIG: the core that QEMU calls de233_fpu, little-endian, windowed, with floating point. Built
-   for the host by kube32_build/toolchain.py. */
+   for the host by kube32_build/compile/toolchain.py. */
 #include "core-isa.h"
 
 #define XSHAL_USE_ABSOLUTE_LITERALS 0

@@ -4,7 +4,7 @@ enable_language(ASM)
 set(MACHINE -mlongcalls -mtext-section-literals)
 set(CXX_ONLY
   ${KUBE32_STRICT} -ffreestanding -fno-threadsafe-statics -ffp-contract=off -D_GLIBCXX_EXTERN_TEMPLATE=0
-  # For a function's frame and whom it calls: kube32_build/stacks.py adds them up.
+  # For a function's frame and whom it calls: kube32_build/measure/stacks.py adds them up.
   -fcallgraph-info=su)
 
 sources_of(PLATFORM platform/xtensa_qemu platform/common)

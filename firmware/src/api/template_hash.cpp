@@ -1,4 +1,4 @@
-// Must equal formats/template_hash.py: another hash for a stored template would replace its pods.
+// Must equal model/template_hash.py: another hash for a stored template would replace its pods.
 #include "kube32/api/template_hash.hpp"
 
 #include "kube32/formats/sha256.hpp"

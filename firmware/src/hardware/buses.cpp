@@ -1,4 +1,4 @@
-// Rewires a pod's I2C buses and UARTs within its pins. hardware/_buses.py gives the same results.
+// Rewires a pod's I2C buses and UARTs within its pins. hardware/buses.py gives the same results.
 // A pin leaves the pod's `outputs` while a bus uses it, so that no other call can take it.
 #include "buses.hpp"
 

@@ -1,4 +1,4 @@
-// References to stored programs, and their files. formats/_programs.py describes the format.
+// References to stored programs, and their files. model/programs.py describes the format.
 #include "program.hpp"
 
 #include "kube32/formats/sha256.hpp"

@@ -90,7 +90,7 @@ bool is_reported(const client::Object &pod, const PodRecord &record, const std::
 // Whether the record makes the pod Succeeded or Failed.
 bool has_ended(const client::Object &pod, const PodRecord &record);
 
-// The address that a pod has as long as its uid (formats/pod_address.py).
+// The address that a pod has as long as its uid (model/pod_address.py).
 std::string pod_address(const std::string &uid);
 
 std::string now_text();

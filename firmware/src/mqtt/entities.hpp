@@ -1,4 +1,4 @@
-// The entities in a driver's response to GET /describe, as in formats/_entities.py.
+// The entities in a driver's response to GET /describe, as in model/entities.py.
 #pragma once
 
 #include "settings.hpp"

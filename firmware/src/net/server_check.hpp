@@ -1,4 +1,4 @@
-// Verifies a server outside the cluster, as formats/outside_tls.py does for a simulated board.
+// Verifies a server outside the cluster, as net/outside_tls.py does for a simulated board.
 #pragma once
 
 #include "kube32/net/tls.hpp"

@@ -6,7 +6,7 @@ from kairon.controller.decisions import cluster_without
 from kairon.controller.nodes import Refusal, choose, cores_for
 from kairon.controller.offers import cpu_refusal, missing_hardware, takes_live, version_refusal
 from kairon.controller.view import View
-from kairon.kinds import _boot, window
+from kairon.kinds import boot, window
 from kairon.kinds.device_claims import allocated_claims
 from kairon.kinds.machine import (
     Impossible,
@@ -183,7 +183,7 @@ class Admission:
             obstacle = found
         is_asked = spec_of(migration).get("strategy") == "cold"
         why = obstacle.removesuffix(".") or words("why_cold")
-        if _boot.cold_migration_loses_disk(machine) and not (is_asked and discards_disk(migration)):
+        if boot.cold_migration_loses_disk(machine) and not (is_asked and discards_disk(migration)):
             raise Refused(words("why_own_disk", why=why))
         if not is_asked and (edits := pending_edits(machine)):
             raise Refused(words("why_pending_edits", fields=", ".join(edits)))

@@ -4,7 +4,7 @@ import asyncio
 
 from kairon.controller.admission import Admission
 from kairon.controller.view import View
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.kinds.machine import discards_disk, machine_of, node_of, nodes_of, wanted
 from kairon.kinds.tables import NAMES, TEXTS, action, move, moved, phase_of, words
 from kube32.client.finalizers import add_finalizer, remove_finalizer
@@ -102,7 +102,7 @@ class Migrations:
     async def _power_off(self, migration: Obj, machine: Obj) -> None:
         """Cold: stops the machine, and passes on the migration's consent to the loss of its disk."""
         machines = self._view.written_machines
-        if _boot.cold_migration_loses_disk(machine) and not discards_disk(migration):
+        if boot.cold_migration_loses_disk(machine) and not discards_disk(migration):
             # It was still being created when the migration began.
             await machines.change(
                 machine, {"metadata": {"annotations": _NO_CONSENT}, "spec": _former_power(migration)}
@@ -112,7 +112,7 @@ class Migrations:
         await add_finalizer(self._view.written_migrations, migration, NAMES.finalizer_restart)
         marks = {
             NAMES.ann_discard_disk: "true" if discards_disk(migration) else None,
-            NAMES.ann_keep_variables: "true" if _boot.carries_variables(machine) else None,
+            NAMES.ann_keep_variables: "true" if boot.carries_variables(machine) else None,
         }
         await machines.change(
             machine, {"metadata": {"annotations": marks}, "spec": {"powerState": "Stopped"}}

@@ -1,7 +1,7 @@
 """Whether a runtime can run a machine or receive it live, by the capabilities that its agent reports."""
 
 from kairon.controller.nodes import Refusal
-from kairon.kinds import _boot, window
+from kairon.kinds import boot, window
 from kairon.kinds.machine import attached_volumes, backend_of, cpu_model, lost_cpu_features
 from kube32.client.objects import Obj, status_of
 
@@ -39,7 +39,7 @@ def cpu_refusal(target: Obj, machine: Obj, *, recreated: bool = False) -> Refusa
 
     A node that reports no models decides on the model itself.
     """
-    if missing := _boot.missing_feature(target, machine, recreated=recreated):
+    if missing := boot.missing_feature(target, machine, recreated=recreated):
         return "placement_hardware", (("missing", missing),)
     model = cpu_model(machine, recreated=recreated)
     if model and model not in target.get("cpuModels", [model]):

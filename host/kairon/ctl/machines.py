@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from kairon.ctl.cluster import Cluster, error_text
 from kairon.ctl.errors import CtlError
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.kinds.machine import (
     Impossible,
     cpus,
@@ -239,7 +239,7 @@ def manifest(name: str, namespace: str, new: NewMachine) -> Obj:
         "spec": spec,
     }
     try:
-        _boot.disk_size_mib(machine)
+        boot.disk_size_mib(machine)
         for key, check in (("cpu", cpus), ("memory", memory_mib)):
             if resources.get(key) or not (new.template or new.instance_type):
                 check(machine)

@@ -5,7 +5,7 @@ import sys
 
 from kairon.ctl.cluster import Cluster
 from kairon.ctl.errors import CtlError
-from kairon.kinds import _boot, window
+from kairon.kinds import boot, window
 from kairon.kinds.machine import holder_of, is_cancellable, machine_of
 from kairon.kinds.tables import MACHINE, MIGRATION, NAMES, phase_of, words
 from kube32.client.api import ApiError
@@ -22,7 +22,7 @@ async def migrate(
     is_cold = spec.get("strategy") == "cold"
     if discard_disk and not is_cold:
         raise CtlError("--discard-disk needs --strategy cold: a live migration transfers the disk", 2)
-    if is_cold and _boot.cold_migration_loses_disk(found) and not discard_disk:
+    if is_cold and boot.cold_migration_loses_disk(found) and not discard_disk:
         raise CtlError(
             f"a cold migration deletes the local disk of machine {machine}: omit --strategy cold to "
             "transfer the disk in a live migration, or add --discard-disk to accept its loss",

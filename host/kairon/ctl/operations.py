@@ -15,7 +15,7 @@ from kairon.ctl.global_options import Subcommand
 from kairon.ctl.relay import report_end
 from kairon.kinds.relay import NETWORK_VIEWS
 from kube32.client.terminal import ProgramOutput
-from kube32.formats.disk import atomic_file
+from kube32.system.disk import atomic_file
 
 _GUEST_PATH = re.compile(r"([a-z0-9][a-z0-9.-]*):(.*)", re.DOTALL)
 

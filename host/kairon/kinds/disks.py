@@ -8,7 +8,7 @@ from typing import BinaryIO
 
 from kairon.kinds.tables import NAMES, VOLUME_SNAPSHOT
 from kube32.client.objects import Obj, annotation, key_of, metadata_of, name_of, namespace_of, spec_of, uid_of
-from kube32.formats.disk import commit_file
+from kube32.system.disk import commit_file
 
 _SNAPSHOTS = "snapshots"
 _CHUNK_BYTES = 1 << 20

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from kube32.formats.disk import sync_directory, write_atomic
+from kube32.system.disk import sync_directory, write_atomic
 
 
 def write(path: Path, data: bytes, mode: int = 0o600) -> None:

@@ -1,6 +1,6 @@
 """The version window: tools, controller, agents and runtimes may differ by one minor release."""
 
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.kinds.release import VERSION
 from kairon.kinds.tables import NAMES, words
 from kube32.client.objects import Obj
@@ -15,7 +15,7 @@ EVACUATE = {NAMES.ann_evacuate: "true"}
 def agent_offers(runtime: Obj) -> Obj:
     """What an agent adds to the capabilities of its runtime."""
     # Without the second field, a controller of 0.8 would drop UEFI variables in a cold migration to this node.
-    carries = {"carriesUefiVariables": True} if _boot.VARIABLES in runtime.get("features", ()) else {}
+    carries = {"carriesUefiVariables": True} if boot.VARIABLES in runtime.get("features", ()) else {}
     return {"agentVersion": VERSION, **carries}
 
 

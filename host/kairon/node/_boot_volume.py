@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from kairon.kinds._image_formats import format_of
+from kairon.kinds.image_formats import format_of
 from kube32.client.objects import Obj
 
 

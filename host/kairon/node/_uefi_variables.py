@@ -5,7 +5,7 @@ The source stores them there before it deletes its VM, and the target removes th
 
 import json
 
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.kinds.machine import Impossible, discards_disk, specified_power
 from kairon.kinds.tables import NAMES, words
 from kairon.node.context import Context
@@ -17,7 +17,7 @@ def are_only_local_data(context: Context, record: Record) -> bool:
     """Whether a cold migration from this node would transfer everything that the VM has here."""
     if not record.has_uefi or record.request.get("image"):
         return False
-    return _boot.VARIABLES in json.loads(context.told.get(NAMES.ann_capabilities) or "{}").get("features", ())
+    return boot.VARIABLES in json.loads(context.told.get(NAMES.ann_capabilities) or "{}").get("features", ())
 
 
 async def store(context: Context, machine: Obj, record: Record) -> Obj:
@@ -27,9 +27,9 @@ async def store(context: Context, machine: Obj, record: Record) -> Obj:
     await context.runtime.power(record, "stop")  # a guest may write variables until it is off
     variables = (await context.runtime.get(record, "uefi-variables")).get("data")
     if variables:
-        status = status_of(machine) | {_boot.VARIABLES: variables}
+        status = status_of(machine) | {boot.VARIABLES: variables}
         machine = await context.written_machines.change_status(machine, status)
-    if not variables or status_of(machine).get(_boot.VARIABLES) != variables:
+    if not variables or status_of(machine).get(boot.VARIABLES) != variables:
         raise Impossible(words("variables_not_stored"))
     return machine
 

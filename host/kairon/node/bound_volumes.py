@@ -17,7 +17,7 @@ from kube32.client.finalizers import add_finalizer
 from kube32.client.objects import Obj, annotation, name_of, namespace_of, spec_of, status_of, to_int, uid_of
 from kube32.client.queue import NotYet
 from kube32.client.status import Written
-from kube32.formats.disk import sync_directory
+from kube32.system.disk import sync_directory
 
 _DISK = "disk.img"
 _SELECTED_NODE = "volume.kubernetes.io/selected-node"

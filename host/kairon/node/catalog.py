@@ -10,7 +10,7 @@ from kairon.node.context import Context
 from kairon.node.images import CATALOG, Images
 from kairon.node.runtime import RuntimeFault
 from kube32.client.objects import name_of, spec_of
-from kube32.formats.disk import sync_directory
+from kube32.system.disk import sync_directory
 
 _FORMS = {
     "name": r"[A-Za-z0-9][A-Za-z0-9._-]{0,127}",

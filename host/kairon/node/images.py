@@ -12,7 +12,7 @@ from kairon.kinds.tables import words
 from kube32.client.objects import Obj
 from kube32.client.queue import NotYet
 from kube32.client.tasks import Tasks
-from kube32.formats.disk import commit_file
+from kube32.system.disk import commit_file
 
 _ENDINGS = tuple(
     disk + compression

@@ -5,7 +5,7 @@ import logging
 from dataclasses import replace
 from http import HTTPStatus
 
-from kairon.kinds import _boot, disks, files
+from kairon.kinds import boot, disks, files
 from kairon.kinds.machine import (
     Impossible,
     adopts_only,
@@ -72,7 +72,7 @@ _VM_FIELDS = (
     "accelerator",
     "cpuVendor",
     "firmware",
-    _boot.ONLY_VARIABLES,
+    boot.ONLY_VARIABLES,
     "pendingChanges",
 )
 _RESTART_FIRST_S = 10.0
@@ -510,7 +510,7 @@ class Machines:
             status["cpuModel"] = record.cpu_model or None
             status["firmware"] = "uefi" if record.has_uefi else None
             status["ownDisk"] = bool(record.request.get("image")) or record.has_uefi
-            status[_boot.ONLY_VARIABLES] = _uefi_variables.are_only_local_data(self._context, record) or None
+            status[boot.ONLY_VARIABLES] = _uefi_variables.are_only_local_data(self._context, record) or None
             volumes = record.request.get("volumes") or []
             status["claims"] = [disks.claim_in(one) for one in volumes]
             status["volumes"] = [
@@ -520,7 +520,7 @@ class Machines:
                 ",".join(sorted({one["driver"] for one in volumes if one.get("driver")})) or None
             )
         if _uefi_variables.are_obsolete(machine, record):
-            status.pop(_boot.VARIABLES, None)
+            status.pop(boot.VARIABLES, None)
         if phase not in _ON:
             status.pop("resourceUsage", None)
         if not record.id:

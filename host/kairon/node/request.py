@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from kairon.kinds import _boot, disks
+from kairon.kinds import boot, disks
 from kairon.kinds.machine import (
     Impossible,
     backend_of,
@@ -68,7 +68,7 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
         raise Impossible(words("no_disk"))
     resources = spec.get("resources") or {}
     backend = backend_of(machine)
-    has_uefi = _boot.firmware(machine) == _boot.UEFI
+    has_uefi = boot.firmware(machine) == boot.UEFI
     pinned = ",".join(str(core) for core in cores(machine))
     return _kept(
         {
@@ -77,9 +77,9 @@ def request_for(machine: Obj, parts: Parts) -> Obj:
             "tenant": spec.get("tenant"),
             "backend": "" if backend == "auto" else backend,
             "image": parts.image,
-            "disk_size_mib": _boot.disk_size_mib(machine) or None,
-            "firmware": _boot.firmware(machine),
-            "uefi_variables": status_of(machine).get(_boot.VARIABLES) if has_uefi else None,
+            "disk_size_mib": boot.disk_size_mib(machine) or None,
+            "firmware": boot.firmware(machine),
+            "uefi_variables": status_of(machine).get(boot.VARIABLES) if has_uefi else None,
             "kernel": parts.kernel,
             "cpu_model": parts.cpu_model,
             "vcpus": cpus(machine),
@@ -162,7 +162,7 @@ def host_limits(limits: Obj) -> Obj:
 def _disk_size(machine: Obj) -> int | None:
     """None for an invalid size, which must not fail a machine that already runs."""
     try:
-        return _boot.disk_size_mib(machine)
+        return boot.disk_size_mib(machine)
     except Impossible:
         return None
 
@@ -179,7 +179,7 @@ def changed_since(machine: Obj, request: Obj, cpu_model: str = "") -> list[str]:
         "spec.volumes": (claims, has_claims),
         "spec.image": (has_image if image is None else image, has_image),
         "spec.image.diskSize": (_disk_size(machine), request.get("disk_size_mib") or 0),
-        "spec.runtime.firmware": (_boot.firmware(machine), request.get("firmware") or ""),
+        "spec.runtime.firmware": (boot.firmware(machine), request.get("firmware") or ""),
         "spec.runtime.cpuModel": (specified_cpu_model(machine) or cpu_model, cpu_model),
         "spec.network.mode": (now["mode"], then.get("mode", "user")),
         "spec.network.staticNetwork": (

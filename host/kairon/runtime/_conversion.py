@@ -13,10 +13,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import BinaryIO
 
-from kairon.kinds import _image_formats as formats
+from kairon.kinds import image_formats as formats
 from kairon.runtime import _image_checks, bases, disks, space
 from kairon.runtime.errors import BadRequest, Conflict, NoRoom, NotOffered, VmmFault, disk_faults
-from kube32.formats.disk import commit_file
+from kube32.system.disk import commit_file
 
 # Ends `Disk.base`, after the digest of the original file. Without it, `base` names that file itself.
 SUFFIX = ".converted"

@@ -18,7 +18,7 @@ from kairon.kinds import files
 from kairon.runtime import disks, space
 from kairon.runtime.errors import NotOffered, RuntimeFault
 from kairon.runtime.records import Disk
-from kube32.formats.disk import atomic_file
+from kube32.system.disk import atomic_file
 
 _LOG = logging.getLogger(__name__)
 _BLOCK = 1 << 20

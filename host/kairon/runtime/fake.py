@@ -14,7 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 from weakref import WeakSet
 
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.runtime.errors import BadRequest, NoRoom, NotOffered, Unheard, VmmFault
 from kairon.runtime.records import Disk, Machine, Options
 from kairon.runtime.vmm import DISK_FULL, Changed, Guest, Progress, Template
@@ -287,7 +287,7 @@ class Fake:
             "apiVersion": "v1",
             "simulated": True,
             "machineTypes": ["fake"],
-            "features": [_boot.DISK_SIZE, _boot.UEFI],
+            "features": [boot.DISK_SIZE, boot.UEFI],
             "migration": [
                 {
                     "backend": "qemu",
@@ -310,7 +310,7 @@ class Fake:
             machine.hardware.disks.append(
                 Disk(name=volume.name, kind="volume", path=volume.path, format=volume.format)
             )
-        if machine.request.firmware == _boot.UEFI:
+        if machine.request.firmware == boot.UEFI:
             machine.hardware.disks.append(Disk(name="uefi", kind="nvram", path="", format="qcow2"))
 
     async def start(

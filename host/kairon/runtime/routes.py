@@ -19,7 +19,7 @@ from kairon.runtime.http import Exec, Tag, body, number, whole
 from kairon.runtime.machines import Machines
 from kairon.runtime.network import routes as network
 from kairon.runtime.operations import Operations
-from kairon.runtime.qemu import _uefi
+from kairon.runtime.qemu import uefi
 from kairon.runtime.request import Limits, Name, Strict, VmRequest, read
 from kairon.runtime.sandboxes.service import Sandboxes
 
@@ -256,7 +256,7 @@ class Routes:
                 raise NotOffered("the machine has no UEFI variables")
             if held.guest is not None:
                 raise Conflict("stop the machine before reading its UEFI variables")
-            return web.json_response({"data": await _uefi.export(store)})
+            return web.json_response({"data": await uefi.export(store)})
 
     async def resources(self, request: web.Request) -> web.Response:
         held, limits = self._held(request), read(Limits, await body(request))

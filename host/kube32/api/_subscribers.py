@@ -4,9 +4,9 @@ from collections.abc import Callable
 from threading import Lock
 
 from kube32.contract import NAMES, resource_of
-from kube32.formats.grants import grants_of
-from kube32.formats.objects import Obj, controller_of, namespace_of
-from kube32.formats.topics import topics_of
+from kube32.model.grants import grants_of
+from kube32.model.objects import Obj, controller_of, namespace_of
+from kube32.model.topics import topics_of
 from kube32.store import Store
 
 _ANY_TOPIC = 0

@@ -14,7 +14,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.schema import bodies
 from kube32.api.status import Cause, bad_request, dump, invalid, not_found
 from kube32.contract import NAMES, STORED, Limits, Resource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry, ReadingStore, Store, WatchHub
 
 

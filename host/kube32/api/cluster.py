@@ -28,8 +28,8 @@ from kube32.api.nodes.turns import Turns
 from kube32.api.schema.catalog import Catalog
 from kube32.contract import COMPUTED, Limits, Resource
 from kube32.egress.dialer import Dialer
-from kube32.formats.objects import Obj
-from kube32.formats.waiting import WaitingRoom
+from kube32.model.objects import Obj
+from kube32.net.waiting import WaitingRoom
 from kube32.store import ReadingStore, Store, WatchHub
 
 _CLUSTER_CHARS = 16

@@ -9,8 +9,8 @@ from math import inf
 from kube32.api.routes import RequestInfo
 from kube32.contract import NAMES, resource_of
 from kube32.contract.metrics import MOVE_BUCKETS_S, MOVE_TRIGGERS, REQUEST_BUCKETS_S
-from kube32.formats.checkpoints import is_open, phase_of
-from kube32.formats.objects import Obj, is_deleting, labels_of, namespace_of, spec_of, status_of, uid_of
+from kube32.model.checkpoints import is_open, phase_of
+from kube32.model.objects import Obj, is_deleting, labels_of, namespace_of, spec_of, status_of, uid_of
 from kube32.store import Change, ReadingStore
 
 _REMEMBERED_S = 15.0

@@ -6,8 +6,8 @@ from kube32.api.rbac.authorizer import is_builtin
 from kube32.api.status import ApiFailure, forbidden_because
 from kube32.contract import NAMES, resource_of, text
 from kube32.egress.policy import Destination, admits, has_unprotected_ports, is_isolated, port_number
-from kube32.formats.callers import is_foreign, last_entry, operates_devices, runs_device_or_rules
-from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, node_of, spec_of, status_of
+from kube32.model.objects import Obj, labels_of, name_of, namespace_of, node_of, spec_of, status_of
+from kube32.net.callers import is_foreign, last_entry, operates_devices, runs_device_or_rules
 from kube32.store import Store
 
 

@@ -9,7 +9,7 @@ from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure, bad_request, method_not_allowed, read_only
 from kube32.contract import Resource, resource_of, text
 from kube32.contract.mqtt import WORDS as MQTT
-from kube32.formats.urls import path_fault
+from kube32.net.urls import path_fault
 
 _OF_NAMESPACES = resource_of("Namespace").subresources
 _OBJECT_VERBS = {

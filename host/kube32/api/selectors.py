@@ -8,9 +8,9 @@ from kube32.api.custom.resource import CustomResource
 from kube32.api.status import bad_request
 from kube32.contract import Resource, text
 from kube32.contract.data import load
-from kube32.formats.events import core_path
-from kube32.formats.names import DNS_SUBDOMAIN
-from kube32.formats.objects import Obj
+from kube32.model.events import core_path
+from kube32.model.names import DNS_SUBDOMAIN
+from kube32.model.objects import Obj
 
 Match = Callable[[Obj], bool]
 _LABEL_PART = r"[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?"

@@ -18,10 +18,10 @@ import orjson
 from kube32.backup import credentials
 from kube32.backup.model import FIRMWARE, SIMULATOR, SIMULATOR_LIMITS, Backup, BackupError, Source, typed
 from kube32.contract import CONSTANTS, RESOURCES
-from kube32.formats import state_records
-from kube32.formats.names import is_dns_subdomain
-from kube32.formats.objects import Obj
-from kube32.formats.state_records import StateRecord
+from kube32.model import state_records
+from kube32.model.names import is_dns_subdomain
+from kube32.model.objects import Obj
+from kube32.model.state_records import StateRecord
 
 FORMAT, VERSION = "kube32-backup", 1
 DIGEST = re.compile(r"[0-9a-f]{64}")

@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from kube32.backup.model import SIMULATOR_LIMITS, BackupError, typed
-from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds
+from kube32.model.objects import Obj
 
 CA_FILE = "pki/ca.pem"
 _NAME = r"[A-Za-z0-9][A-Za-z0-9._@-]{0,252}"

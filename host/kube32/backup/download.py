@@ -10,9 +10,9 @@ from typing import IO
 from kube32.backup import archive, credentials, states
 from kube32.backup.model import Backup, BackupError, Source, is_driver, listed, shown
 from kube32.contract import RESOURCES, STORED
-from kube32.formats.checkpoints import has_data, is_backup, is_open, is_periodic
-from kube32.formats.objects import Obj, has_started, is_finished, node_of, status_of
-from kube32.formats.state_records import StateRecord
+from kube32.model.checkpoints import has_data, is_backup, is_open, is_periodic
+from kube32.model.objects import Obj, has_started, is_finished, node_of, status_of
+from kube32.model.state_records import StateRecord
 
 SILENCE_S = 60.0
 _HEAD = re.compile(rb"(\d{1,4}) (\d{1,9})\n")

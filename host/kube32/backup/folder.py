@@ -14,12 +14,12 @@ from kube32.backup import images, states
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan
 from kube32.contract import K32L, NAMES
-from kube32.formats import state_records
-from kube32.formats.disk import sync_directory, write_atomic
 from kube32.formats.k32l import Geometry
-from kube32.formats.state_records import StateRecord
+from kube32.model import state_records
+from kube32.model.state_records import StateRecord
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import open_log
+from kube32.system.disk import sync_directory, write_atomic
 from kube32.system.files import lock, make_private_folder, open_fd
 from kube32.system.files import replace as rename
 from kube32.system.names import join

@@ -8,9 +8,9 @@ from kube32.backup.credentials import CA_FILE
 from kube32.backup.model import BackupError
 from kube32.backup.plan import Plan, too_large
 from kube32.contract import K32L, k32l
-from kube32.formats import state_records
 from kube32.formats.k32l import FILES_PREFIX, Geometry, Scan, resolve, scan
-from kube32.formats.state_records import StateRecord
+from kube32.model import state_records
+from kube32.model.state_records import StateRecord
 from kube32.store.flash_log import LogFull
 from kube32.store.flash_memory import MemoryFlash
 from kube32.store.journal import open_log

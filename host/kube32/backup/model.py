@@ -5,8 +5,8 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from kube32.contract import limits_for, resource_of
-from kube32.formats.objects import Obj, controller_of, namespace_of
-from kube32.formats.state_records import StateRecord
+from kube32.model.objects import Obj, controller_of, namespace_of
+from kube32.model.state_records import StateRecord
 
 SIMULATOR, FIRMWARE = "simulator", "firmware"
 SIMULATOR_LIMITS = limits_for("laptop")

@@ -9,12 +9,12 @@ from kube32.backup import credentials, revocations, states, survivors
 from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError, counted, is_driver, listed, shown
 from kube32.backup.options import Choices
 from kube32.backup.rebinding import rebind
+from kube32.boards.cluster_limits import PROFILE, control_plane_limits
 from kube32.contract import CONSTANTS, NAMES, RESOURCES, STORED, Limits, limits_for, resource_of
 from kube32.contract.rbac import builtin_bindings, builtin_roles
-from kube32.formats.cluster_limits import PROFILE, control_plane_limits
 from kube32.formats.k32l import FILES_PREFIX, stored_bytes
-from kube32.formats.objects import Obj, is_finished, name_of, node_of, spec_of, uid_of, version_of
-from kube32.formats.state_records import StateRecord
+from kube32.model.objects import Obj, is_finished, name_of, node_of, spec_of, uid_of, version_of
+from kube32.model.state_records import StateRecord
 from kube32.store.entry import encode
 from kube32.store.recovery import Write
 

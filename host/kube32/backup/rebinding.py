@@ -8,9 +8,9 @@ A running pod whose spec differs is not taken over, so the worker replaces it wi
 from kube32.backup.model import Backup, listed, shown
 from kube32.backup.survivors import Reports
 from kube32.contract import NAMES, resource_of
-from kube32.formats.checkpoints import is_open
-from kube32.formats.names import is_dns_subdomain
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_open
+from kube32.model.names import is_dns_subdomain
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -26,7 +26,7 @@ from kube32.formats.objects import (
     uid_of,
     version_of,
 )
-from kube32.formats.pins import pins
+from kube32.model.pins import pins
 
 _POD = resource_of("Pod")
 _GENERATION_LABEL = "pod-template-generation"

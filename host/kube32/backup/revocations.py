@@ -6,7 +6,7 @@ import orjson
 
 from kube32.backup import credentials
 from kube32.backup.model import Backup, BackupError
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _BOARD_FOLDERS = {"nodes": "pki/nodes/", "users": "pki/users/", "revokedInvitations": "pki/revoked/"}
 _UNREADABLE = (

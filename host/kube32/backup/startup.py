@@ -6,8 +6,8 @@ from urllib.parse import urlsplit
 
 from kube32.backup.model import Backup
 from kube32.backup.plan import Plan, summary
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import status_of
+from kube32.model.objects import status_of
+from kube32.net.hosts import is_loopback
 
 
 def own_nodes(name: str, count: int) -> tuple[str, ...]:

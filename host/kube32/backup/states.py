@@ -3,7 +3,7 @@
 from kube32.backup.model import Backup, shown
 from kube32.backup.survivors import Reports
 from kube32.contract import NAMES
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Obj,
     controller_of,
     key_of,
@@ -15,8 +15,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.state_records import VALUE_DRIVERS, StateRecord, file_name
-from kube32.formats.workloads import KINDS, NO_UID, Workload
+from kube32.model.state_records import VALUE_DRIVERS, StateRecord, file_name
+from kube32.model.workloads import KINDS, NO_UID, Workload
 
 FOLDER = "state"
 

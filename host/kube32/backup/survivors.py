@@ -16,8 +16,8 @@ from kube32.backup import archive, credentials
 from kube32.backup.model import Backup, BackupError, typed
 from kube32.client.http import HttpTransport
 from kube32.contract import CONSTANTS, KUBELET, NAMES
-from kube32.formats.hosts import https_url
-from kube32.formats.objects import Obj, name_of, status_of
+from kube32.model.objects import Obj, name_of, status_of
+from kube32.net.hosts import https_url
 from kube32.system.clocks import utc
 
 _ANSWER_S = 20.0

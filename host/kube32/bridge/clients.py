@@ -6,8 +6,8 @@ from ipaddress import IPv4Network, IPv6Network, ip_address, ip_network
 
 from kube32.bridge import names
 from kube32.bridge.clusters import Clusters
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.model.label_selectors import selects
+from kube32.model.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
 
 Network = IPv4Network | IPv6Network
 

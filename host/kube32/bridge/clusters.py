@@ -10,7 +10,7 @@ from kube32.client.informer import Informer
 from kube32.client.ownership import Owner
 from kube32.client.status import Written
 from kube32.contract import EventText, Resource
-from kube32.formats.objects import Key, Obj, annotation, key_of, uid_of
+from kube32.model.objects import Key, Obj, annotation, key_of, uid_of
 
 
 class BridgeError(Exception):

@@ -7,8 +7,8 @@ from kube32.bridge.clusters import Clusters
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.client.tasks import Tasks
-from kube32.formats.needs import config_names
-from kube32.formats.objects import Key, Obj, key_of, uid_of
+from kube32.model.needs import config_names
+from kube32.model.objects import Key, Obj, key_of, uid_of
 
 _KINDS = ("ConfigMap", "Secret")
 # A kind, and a key in Kubernetes.

@@ -13,8 +13,8 @@ from kube32.bridge.configs import Configs
 from kube32.bridge.translate import Refused
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, resource_of, text
-from kube32.formats.images import module_of
-from kube32.formats.objects import (
+from kube32.model.images import module_of
+from kube32.model.objects import (
     Obj,
     annotation,
     containers,

@@ -15,8 +15,8 @@ from kube32.bridge.clusters import BridgeError, Clusters
 from kube32.bridge.relay import relay
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
-from kube32.formats.objects import key_of
 from kube32.formats.text_files import TextError, read_text
+from kube32.model.objects import key_of
 
 _OPTIONS = ("follow", "limitBytes", "previous", "sinceSeconds", "sinceTime", "tailLines", "timestamps")
 _PEM_BYTES = 1 << 20

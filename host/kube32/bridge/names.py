@@ -1,6 +1,6 @@
 """The labels, annotations and namespaces that the bridge uses."""
 
-from kube32.formats.objects import Key, Obj, annotation, key_of
+from kube32.model.objects import Key, Obj, annotation, key_of
 
 # The taint and label of the Node, and a label of every object that the bridge creates.
 SITE = "kube32.io/site"

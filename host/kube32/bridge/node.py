@@ -16,8 +16,9 @@ from kube32.client.queue import WorkQueue
 from kube32.client.status import Written, difference
 from kube32.contract import NAMES
 from kube32.controllers.resources import allocatable, requests
-from kube32.formats.needs import amounts
-from kube32.formats.objects import (
+from kube32.formats.times import rfc3339_micro
+from kube32.model.needs import amounts
+from kube32.model.objects import (
     Key,
     Obj,
     is_deleting,
@@ -31,7 +32,6 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.times import rfc3339_micro
 
 _LOG = logging.getLogger(__name__)
 # As a kubelet's.

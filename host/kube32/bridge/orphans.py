@@ -12,7 +12,7 @@ from kube32.bridge.clusters import Clusters
 from kube32.bridge.configs import Configs
 from kube32.client.api import ApiError
 from kube32.client.queue import NotYet, WorkQueue
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,

@@ -16,8 +16,8 @@ from kube32.bridge.translate import Refused, images_of
 from kube32.client.queue import WorkQueue
 from kube32.client.status import Written
 from kube32.client.tasks import Backoff
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_held_up
+from kube32.model.objects import (
     Key,
     Obj,
     condition,

@@ -10,9 +10,9 @@ from aiohttp import web
 from kube32.bridge.clusters import Clusters
 from kube32.bridge.relay import relay
 from kube32.contract import NAMES, resource_of
-from kube32.formats.headers import FOR_PODS
-from kube32.formats.objects import Key, key_of
-from kube32.formats.urls import path_fault
+from kube32.model.objects import Key, key_of
+from kube32.net.headers import FOR_PODS
+from kube32.net.urls import path_fault
 
 _TIMEOUT_S = 120
 

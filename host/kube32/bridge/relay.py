@@ -7,7 +7,7 @@ from contextlib import suppress
 from aiohttp import web
 
 from kube32.client.transport import ClientResponse
-from kube32.formats.headers import HOP_BY_HOP
+from kube32.net.headers import HOP_BY_HOP
 
 
 def listen(address: str, port: int) -> socket.socket:

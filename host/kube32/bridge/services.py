@@ -15,7 +15,7 @@ from kube32.bridge.proxy import ServiceProxy
 from kube32.bridge.relay import listen
 from kube32.client.api import ApiError
 from kube32.client.queue import NotYet, WorkQueue
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     is_deleting,

@@ -3,7 +3,8 @@
 from kube32.bridge import names
 from kube32.bridge.translate import Refused, images_of
 from kube32.client.conditions import with_condition
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model.objects import (
     Obj,
     annotation,
     condition,
@@ -14,7 +15,6 @@ from kube32.formats.objects import (
     spec_of,
     status_of,
 )
-from kube32.formats.times import now_rfc3339
 
 _LISTS = {"initContainerStatuses": "initContainers", "containerStatuses": "containers"}
 _STARTING = ("ContainerCreating", "PodInitializing")

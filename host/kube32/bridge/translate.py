@@ -9,7 +9,7 @@ from kube32.bridge import names
 from kube32.client.ownership import Owner
 from kube32.client.status import difference
 from kube32.contract import NAMES
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Obj,
     annotation,
     containers,
@@ -23,7 +23,7 @@ from kube32.formats.objects import (
     spec_of,
     uid_of,
 )
-from kube32.formats.pins import is_pin
+from kube32.model.pins import is_pin
 
 # Kubernetes or the bridge has acted on these fields, so they do not reach the site.
 _HANDLED = frozenset(

@@ -4,10 +4,10 @@ import sys
 
 import click
 
-from kube32.cli.cluster import Cluster, run_in_cluster
-from kube32.cli.errors import CliError
 from kube32.cli.output import output_option, print_json, wants_json
 from kube32.cli.words import plain_name
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import CliError
 
 
 @click.command()
@@ -26,9 +26,9 @@ def checkpoint(context: click.Context, pod: str, output: str) -> None:
     The pod keeps running. POD may be a Deployment with one pod. Unless it is written to a file, the
     Checkpoint stays in the cluster until you delete it. To create a pod from it, run kube32-cli restore.
     """
-    from kube32.cli import checkpoints
-    from kube32.cli.pods import find_pod
-    from kube32.cli.sinks import check, is_stdout
+    from kube32.operations.migration import checkpoints
+    from kube32.operations.pods import find_pod
+    from kube32.operations.sinks import check, is_stdout
 
     async def verb(cluster: Cluster) -> int:
         is_for_file = output not in ("", "json")
@@ -85,7 +85,7 @@ def restore(context: click.Context, source: str, name: str, node: str, output: s
     FILE is the output of `checkpoint POD -o FILE` (- reads stdin). CHECKPOINT names a Checkpoint in the
     cluster.
     """
-    from kube32.cli import restoring
+    from kube32.operations.migration import restoring
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)

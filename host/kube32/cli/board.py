@@ -10,18 +10,18 @@ from typing import Any
 
 import click
 
-from kube32.cli import board_actions as actions
-from kube32.cli.board_state import summary
-from kube32.cli.cluster import Cluster, run_in_cluster
-from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, InOrder, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
-from kube32.formats.disk import write_atomic
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import CliError
 from kube32.formats.duration import _duration_us
-from kube32.formats.names import is_dns_label
-from kube32.formats.objects import Obj, node_of, status_of
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj, node_of, status_of
+from kube32.operations.board import actions
+from kube32.operations.board.state import summary
+from kube32.system.disk import write_atomic
 
 
 @click.group(cls=InOrder)
@@ -149,7 +149,7 @@ def set_values(context: click.Context, target: str, values: Sequence[str]) -> No
     "rfid tag=04a1b2c3" (or none), "chip temperature_c=55", and "uart 1=hello", which sends text to the pod.
     "adc 0='2048 500 50'" is a sine wave: its mean, amplitude and frequency.
     """
-    from kube32.cli.projects._simulation import measure
+    from kube32.operations.board.simulation import measure
 
     _on_target(context, target, functools.partial(measure, values=pairs(values, "set")))
 
@@ -184,7 +184,7 @@ def plug(context: click.Context, part: str) -> None:
     PART is the name of an unplugged part, or a new part in the syntax of kube32-sim --sim-i2c, such as
     bme688:0x76@2, or ds18b20:4 for GPIO 4. FILE.yaml defines a custom part and its registers.
     """
-    from kube32.cli.projects._simulation import connect
+    from kube32.operations.board.simulation import connect
 
     _on_target(context, part, functools.partial(connect, is_plugged=True))
 
@@ -194,7 +194,7 @@ def plug(context: click.Context, part: str) -> None:
 @click.pass_context
 def unplug(context: click.Context, part: str) -> None:
     """Disconnect a part until it is plugged in again."""
-    from kube32.cli.projects._simulation import connect
+    from kube32.operations.board.simulation import connect
 
     _on_target(context, part, functools.partial(connect, is_plugged=False))
 
@@ -207,8 +207,8 @@ async def _script(remote: RemoteBoard, file: Path) -> None:
 
     If a part sends repeatedly, the command runs until you interrupt it.
     """
-    from kube32.cli.testing import plan
-    from kube32.cli.testing._streams import Streams
+    from kube32.testing import plan
+    from kube32.testing.streams import Streams
 
     if not (setup := plan.read(file).setup):
         raise CliError(f"{file} has no setup")

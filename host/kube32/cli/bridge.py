@@ -13,12 +13,12 @@ from urllib.parse import urlsplit
 import click
 from click.core import ParameterSource
 
-from kube32.cli.cluster import Cluster, run_in_cluster
-from kube32.cli.errors import CliError
 from kube32.cli.output import PATH
+from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.client.kubeconfig import load_kubeconfig
+from kube32.console.errors import CliError
 from kube32.contract import LIMITS
-from kube32.formats.names import is_dns_label
+from kube32.model.names import is_dns_label
 from kube32.system.loop import on_signal
 
 _FOR_MANIFESTS = ("name", "to", "print_manifests", "allow_namespace")

@@ -8,28 +8,28 @@ from pathlib import Path
 import click
 
 from kube32 import __version__
-from kube32.cli import backup_verbs, move_verb, pod_verbs
-from kube32.cli._stubs import stubs as _stubs
+from kube32.cli import backup_verbs, move, pod_verbs
+from kube32.cli.backup import backup
 from kube32.cli.board import board
 from kube32.cli.bridge import bridge
-from kube32.cli.cluster import Cluster, Target, run_in_cluster, run_verb
-from kube32.cli.cluster_backups import backup
 from kube32.cli.conformance import conformance
-from kube32.cli.device_verbs import devices
-from kube32.cli.errors import CliError
+from kube32.cli.devices import devices
 from kube32.cli.find import find
-from kube32.cli.firmware_verbs import firmware
-from kube32.cli.journal_app import journal_app
-from kube32.cli.mqtt_verbs import mqtt
+from kube32.cli.firmware import firmware
+from kube32.cli.install import install as _install
+from kube32.cli.journal import journal_app
+from kube32.cli.mqtt import mqtt
 from kube32.cli.output import PATH, output_option, print_json, wants_json
-from kube32.cli.projects.verbs import logs, projects, remove
-from kube32.cli.python._install import install as _install
-from kube32.cli.python.repl import repl
-from kube32.cli.rules_verbs import rules
-from kube32.cli.testing.command import run_test
+from kube32.cli.project_verbs import logs, projects, remove
+from kube32.cli.repl import repl
+from kube32.cli.rules import rules
+from kube32.cli.stubs import stubs as _stubs
+from kube32.cli.test import run_test
 from kube32.cli.ui import ui
 from kube32.cli.words import in_front, of_another, plain_name
-from kube32.formats.help_sections import InSections
+from kube32.client.cluster import Cluster, Target, run_in_cluster, run_verb
+from kube32.console.errors import CliError
+from kube32.console.help_sections import InSections
 
 
 @click.group(
@@ -103,10 +103,11 @@ def push(
     becomes the static assets of the image NAME (k32_resp_asset), and any other file becomes a blob
     (k32_blob_open).
     """
-    from kube32.cli import modules, storage
+    from kube32.operations import storage
+    from kube32.project import modules
 
     if to is not None:
-        from kube32.cli.registry import publish
+        from kube32.operations.registry import publish
 
         if name or node:
             raise click.UsageError("--to cannot be combined with --name or --node")
@@ -140,7 +141,7 @@ def push(
     run_in_cluster(context.obj, verb)
 
 
-for _verb in (backup_verbs.checkpoint, backup_verbs.restore, move_verb.move, ui):
+for _verb in (backup_verbs.checkpoint, backup_verbs.restore, move.move, ui):
     app.add_command(_verb)
 
 
@@ -152,7 +153,7 @@ def inspect(file: Path, output: str) -> None:
 
     Prints its header, sections, globals and channels. Exits with 1 if it is corrupt.
     """
-    from kube32.cli import snapshots
+    from kube32.operations.migration import snapshots
 
     def verb() -> int:
         as_json = wants_json(output)
@@ -207,7 +208,7 @@ def user_add(
     The file is readable only by its owner. An existing user gets a new credential and the old one no longer
     works; --role also replaces the role.
     """
-    from kube32.cli import users
+    from kube32.operations import users
 
     async def verb(cluster: Cluster) -> int:
         space = namespace or context.obj.namespace
@@ -226,7 +227,7 @@ def user_add(
 @click.pass_context
 def user_list(context: click.Context, output: str) -> None:
     """List users and their roles."""
-    from kube32.cli import users
+    from kube32.operations import users
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
@@ -251,7 +252,7 @@ def user_list(context: click.Context, output: str) -> None:
 @click.pass_context
 def user_remove(context: click.Context, name: str) -> None:
     """Revoke a user's credential and delete its role binding."""
-    from kube32.cli import users
+    from kube32.operations import users
 
     async def verb(cluster: Cluster) -> int:
         await users.remove(cluster, name.removeprefix("user/"))
@@ -275,16 +276,16 @@ def node_invite(context: click.Context, output: str) -> None:
     To join a computer, run the printed command on it. To join a board, pipe the output to
     `kube32-build provision -`.
     """
-    from kube32.cli import nodes
+    from kube32.operations.nodes import joining
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
-        invited = await nodes.invite(cluster, "node")  # the token is not tied to this name
+        invited = await joining.invite(cluster, "node")  # the token is not tied to this name
         if as_json:
             print_json(invited)
             return 0
         print(f"kube32-sim join {invited['server']} --token {invited['token']}")
-        if (url := await nodes.board_url(invited)) != invited["server"]:
+        if (url := await joining.board_url(invited)) != invited["server"]:
             print(f"# Boards reach it at {url}")
         return 0
 
@@ -302,16 +303,16 @@ def node_add(context: click.Context, name: str, output: str) -> None:
     listener (--plain HOST:PORT). Anyone on that network can read the board's traffic, including pod requests,
     snapshots and Secrets. Every board can join over TLS instead: see kube32-cli node invite.
     """
-    from kube32.cli import nodes
+    from kube32.operations.nodes import joining
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
-        added = await nodes.add(cluster, plain_name("Node", name))
+        added = await joining.add(cluster, plain_name("Node", name))
         if as_json:
             print_json(added)
         else:
             print(f"join command for node {added['node']} (without TLS):")
-            url = await nodes.board_url(added)
+            url = await joining.board_url(added)
             print(f"k32node --name {added['node']} --join {url} --token {added['token']}")
         return 0
 
@@ -327,7 +328,7 @@ def node_logs(context: click.Context, name: str, follow: bool) -> None:
 
     Each line starts with the seconds since the log began. A board keeps the last 2 KiB, until it restarts.
     """
-    from kube32.cli.node_logs import show
+    from kube32.operations.nodes.logs import show
 
     async def verb(cluster: Cluster) -> int:
         await show(cluster, plain_name("Node", name), follow=follow)
@@ -354,7 +355,7 @@ def node_remove(context: click.Context, name: str, no_drain: bool, timeout: floa
     Warns about pods and volumes whose state is lost. A node that runs pods and does not respond needs --no-drain.
     If the drain times out, the node stays cordoned and keeps its credentials.
     """
-    from kube32.cli.node_removal import remove
+    from kube32.operations.nodes.removal import remove
 
     async def verb(cluster: Cluster) -> int:
         await remove(

@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from kube32.cli._conformance_options import OPTION_SECTIONS, shared_options
-from kube32.cli.cluster import run_verb
-from kube32.cli.errors import CliError
+from kube32.cli.conformance_options import OPTION_SECTIONS, shared_options
+from kube32.client.cluster import run_verb
 from kube32.client.kubeconfig import KubeconfigError
-from kube32.formats._option_sections import OptionSections
-from kube32.formats.disk import write_atomic
+from kube32.console.errors import CliError
+from kube32.console.option_sections import OptionSections
+from kube32.system.disk import write_atomic
 from kube32.system.loop import on_signal
 from kube32.system.processes import HANGUP
 

@@ -1,166 +1,152 @@
-"""Prints the readings of Devices. They are polled, which holds none of a board's watch slots."""
+"""The command `kube32-cli devices` and its options."""
 
-import asyncio
-import json
-import sys
-from collections import defaultdict
-from dataclasses import dataclass
-from http import HTTPStatus
+from collections.abc import Callable
+from typing import Any
 
-from kube32.cli.cluster import Cluster
-from kube32.cli.errors import CliError
-from kube32.cli.output import print_json
+import click
+
+from kube32.cli.output import InOrder, output_option, print_json, wants_json
 from kube32.cli.words import plain_name
-from kube32.client.api import ApiError
-from kube32.client.devices import RemoteDevice
-from kube32.contract.devices import NO_READING
-from kube32.formats.devices import problem_of, readings_of
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of, status_of
+from kube32.client.cluster import Cluster, run_in_cluster
 
-_DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
-_CONCURRENT_NODES = 4
-
-
-@dataclass(frozen=True, slots=True)
-class Selection:
-    """The Devices with these names, or else all that match."""
-
-    names: tuple[str, ...] = ()
-    selector: str = ""
-    all_namespaces: bool = False
+_watch_option = click.option("-w", "--watch", is_flag=True, help="Keep printing the Devices that change.")
+_interval_option = click.option(
+    "--interval",
+    type=click.FloatRange(0.1, 86400),
+    metavar="SECONDS",
+    help="Time between polls; implies --watch (default: 2).",
+)
 
 
-async def find(cluster: Cluster, name: str) -> Obj:
-    """Raises CliError if there is no such Device."""
-    if not name or (device := await cluster.found("Device", name)) is None:
-        raise CliError(
-            f'device "{name}" not found in namespace {cluster.namespace}; see kube32-cli devices -A', 1
-        )
-    return device
+def _reading_options(command: Callable[..., None]) -> Callable[..., None]:
+    return output_option(_watch_option(_interval_option(command)))
 
 
-def readings_text(readings: object) -> str:
-    """KEY=VALUE for each reading, with the values in JSON."""
-    listed = readings.items() if isinstance(readings, dict) else ()
-    return " ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in listed)
+def _show(context: click.Context, output: str, watch: bool, interval: float | None, **query: Any) -> None:
+    from kube32.operations import devices as readings
+
+    async def verb(cluster: Cluster) -> int:
+        selection = readings.Selection(**query)
+        if watch or interval:
+            return await readings.watch(cluster, selection, interval or 2, as_json=wants_json(output))
+        return await readings.show(cluster, selection, as_json=wants_json(output))
+
+    run_in_cluster(context.obj, verb)
 
 
-async def show(cluster: Cluster, selection: Selection, *, as_json: bool) -> int:
-    """Prints one table. Returns the exit code."""
-    rows = await _read_all(cluster, selection)
-    if as_json:
-        print_json({"items": rows})
-    elif rows:
-        _Table(selection).print(rows)
-    else:
-        where = "any namespace" if selection.all_namespaces else f"namespace {cluster.namespace}"
-        print(f"No Devices found in {where}.", file=sys.stderr)
-    return int(bool(selection.names) and any(row["status"] != "Healthy" for row in rows))
+@click.group(cls=InOrder, invoke_without_command=True)
+@click.option("-A", "--all-namespaces", is_flag=True, help="Show the Devices of all namespaces.")
+@click.option("-l", "--selector", default="", help="Label selector, such as room=kitchen.")
+@_reading_options
+@click.pass_context
+def devices(context: click.Context, /, **options: Any) -> None:
+    """Print the readings of sensors, and operate switches.
+
+    Without a command, prints each Device with its health and current readings. With --watch, -o json prints one
+    object per line.
+    """
+    if context.invoked_subcommand is None:
+        _show(context, **options)
+    elif any(options.values()):
+        raise click.UsageError(f'put the options after the subcommand "{context.invoked_subcommand}"')
 
 
-async def watch(cluster: Cluster, selection: Selection, interval_s: float, *, as_json: bool) -> int:
-    """Prints each change until it is interrupted. After the first poll, it waits for a cluster that is restarting."""
-    table, is_reached = _Table(selection), True
-    shown: dict[tuple[str, str], Obj] = {}
-    rows = await _read_all(cluster, selection)
-    while True:
-        now = {(row["namespace"], row["name"]): row for row in rows}
-        changed = [row for key, row in now.items() if {**shown.get(key, {}), "at": row["at"]} != row]
-        deleted: Obj = {"status": "Deleted", "message": "", "readings": {}, "at": None}
-        changed += [row | deleted for key, row in shown.items() if key not in now]
+@devices.command("get")
+@click.argument("names", nargs=-1, required=True, metavar="NAME...")
+@_reading_options
+@click.pass_context
+def get(context: click.Context, /, **options: Any) -> None:
+    """Print the readings of the named Devices.
+
+    Exits with 1 if one of them has no reading.
+    """
+    _show(context, **options)
+
+
+@devices.command("describe")
+@click.argument("name")
+@output_option
+@click.pass_context
+def describe(context: click.Context, name: str, output: str) -> None:
+    """List a Device's readings and actions, and who decides an output."""
+    from kube32.client.api import ApiError
+    from kube32.operations.device_actions import decider_of, description_of, reading_lines, usage_of
+
+    async def verb(cluster: Cluster) -> int:
+        as_json = wants_json(output)
+        description = await description_of(cluster, plain_name("Device", name))
+        is_output = "on" in description["actions"].get("set", {})
+        decider = await decider_of(cluster, plain_name("Device", name)) if is_output else ""
+        named = {}
+        for each in description.get("outputs", ()):
+            try:
+                named[each] = await decider_of(cluster, f"{plain_name('Device', name)}.{each}")
+            except ApiError as error:  # as for a user who may only read
+                named[each] = f"unknown: {error.message}"
         if as_json:
-            sys.stdout.writelines(json.dumps(row) + "\n" for row in changed)
-        elif changed:
-            table.print(changed)
-        sys.stdout.flush()
-        shown = now
-        await asyncio.sleep(interval_s)
-        try:
-            rows, is_reached = await _read_all(cluster, selection, must_exist=False), True
-        except (ApiError, OSError) as error:
-            if isinstance(error, ApiError) and not error.is_temporary:
-                raise
-            if is_reached:
-                print(f"waiting for the cluster: {error}", file=sys.stderr, flush=True)
-            is_reached = False
+            description |= {"outputsDecidedBy": named} if named else {}
+            print_json(description | ({"decidedBy": decider} if decider else {}))
+        else:
+            readings = reading_lines(description)
+            for title, lines in (("Readings:", readings), ("Actions:", usage_of(description["actions"]))):
+                print(title, *(lines or ["none"]), sep="\n  ")
+            if decider:
+                print("Decided by:", decider, sep="\n  ")
+            if named:
+                print("Outputs:", *(f"{each}: {text}" for each, text in named.items()), sep="\n  ")
+        return 0
+
+    run_in_cluster(context.obj, verb)
 
 
-async def _read_all(cluster: Cluster, selection: Selection, *, must_exist: bool = True) -> list[Obj]:
-    names = list(dict.fromkeys(plain_name("Device", name) for name in selection.names))
-    if names and must_exist:
-        devices = [await find(cluster, name) for name in names]
-    else:
-        namespace = "" if selection.all_namespaces else cluster.namespace
-        listed = await cluster.client.list("Device", namespace, label_selector=selection.selector)
-        devices = [device for device in listed.items if not names or name_of(device) in names]
-    # Boards have memory for few connections.
-    turns: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
-    slots = asyncio.Semaphore(_CONCURRENT_NODES)
+# Unknown options pass, because click takes a negative number for one.
+@devices.command("set", context_settings={"ignore_unknown_options": True})
+@click.argument("name")
+@click.argument("action", metavar="on|off|toggle|PERCENT%|NUMBER|KEY=VALUE|ACTION")
+@click.argument("members", nargs=-1, metavar="[KEY=VALUE]...")
+@click.option(
+    "--for", "duration", metavar="DURATION", help="Turn off again after this time, such as 500ms or 5m."
+)
+@output_option
+@click.pass_context
+def set_device(
+    context: click.Context,
+    name: str,
+    action: str,
+    members: tuple[str, ...],
+    output: str,
+    duration: str | None = None,
+) -> None:
+    """Operate a switch or a light, set a number, or send another action.
 
-    async def read(device: Obj) -> Obj:
-        async with turns[status_of(device).get("nodeName", "")], slots:
-            return await _read(cluster, device)
+    A percentage such as 40% turns a light on at that brightness, and KEY=VALUE sets an entity, as in `mode=dry`.
+    `50% over 10m` and `off over 2s` fade a light.
+    `describe` lists the other actions, such as `led r=0 g=32 b=0` for the LED of a weighing scale.
+    NAME can be one output of a Device, as in `garden.lawn on`, and `garden.all off` turns each off.
+    Prints the new readings.
+    """
+    from kube32.model.devices import problem_of
+    from kube32.model.entities import state_of
+    from kube32.operations.device_actions import NUMBER, hold_warning, operate
+    from kube32.operations.devices import readings_text
 
-    reads = [asyncio.create_task(read(device)) for device in devices]
-    try:
-        return await asyncio.gather(*reads)
-    finally:  # after a refusal, the others must not outlive the connection
-        for task in reads:
-            task.cancel()
+    for word in (name, action, *members):
+        if word.startswith("-") and not NUMBER.fullmatch(word.removesuffix("%")):
+            raise click.NoSuchOption(word.partition("=")[0], ctx=context)
 
+    async def verb(cluster: Cluster) -> int:
+        as_json, device = wants_json(output), plain_name("Device", name)
+        report = await operate(cluster, device, action, members, duration)
+        if as_json:
+            print_json(report)
+        else:
+            print(f"device/{device} {readings_text(state_of(report))}")
+        if not report["ok"]:
+            click.echo(
+                f"kube32-cli: warning: device {device} has no readings: {problem_of(report)}", err=True
+            )
+        if warning := hold_warning(device, report):
+            click.echo(f"kube32-cli: warning: {warning}", err=True)
+        return 0
 
-async def _read(cluster: Cluster, device: Obj) -> Obj:
-    status = status_of(device)
-    row = {
-        "namespace": namespace_of(device),
-        "name": name_of(device),
-        "driver": spec_of(device).get("driver", ""),
-        "node": status.get("nodeName", ""),
-        "status": status.get("phase", "Pending"),
-        "message": status.get("message", ""),
-        "readings": {},
-        "at": None,
-    }
-    if row["status"] != "Running":
-        return row
-    try:
-        report = await RemoteDevice(cluster.client, device).report()
-    except (ApiError, OSError) as error:
-        if isinstance(error, ApiError) and error.code in _DENIED:
-            raise
-        return row | {"status": "Unknown", "message": str(error) or "the driver is not responding"}
-    if report["ok"]:
-        return row | {
-            "status": "Healthy",
-            "message": "",
-            "readings": readings_of(report),
-            "at": report.get("at"),
-        }
-    is_starting = report.get("error") == NO_READING
-    return row | {"status": "Starting" if is_starting else "Unhealthy", "message": problem_of(report)}
-
-
-class _Table:
-    """Prints its header once. Columns only grow."""
-
-    def __init__(self, selection: Selection) -> None:
-        self._columns = ["namespace"] * selection.all_namespaces + ["name", "driver", "node", "status"]
-        self._widths: list[int] = []
-
-    def print(self, rows: list[Obj]) -> None:
-        lines = [
-            [
-                *(row[column] or "<none>" for column in self._columns),
-                row["message"] or readings_text(row["readings"]),
-            ]
-            for row in rows
-        ]
-        if not self._widths:
-            lines.insert(0, [*map(str.upper, self._columns), "READINGS"])
-            self._widths = [len("Unhealthy") * (column == "status") for column in self._columns]
-        self._widths = [
-            max(width, *(len(line[at]) for line in lines)) for at, width in enumerate(self._widths)
-        ]
-        for line in lines:
-            cells = [*map(str.ljust, line, self._widths), line[-1]]
-            print("   ".join(cells).replace("\n", " ").rstrip())
+    run_in_cluster(context.obj, verb)

@@ -8,14 +8,14 @@ from urllib.parse import urlsplit
 
 import click
 
-from kube32.cli.cluster import Target, run_verb
-from kube32.cli.errors import CliError
 from kube32.client import mdns
+from kube32.client.cluster import Target, run_verb
 from kube32.client.kubeconfig import cluster_entry, load_kubeconfig
 from kube32.client.kubeconfig_file import set_server
+from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.formats.hosts import https_url
-from kube32.formats.names import is_dns_subdomain
+from kube32.model.names import is_dns_subdomain
+from kube32.net.hosts import https_url
 
 _HANDSHAKE_S = 30
 

@@ -9,7 +9,7 @@ def main() -> None:
 
         collect_seldom()
         from kube32.cli.command import run
-        from kube32.formats.terminal import escape_output
+        from kube32.console.terminal import escape_output
     except KeyboardInterrupt:
         raise SystemExit(130) from None
     escape_output()

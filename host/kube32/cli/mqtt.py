@@ -1,230 +1,93 @@
-"""kube32-cli mqtt: writes the broker's Secret, and reads the control plane's status."""
+"""The command line of kube32-cli mqtt."""
 
-import asyncio
-import base64
-import getpass
-import re
-import secrets
-import signal
-import sys
-from collections.abc import Callable
-from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.cli.cluster import Cluster
-from kube32.cli.errors import CliError
-from kube32.cli.output import print_json
-from kube32.cli.users import ask
-from kube32.client.api import ApiError
-from kube32.contract import NAMES
-from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
-from kube32.formats.objects import Obj, metadata_of, name_of
-from kube32.formats.text_files import encoding_of
-from kube32.mqtt.settings import Settings, data_of
+import click
 
-_SECRET = ("Secret", WORDS["secret_name"], WORDS["secret_namespace"])
-# It changes the Secret even if the settings are the same, so that the control plane tries again at once.
-_ATTEMPT = "cli.kube32.io/attempt"
-_WAIT_S = 60
-_CA_BYTES = 1 << 20
+from kube32.cli.output import PATH, InOrder, output_option, wants_json
+from kube32.client.cluster import run_in_cluster
+from kube32.contract.mqtt import BOUNDS, WORDS
 
 
-@dataclass(frozen=True, slots=True)
-class ConnectFlags:
-    url: str
-    username: str
-    password_stdin: bool
-    ca: Path | None
-    cluster: str
-    discovery_prefix: str
-    keepalive_s: int
-    waits: bool
+@click.group(cls=InOrder)
+def mqtt() -> None:
+    """Connect the cluster to an MQTT broker and Home Assistant."""
 
 
-async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
-    """Settings that fail do not replace a working connection. Raises CliError, ApiError."""
-    if flags.password_stdin and not flags.username:
-        raise CliError("--password-stdin requires --username")
-    data = {
-        "url": flags.url,
-        "username": flags.username,
-        "ca.crt": _read_ca(flags.ca) if flags.ca else "",
-        "cluster": flags.cluster,
-        "discovery-prefix": flags.discovery_prefix,
-        "keepalive": str(flags.keepalive_s),
-    }
-    _check(data)
-    was_connected = (await _status(cluster)).get("connected")
-    before = data_of(await cluster.client.find(*_SECRET) or {})
-    data["cluster"] = flags.cluster or before.get("cluster") or await _control_plane_name(cluster)
-    data["discovery-prefix"] = flags.discovery_prefix or before.get("discovery-prefix", "")
-    if flags.username:
-        data["password"] = _password(flags.username, from_stdin=flags.password_stdin)
-    revision = await _store(cluster, data)
-    if not flags.waits:
-        print(f"MQTT broker set to {flags.url}; see kube32-cli mqtt status")
-        return 0
-    status = await _outcome(cluster, revision)
-    if _needs_login(status) and not flags.username and sys.stdin.isatty():
-        data["username"] = _prompt(input, f"User name at {flags.url}: ")
-        data["password"] = _password(data["username"], from_stdin=False)
-        status = await _outcome(cluster, await _store(cluster, data))
-    if not status["connected"]:
-        error = status["lastError"]
-        hint = "; log in with --username" if _needs_login(status) and not data["username"] else ""
-        retries = "" if error["reason"] == "InvalidSettings" else " (the control plane keeps trying)"
-        if was_connected:
-            await _outcome(cluster, await _store(cluster, before))
-            retries = f" (the control plane returns to its previous settings, for {before['url']})"
-        raise CliError(f"{flags.url}: {error['message']}{hint}{retries}", 1)
-    print(f"connected to {flags.url}; Devices publish under {WORDS['root']}/{data['cluster']}/")
-    return 0
+@mqtt.command()
+@click.argument("url", metavar="mqtt[s]://HOST[:PORT]")
+@click.option("-u", "--username", default="", help="User name at the broker. Prompts for its password.")
+@click.option(
+    "--password-stdin", is_flag=True, help="Read the password from standard input instead of prompting."
+)
+@click.option(
+    "--ca",
+    type=PATH,
+    metavar="FILE",
+    help="PEM certificate of the broker's CA (default: the common public roots).",
+)
+@click.option(
+    "--cluster",
+    "name",
+    default="",
+    metavar="NAME",
+    help="The cluster's name in topics (default: the previous setting, or the control plane's node name).",
+)
+@click.option(
+    "--discovery-prefix",
+    default="",
+    metavar="PREFIX",
+    help=f"Home Assistant's discovery prefix (default: the previous setting, or {WORDS['default_discovery_prefix']}).",
+)
+@click.option(
+    "--keepalive",
+    type=click.IntRange(1, BOUNDS["keepalive_max_s"]),
+    default=BOUNDS["keepalive_s"],
+    metavar="SECONDS",
+    help=f"Time between pings, which detect a dead connection (default: {BOUNDS['keepalive_s']}).",
+)
+@click.option("--no-wait", is_flag=True, help="Store the settings without waiting for the connection.")
+@click.pass_context
+def connect(
+    context: click.Context,
+    url: str,
+    username: str,
+    password_stdin: bool,
+    ca: Path | None,
+    name: str,
+    discovery_prefix: str,
+    keepalive: int,
+    no_wait: bool,
+) -> None:
+    """Set the broker, and wait for the connection.
+
+    The settings replace the previous ones, in the Secret kube-system/kube32-mqtt. If the connection fails, the
+    command exits with 1. The control plane then returns to the previous settings if it was connected, and
+    otherwise keeps trying.
+    """
+    from kube32.operations.mqtt import ConnectFlags, set_broker
+
+    flags = ConnectFlags(url, username, password_stdin, ca, name, discovery_prefix, keepalive, not no_wait)
+    run_in_cluster(context.obj, lambda cluster: set_broker(cluster, flags))
 
 
-def _needs_login(status: Obj) -> bool:
-    return not status["connected"] and status["lastError"]["reason"] == "NotAuthorized"
+@mqtt.command()
+@output_option
+@click.pass_context
+def status(context: click.Context, output: str) -> None:
+    """Show the connection's state, last error and last warning.
+
+    Exits with 1 unless the control plane is connected.
+    """
+    from kube32.operations.mqtt import show
+
+    run_in_cluster(context.obj, lambda cluster: show(cluster, as_json=wants_json(output)))
 
 
-def _check(data: dict[str, str]) -> None:
-    if fault := Settings.read(data).fault:
-        raise CliError(fault.replace("ca.crt", "--ca"))
+@mqtt.command()
+@click.pass_context
+def disconnect(context: click.Context) -> None:
+    """Remove the Devices from Home Assistant, and forget the broker."""
+    from kube32.operations.mqtt import remove_broker
 
-
-def _read_ca(path: Path) -> str:
-    """Only the certificates, so that a private key in the same file does not reach the cluster."""
-    try:
-        with path.open("rb") as file:
-            content = file.read(_CA_BYTES)
-    except OSError as error:
-        raise CliError(f"{path}: {error.strerror}") from None
-    text = re.sub("\r\n?", "\n", content.decode(encoding_of(content), errors="replace"))
-    found = re.findall(r"-----BEGIN CERTIFICATE-----[\w+/=\s]+-----END CERTIFICATE-----", text, re.ASCII)
-    if not found:
-        raise CliError(f"{path} contains no PEM certificate")
-    return "\n".join(found) + "\n"
-
-
-def _password(username: str, *, from_stdin: bool) -> str:
-    if from_stdin:
-        limit = 8 * BOUNDS["credential_bytes"]
-        line = sys.stdin.buffer.readline(limit)
-        if (encoding := encoding_of(line)) != "utf-8":  # the byte of a line feed can be part of any character
-            line += sys.stdin.buffer.read(limit - len(line))
-        try:
-            return line.decode(encoding).removeprefix("\ufeff").partition("\n")[0].rstrip("\r")
-        except UnicodeDecodeError:
-            raise CliError(f"the password is not {encoding.upper()}") from None
-    if not sys.stdin.isatty():
-        raise CliError("cannot prompt for the password without a terminal; use --password-stdin")
-    return _prompt(getpass.getpass, f"Password of {username}: ")
-
-
-def _prompt(read: Callable[[str], str], question: str) -> str:
-    """asyncio's handler would defer Ctrl-C until the line has been entered."""
-    handler = signal.signal(signal.SIGINT, signal.default_int_handler)
-    try:
-        return read(question)
-    except EOFError:
-        raise CliError("standard input ended before the prompt was answered") from None
-    finally:
-        signal.signal(signal.SIGINT, handler)
-
-
-async def _control_plane_name(cluster: Cluster) -> str:
-    nodes = (await cluster.client.list("Node", label_selector=NAMES.label_control_plane)).items
-    return name_of(nodes[0]).replace(".", "-")[: BOUNDS["name_bytes"]] if nodes else WORDS["default_cluster"]
-
-
-async def _store(cluster: Cluster, data: dict[str, str]) -> str:
-    """Returns the Secret's resourceVersion."""
-    _check(data)
-    kind, name, namespace = _SECRET
-    found = await cluster.client.find(*_SECRET)
-    metadata: Obj = metadata_of(found) if found else {"name": name, "namespace": namespace}
-    metadata["annotations"] = {**metadata.get("annotations", {}), _ATTEMPT: secrets.token_hex(4)}
-    encoded = {
-        key: base64.b64encode(value.encode(errors="replace")).decode() for key, value in data.items() if value
-    }
-    secret = {"apiVersion": "v1", "kind": kind, "metadata": metadata, "data": encoded}
-    stored = await (
-        cluster.client.update(kind, secret) if found else cluster.client.create(kind, secret, namespace)
-    )
-    return str(stored["metadata"]["resourceVersion"])
-
-
-async def _status(cluster: Cluster) -> Obj:
-    try:
-        return await ask(cluster, "GET", STATUS_PATH)
-    except ApiError as error:
-        if error.is_not_found:
-            raise CliError(
-                "the control plane has no MQTT client; update it (a board's firmware needs the component mqtt)",
-                1,
-            ) from None
-        raise
-
-
-async def _until(cluster: Cluster, holds: Callable[[Obj], bool]) -> Obj:
-    deadline = asyncio.get_running_loop().time() + _WAIT_S
-    while not holds(status := await _status(cluster)):
-        if asyncio.get_running_loop().time() > deadline:
-            raise CliError(f"the change was not applied within {_WAIT_S} s; see kube32-cli mqtt status", 1)
-        await asyncio.sleep(0.1)
-    return status
-
-
-async def _outcome(cluster: Cluster, revision: str) -> Obj:
-    """The status after the first attempt with these settings."""
-    return await _until(
-        cluster, lambda now: now.get("revision") == revision and (now["connected"] or "lastError" in now)
-    )
-
-
-async def remove_broker(cluster: Cluster) -> int:
-    status = await _status(cluster)
-    if await cluster.client.find(*_SECRET) is None:
-        print("no MQTT broker is set")
-        return 0
-    await cluster.client.delete(*_SECRET)
-    await _until(cluster, lambda now: not now["configured"])
-    if status.get("connected"):
-        print(f"disconnected from {status['url']}; the Devices are removed from Home Assistant")
-    else:
-        print(
-            "MQTT settings deleted; the control plane was not connected, so the retained messages remain "
-            "on the broker. To remove them, connect with the same --cluster and disconnect again"
-        )
-    return 0
-
-
-async def show(cluster: Cluster, *, as_json: bool) -> int:
-    status = await _status(cluster)
-    if as_json:
-        print_json(status)
-    elif not status["configured"]:
-        print("no MQTT broker is set; set one with kube32-cli mqtt connect mqtt://HOST")
-    else:
-        for title, value in _rows(status):
-            print(f"{title + ':':15}{value}".replace("\n", " "))
-    return 0 if status.get("connected") else 1
-
-
-def _rows(status: Obj) -> list[tuple[str, object]]:
-    if status["connected"]:
-        state = "Connected"
-    elif status["retryMs"]:
-        state = f"Disconnected; retrying after {status['retryMs'] / 1000:g} s"
-    else:
-        state = "Disconnected" if "lastError" in status else "Connecting"
-    rows: list[tuple[str, object]] = [
-        ("Broker", status["url"] or "<invalid>"),
-        ("State", state),
-        ("Topics", f"{WORDS['root']}/{status['cluster']}/"),
-        ("Devices", status["devices"]),
-        ("Messages", f"{status['published']} published, {status['received']} received"),
-        ("Connections", f"{status['connections']} made, {status['failures']} failed or lost"),
-    ]
-    for title, key in (("Last error", "lastError"), ("Last warning", "lastWarning")):
-        if problem := status.get(key):
-            rows.append((title, f"{problem['reason']}, {problem['secondsAgo']} s ago: {problem['message']}"))
-    return rows
+    run_in_cluster(context.obj, remove_broker)

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from kube32.cli.errors import CliError
+from kube32.console.errors import CliError
 
 PATH = click.Path(path_type=Path)
 output_option = click.option("-o", "--output", default="", metavar="json", help="Print JSON instead of text.")

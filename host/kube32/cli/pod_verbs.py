@@ -10,17 +10,17 @@ from typing import Any
 
 import click
 
-from kube32.cli.cluster import Cluster, run_in_cluster, run_verb
-from kube32.cli.errors import CliError
 from kube32.cli.output import PATH, output_option, pairs, print_json, wants_json
 from kube32.cli.words import plain_name
-from kube32.formats._option_sections import OptionSections
-from kube32.formats._user_files import read_once
-from kube32.formats.objects import Obj
-from kube32.sdk._languages import LANGUAGES
-from kube32.sdk._project_files import PYTHON_MAIN
+from kube32.client.cluster import Cluster, run_in_cluster, run_verb
+from kube32.console.errors import CliError
+from kube32.console.option_sections import OptionSections
+from kube32.formats.user_files import read_once
+from kube32.model.objects import Obj
+from kube32.project.files import PYTHON_MAIN
+from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES, Project
 from kube32.sdk.errors import SdkError
-from kube32.sdk.projects import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES, Project
+from kube32.sdk.languages import LANGUAGES
 from kube32.system import loop, shell
 
 _HERE = Path()
@@ -114,7 +114,7 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
     The templates for a pod are an HTTP service, a Cardputer app with screen and keys, a pod that reads a sensor,
     and a Device driver. The others have only Devices and rules, and need no compiler.
     """
-    from kube32.sdk.new import new_project
+    from kube32.project.new import new_project
 
     def verb() -> int:
         try:
@@ -152,18 +152,18 @@ def build(folder: Path, debug: bool) -> None:
 
     DIR defaults to the current directory. A Python project needs no build; this only checks it.
     """
-    from kube32.cli import check as checks
-    from kube32.sdk.build import build as build_module
+    from kube32.check import module as checks
+    from kube32.project.build import build as build_module
 
     @read_once()
     def verb() -> int:
         project = Project(folder)
         if project.is_python:
-            from kube32.cli.python import building
+            from kube32.check import python_build
 
             if debug:
                 raise CliError("--debug does not apply to Python, whose tracebacks always have line numbers")
-            building.show(folder)
+            python_build.show(folder)
             print(f"next: {_typed('deploy', folder)}")
             return 0
         try:
@@ -207,16 +207,16 @@ def check(
     def verb() -> int:
         as_json = wants_json(output)
         if file.is_dir():
-            from kube32.cli._checking import command
+            from kube32.cli import checking
 
-            return command.run(file, board, devices, strict=strict, as_json=as_json)
+            return checking.run(file, board, devices, strict=strict, as_json=as_json)
         if file.exists() and file.suffix in (".py", ".yaml"):
             raise CliError(
                 f"{file} is not a module; to check its project, run: {_typed('check', file.parent)}"
             )
         if file.exists() and (board or devices or strict):
             raise CliError("--board, --devices and --strict apply only to a project's folder")
-        from kube32.cli import check as checks
+        from kube32.check import module as checks
 
         facts = checks.facts_of(file)
         if as_json:
@@ -288,12 +288,14 @@ def deploy(
     --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
     one, and --env KEY- removes a variable.
     """
-    from kube32.cli import _destinations, device_project
-    from kube32.cli.manifests import PodFlags
-    from kube32.cli.projects import _deploy, _folder, _objects, deploying
-    from kube32.cli.projects._wanted import Wanted
-    from kube32.cli.projects.plan import Options
     from kube32.client.api import ApiError
+    from kube32.deploy import deploying, workflow
+    from kube32.deploy.plan import Options
+    from kube32.operations import objects
+    from kube32.project import destinations, device_project
+    from kube32.project import folder as project_folder
+    from kube32.project.manifests import PodFlags
+    from kube32.project.wanted import Wanted
 
     def flags() -> PodFlags:
         where = plain_name("Node", node)
@@ -305,38 +307,38 @@ def deploy(
             is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
             if is_given and Project(source).has_only_devices:
                 raise CliError(f"--{option} does not apply to a project with only Devices and rules")
-        wanted = _folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
-        wanted.notes[:0] = _destinations.unresolved(wanted)
+        wanted = project_folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        wanted.notes[:0] = destinations.unresolved(wanted)
         return wanted
 
     def show() -> int:
         wanted = read()
         device_project.check_drivers(device_project.DeviceProject(wanted.entries, None))
-        _objects.print_objects(_folder.manifests_of(wanted), wants_json(output))
+        objects.print_objects(project_folder.manifests_of(wanted), wants_json(output))
         for note in wanted.notes:
-            _objects.warn(note)
+            objects.warn(note)
         return 0
 
     async def verb(cluster: Cluster) -> int:
         as_json, wanted = wants_json(output), read()
         options = Options(prune, force, replace=replace, strict=strict)
         if plan:
-            planned = await _deploy.plan(cluster, wanted, options)
-            await deploying.show(_deploy.home(cluster, wanted), planned, as_json=as_json)
+            planned = await workflow.plan(cluster, wanted, options)
+            await deploying.show(workflow.home(cluster, wanted), planned, as_json=as_json)
             return 0
-        done = await _deploy.run(cluster, wanted, options, quiet=as_json)
+        done = await workflow.run(cluster, wanted, options, quiet=as_json)
         if as_json and wanted.program:
             print_json(done[0])
         elif as_json:
-            _objects.print_objects(done, as_json)
+            objects.print_objects(done, as_json)
         elif not wanted.program:
             print(f"next: kube32-cli{cluster.namespace_option} devices")
         return 0
 
     def with_other_errors(error: CliError, devices: list[Obj]) -> CliError:
-        from kube32.cli._checking import command
+        from kube32.cli import checking
 
-        return command.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
+        return checking.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
 
     def show_or_list_errors() -> int:
         try:
@@ -387,8 +389,8 @@ def dev(
     new build restarts the pod and discards its in-memory state; PVC data is kept. Ctrl-C exits and leaves the
     pod running. The options are those of deploy. A Python program or driver restarts inside its running pod.
     """
-    from kube32.cli import dev as developing
-    from kube32.cli.manifests import PodFlags
+    from kube32.deploy import dev as developing
+    from kube32.project.manifests import PodFlags
 
     async def verb(cluster: Cluster) -> int:
         variables, removed = _env_changes(env)

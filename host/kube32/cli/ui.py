@@ -10,10 +10,10 @@ from pathlib import Path
 
 import click
 
-from kube32.cli.cluster import Cluster, run_in_cluster
-from kube32.cli.errors import CliError
-from kube32.formats.disk import write_atomic
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import CliError
 from kube32.system import files, loop, shell, sockets
+from kube32.system.disk import write_atomic
 
 _LARGEST_PORT = 65535
 _REDIRECT = """<!doctype html>

@@ -1,6 +1,6 @@
 """What users of kubectl are used to type: pod/NAME for a name, and -n behind the verb."""
 
-from kube32.cli.errors import CliError
+from kube32.console.errors import CliError
 from kube32.contract import resource_of
 from kube32.system import shell
 

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.formats.objects import Key, Obj, namespace_of
+from kube32.model.objects import Key, Obj, namespace_of
 
 _MESSAGE = re.compile(
     r"(?:\(combined from similar events\): )?(.*) \(count (\d{1,10}), last (\d{1,9}) s ago\)"

@@ -16,7 +16,7 @@ import orjson
 from kube32.client.stream import json_lines
 from kube32.client.transport import Body, ClientResponse, Query, Transport
 from kube32.contract import CONSTANTS, Constants, Resource, resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 JsonPatch = list[Obj]
 WatchItem = tuple[str, Obj]

@@ -10,8 +10,8 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, NAMES, resource_of, text
 from kube32.contract.hardware import ARROW_LETTERS, HARDWARE_LIMITS
-from kube32.formats.hardware.screen import Screen, monochrome
-from kube32.formats.objects import Obj
+from kube32.model.hardware.screen import Screen, monochrome
+from kube32.model.objects import Obj
 
 _RETRY_S = 1.0
 _NO_MEMORY_LIMIT_S = 30.0

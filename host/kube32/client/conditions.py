@@ -2,8 +2,8 @@
 
 from collections.abc import Sequence
 
-from kube32.formats.objects import Obj
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Obj
 
 
 def with_condition(

@@ -8,8 +8,8 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of, text
 from kube32.contract.devices import REPORTS
-from kube32.formats.devices import parse_report
-from kube32.formats.objects import Obj, controller_of, key_of, name_of, namespace_of, status_of
+from kube32.model.devices import parse_report
+from kube32.model.objects import Obj, controller_of, key_of, name_of, namespace_of, status_of
 
 _TIMEOUT_S = 10.0
 

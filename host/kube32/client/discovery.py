@@ -5,7 +5,7 @@ import orjson
 from kube32.client.api import ApiClient
 from kube32.client.kinds import custom
 from kube32.contract import RESOURCES, Resource, Subresource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _ACCEPT = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
 _KNOWN = {(r.group, r.version, r.plural): r for r in RESOURCES}

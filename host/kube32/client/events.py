@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import EVENTS, EventName, EventText, text
-from kube32.formats.objects import Obj
 from kube32.formats.times import clock_is_set, now_rfc3339
+from kube32.model.objects import Obj
 
 __all__ = ["EventRecorder", "EventText"]
 _LOG = logging.getLogger(__name__)

@@ -2,7 +2,7 @@
 
 from kube32.client.api import ApiError
 from kube32.client.status import Written
-from kube32.formats.objects import Obj, metadata_of
+from kube32.model.objects import Obj, metadata_of
 
 
 def has_finalizer(obj: Obj, name: str) -> bool:

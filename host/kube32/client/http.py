@@ -10,9 +10,9 @@ from multidict import CIMultiDict
 
 from kube32.client.transport import Body, ClientResponse, ConnectFailed, Query, Transport, TransportError
 from kube32.contract import CONSTANTS
-from kube32.formats._http_errors import cause_of
-from kube32.formats.abandoned_requests import ResettingResponse
-from kube32.formats.urls import exact_url
+from kube32.net.abandoned_requests import ResettingResponse
+from kube32.net.http_errors import cause_of
+from kube32.net.urls import exact_url
 from kube32.system import sockets
 
 _CONNECT_TIMEOUT_S = 10

@@ -9,7 +9,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
 from kube32.contract import Resource
-from kube32.formats.objects import Key, Obj, former_uids, key_of, uid_of, version_of
+from kube32.model.objects import Key, Obj, former_uids, key_of, uid_of, version_of
 
 Handler = Callable[[str, Obj, Obj | None], None]
 

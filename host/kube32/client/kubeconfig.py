@@ -13,10 +13,10 @@ from urllib.parse import urlsplit
 from yaml import ScalarNode
 
 from kube32.formats import yaml_io
-from kube32.formats.objects import Obj
 from kube32.formats.text_files import TextError, decode, read_bounded, read_text
 from kube32.formats.yaml_io.nodes import LOADER
 from kube32.formats.yaml_io.writer import Dumper
+from kube32.model.objects import Obj
 from kube32.system.files import open_fd
 
 _DEFAULT = Path("~/.kube/config")

@@ -15,9 +15,9 @@ from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats import yaml_io
-from kube32.formats.disk import write_atomic
 from kube32.formats.text_files import TextError, read_text
 from kube32.system import files
+from kube32.system.disk import write_atomic
 
 _LOCK_S = 10.0
 _LOOK_S = 0.05

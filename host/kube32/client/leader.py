@@ -10,8 +10,8 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.formats.objects import Obj, metadata_of, spec_of
 from kube32.formats.times import rfc3339_micro
+from kube32.model.objects import Obj, metadata_of, spec_of
 
 _LOG = logging.getLogger(__name__)
 _LEASE_S = 15

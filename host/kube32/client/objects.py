@@ -1,8 +1,10 @@
 """What who writes a controller reads of objects: their parts, quantities and times. Plain functions on plain JSON."""
 
 from kube32.contract import Resource
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import (
+from kube32.formats.quantity import to_int, to_millis
+from kube32.formats.times import now_rfc3339, rfc3339_micro, seconds_since, unix_seconds
+from kube32.model.label_selectors import selects
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -19,8 +21,6 @@ from kube32.formats.objects import (
     uid_of,
     version_of,
 )
-from kube32.formats.quantity import to_int, to_millis
-from kube32.formats.times import now_rfc3339, rfc3339_micro, seconds_since, unix_seconds
 
 __all__ = [
     "Key",

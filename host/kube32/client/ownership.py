@@ -5,7 +5,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, labels_of, name_of
+from kube32.model.objects import Obj, labels_of, name_of
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,8 +11,8 @@ from urllib.parse import quote
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, status_of, version_of
 from kube32.formats.times import unix_ns
+from kube32.model.objects import Obj, status_of, version_of
 
 POLL_S = 0.5
 _OBJECT_POLL_S = 0.1

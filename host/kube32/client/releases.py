@@ -5,7 +5,7 @@ from http import HTTPStatus
 import orjson
 
 from kube32.client.api import ApiClient
-from kube32.formats.releases import is_behind, is_outside_window, plain_version, server_version
+from kube32.model.releases import is_behind, is_outside_window, plain_version, server_version
 
 __all__ = ["control_plane_version", "is_behind", "is_outside_window", "plain_version"]
 

@@ -7,9 +7,9 @@ import orjson
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, node_of, uid_of
-from kube32.formats.rule_reasons import explained
-from kube32.formats.rule_sets import LABEL, SUMMARY_KEY
+from kube32.model.objects import Obj, labels_of, name_of, namespace_of, node_of, uid_of
+from kube32.model.rule_reasons import explained
+from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 
 _TIMEOUT_S = 10.0
 

@@ -2,8 +2,8 @@
 
 from kube32.client.api import ApiClient
 from kube32.contract import KUBELET, resource_of
-from kube32.formats import state_records
-from kube32.formats.state_records import StateRecord
+from kube32.model import state_records
+from kube32.model.state_records import StateRecord
 
 _TIMEOUT_S = 20.0
 

@@ -9,9 +9,9 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
 from kube32.contract.hardware import PARTS
-from kube32.formats.devices import i2c_of
-from kube32.formats.hardware.parts import normalized
-from kube32.formats.objects import Obj, node_of, spec_of, status_of
+from kube32.model.devices import i2c_of
+from kube32.model.hardware.parts import normalized
+from kube32.model.objects import Obj, node_of, spec_of, status_of
 
 
 def _number(written: object) -> int:

@@ -2,7 +2,7 @@
 
 from kube32.client.api import ApiClient
 from kube32.contract import Resource
-from kube32.formats.objects import Obj, key_of, metadata_of, status_of, uid_of, version_of
+from kube32.model.objects import Obj, key_of, metadata_of, status_of, uid_of, version_of
 
 
 def difference(old: Obj, new: Obj) -> Obj:

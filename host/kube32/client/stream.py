@@ -6,7 +6,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 import orjson
 
 from kube32.client.transport import ClientResponse
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 async def _next(chunks: AsyncIterator[bytes], idle_s: float | None) -> bytes | None:

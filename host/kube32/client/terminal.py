@@ -1,5 +1,5 @@
 """Output escaping for Kairon's commands, which import only this package."""
 
-from kube32.formats.terminal import ProgramOutput, escape_output
+from kube32.console.terminal import ProgramOutput, escape_output
 
 __all__ = ["ProgramOutput", "escape_output"]

@@ -9,10 +9,10 @@ from pathlib import Path
 
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import NodeProcess
-from kube32.formats._link_frames import NAMES
+from kube32.formats.link_frames import NAMES
 from kube32.system import processes
-from kube32.system._tether import tether
 from kube32.system.loop import open_unix_connection
+from kube32.system.tether import tether
 
 _LINK_COMMAND = (sys.executable, "-P", "-m", "kube32_build.main", "link", "start", "--foreground")
 _RETRY_S = 0.05

@@ -1,6 +1,6 @@
 """A driver's description with each type of entity, invalid declarations, and more entities than the limit."""
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _TEXTS = ("color", "effect", "mode", "fan_mode", "program", "blower_preset", "label", "note", "no_options")
 _SWITCHES = ("on", "lock", "drain", "blower", "ionizer")

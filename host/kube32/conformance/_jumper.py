@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from kube32.conformance.errors import CannotRun
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, name_of
+from kube32.model.objects import Obj, annotation, name_of
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from kube32.conformance.errors import Unmet
 from kube32.conformance.session import Session
-from kube32.formats._link_frames import LINK_LIMITS, TYPE, VERSION, Decoder, Frame
+from kube32.formats.link_frames import LINK_LIMITS, TYPE, VERSION, Decoder, Frame
 
 _NUMBERS = 256  # of sequence numbers
 

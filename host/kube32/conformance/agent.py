@@ -12,7 +12,7 @@ from kube32.conformance import pods
 from kube32.conformance.errors import Unmet
 from kube32.conformance.session import DATA, OCTETS, Response, Session
 from kube32.contract import ABI, NAMES
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 MEMORY = 8192
 """The default size of its memory, so also the first invalid address."""

@@ -15,7 +15,7 @@ from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Node, Side
 from kube32.contract.hardware import NAMES
-from kube32.formats.objects import Obj, condition
+from kube32.model.objects import Obj, condition
 
 
 class Bench:

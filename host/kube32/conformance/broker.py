@@ -24,7 +24,7 @@ from cryptography.x509.oid import NameOID
 from kube32.conformance.errors import Unmet
 from kube32.contract import paths
 from kube32.system import processes
-from kube32.system._tether import tether
+from kube32.system.tether import tether
 
 if TYPE_CHECKING:
     import aiomqtt

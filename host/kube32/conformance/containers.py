@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _EXIT_DEADLINE = 152
 

@@ -16,7 +16,7 @@ from kube32.conformance.nodes import join_request, outlast_invitation, require_n
 from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.session import Session
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH, VERSIONS
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 USERS = "/apis/kube32.io/v1/users"
 PEM = serialization.Encoding.PEM

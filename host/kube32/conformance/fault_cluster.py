@@ -14,9 +14,9 @@ import yaml
 
 from kube32.conformance.relay import Relay
 from kube32.conformance.simulator import NodeProcess
-from kube32.formats.disk import write_atomic
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.system import processes
+from kube32.system.disk import write_atomic
 
 Program = Callable[[Path], Sequence[str]]
 """The command of a node whose wall clock has the offset in this file; see shifted_clock.py."""

@@ -8,7 +8,7 @@ from kube32.conformance.errors import Unmet
 from kube32.conformance.fault_matrix import LOST_LINK, NO_CLOCK
 from kube32.conformance.session import Session
 from kube32.contract import CONSTANTS, NAMES, limits_for
-from kube32.formats.objects import Obj, is_true, name_of, node_of, spec_of, status_of, uid_of
+from kube32.model.objects import Obj, is_true, name_of, node_of, spec_of, status_of, uid_of
 
 # By then the control plane has declared a silent node lost.
 _SILENCE_S = (CONSTANTS.node_lost_ms + limits_for("board-psram").node_lease_renew_ms) / 1000

@@ -15,7 +15,7 @@ from kube32.conformance.errors import CannotRun, Skipped, Unmet
 from kube32.conformance.kubectl import cli, kubectl
 from kube32.conformance.scenario import Scenario, Steps
 from kube32.conformance.session import OCTETS, Response, Session
-from kube32.formats.objects import Obj, is_finished, is_true, name_of, status_of
+from kube32.model.objects import Obj, is_finished, is_true, name_of, status_of
 
 __all__ = [
     "Response",

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 
-from kube32.formats.objects import Obj, is_deleting, name_of, uid_of, version_of
+from kube32.model.objects import Obj, is_deleting, name_of, uid_of, version_of
 
 Step = tuple[str, str, int]
 """An event's type, and its object's name and resource version."""

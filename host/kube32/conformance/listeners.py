@@ -14,8 +14,8 @@ from multidict import CIMultiDict
 from kube32.conformance.errors import Skipped
 from kube32.conformance.session import Response, Session
 from kube32.contract import NAMES
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import annotation
+from kube32.model.objects import annotation
+from kube32.net.hosts import is_loopback
 
 NO_RESPONSE = Response(0, {}, [], b"")
 

@@ -5,7 +5,7 @@ from urllib.parse import quote
 
 from kube32.conformance.session import Session
 from kube32.contract import Resource
-from kube32.formats.objects import name_of, version_of
+from kube32.model.objects import name_of, version_of
 
 _METADATA = {"Accept": "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"}
 

@@ -17,8 +17,8 @@ from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Side
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import STATUS_PATH, WORDS
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import Obj, status_of
+from kube32.model.objects import Obj, status_of
+from kube32.net.hosts import is_loopback
 from kube32.system import needs_unix
 
 CLUSTER = "lab"

@@ -7,7 +7,7 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.session import STRATEGIC, Session
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
-from kube32.formats.objects import Obj, metadata_of, spec_of
+from kube32.model.objects import Obj, metadata_of, spec_of
 
 # What the scenarios and data/commands.yaml set on the user's nodes.
 _CHANGED = {"labels": ["disk"], "annotations": ["example.com/room", NAMES.ann_interp_mops]}

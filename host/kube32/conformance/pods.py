@@ -13,8 +13,8 @@ from kube32.conformance.normalize import without, without_numbers
 from kube32.conformance.session import DATA, OCTETS, Session, manifest
 from kube32.contract import NAMES, paths
 from kube32.formats import k32s
-from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import Obj, is_true
+from kube32.model.footprint import ANY_NODE
+from kube32.model.objects import Obj, is_true
 
 _STATE = struct.Struct("<9iq2i4s2i")
 

@@ -6,15 +6,15 @@ from functools import partial
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from kube32.boards import catalog, flash_storage
+from kube32.boards.fields import BoardError
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.fault_cluster import FaultCluster
 from kube32.conformance.side import Node, Side, connected
 from kube32.conformance.simulator import NodeProcess
 from kube32.contract import NAMES
-from kube32.formats import _flash_storage, boards
-from kube32.formats.board_fields import BoardError
-from kube32.formats.objects import annotation, spec_of, status_of
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.model.objects import annotation, spec_of, status_of
 
 INGRESS = ("--ingress", "127.0.0.1:0")
 
@@ -83,7 +83,7 @@ def _node_options(node: Node) -> list[str]:
         options += ["--hardware", board]
     if annotation(node.obj, NAMES.ann_storage) == "false":
         options += ["--flash-storage", "0"]
-    elif flash_bytes := _flash_storage.capacity_of(node.obj):
+    elif flash_bytes := flash_storage.capacity_of(node.obj):
         options += ["--flash-storage", str(flash_bytes)]
     for name, amount in offered.items():
         if name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)) and amount != "0":
@@ -99,13 +99,13 @@ def _custom_board(node: Node) -> str:
     if not node.hardware:
         return ""
     try:
-        board = node.board_among(boards.readable_layouts(boards.user_folder()))
+        board = node.board_among(catalog.readable_layouts(catalog.user_folder()))
     except BoardError as error:
         raise CannotRun(str(error)) from None
     if not board:
         print(
             f"Note: the reference's node {node.name} has no pins, because no board file matches its board "
-            f"{node.hardware['board']!r}. Set {boards.VARIABLE} to the folder with that file."
+            f"{node.hardware['board']!r}. Set {catalog.VARIABLE} to the folder with that file."
         )
     return board
 

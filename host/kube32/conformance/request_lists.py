@@ -13,7 +13,7 @@ from kube32.conformance.session import DATA, Session
 from kube32.conformance.tables import observe_table
 from kube32.contract import offers
 from kube32.formats import yaml_io
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _REPEATED = re.compile(rb"<([^<>*\"]+)\*(\d+)>")
 # What controllers change at any time after the creation, by kind.

@@ -18,7 +18,7 @@ from kube32.conformance.errors import CannotRun, Skipped, Unmet
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import Session, Settings, manifest
 from kube32.conformance.side import Side
-from kube32.formats.objects import is_true, name_of, spec_of
+from kube32.model.objects import is_true, name_of, spec_of
 
 _HURRIED_S = 1  # for each step of the cleanup, once a node is lost
 

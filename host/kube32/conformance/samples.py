@@ -13,7 +13,7 @@ from kube32.conformance.session import DATA, Session, manifest
 from kube32.contract import resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 SAMPLES: dict[str, Obj] = yaml_io.load((DATA / "objects.yaml").read_text(encoding="utf-8"))
 _TIMES = ("2001-02-03T04:05:06Z", "2001-02-03T04:05:06.5+01:00", "2001-02-30T00:00:00Z", "today")

@@ -16,8 +16,8 @@ from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn
 from kube32.contract import JOIN_PATH, NODE_CREDENTIALS_PATH
-from kube32.formats import _local_kubelets
-from kube32.formats.objects import status_of
+from kube32.model.objects import status_of
+from kube32.net import local_kubelets
 
 HOST = "127.0.0.1"
 
@@ -66,7 +66,7 @@ class ScriptedKubelet(StandIn):
         s.cleanup.push_async_callback(runner.cleanup)
         await web.TCPSite(runner, HOST, 0, ssl_context=context).start()
         self.port = runner.addresses[0][1]
-        s.cleanup.enter_context(_local_kubelets.registered(s.side.access.server, self.port))
+        s.cleanup.enter_context(local_kubelets.registered(s.side.access.server, self.port))
         endpoints = {"kubeletEndpoint": {"Port": self.port}}
         await self.register(addresses=[{"type": "InternalIP", "address": HOST}], daemonEndpoints=endpoints)
 

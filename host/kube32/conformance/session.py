@@ -20,7 +20,7 @@ from kube32.conformance.errors import Unmet
 from kube32.conformance.normalize import Normalizer, without
 from kube32.conformance.side import Side
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 T = TypeVar("T")
 Headers = Mapping[str, str]

@@ -11,6 +11,8 @@ from pathlib import Path
 import orjson
 
 from kube32 import __version__
+from kube32.boards import catalog
+from kube32.boards.cluster_limits import PROFILE, control_plane_limits
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
 from kube32.conformance._jumper import Jumper
@@ -20,16 +22,14 @@ from kube32.conformance.routes import RecordingTransport
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import CONSTANTS, K32S, NAMES, PROFILES, RESOURCES, Limits, limits_for
 from kube32.contract.data import load
-from kube32.formats import boards
-from kube32.formats.cluster_limits import PROFILE, control_plane_limits
-from kube32.formats.footprint import ceilings
-from kube32.formats.hardware.layout import Layout
-from kube32.formats.objects import Obj, annotation, is_true, labels_of, name_of, spec_of, status_of, uid_of
-from kube32.formats.releases import is_outside_window, node_version
+from kube32.model.footprint import ceilings
+from kube32.model.hardware.layout import Layout
+from kube32.model.objects import Obj, annotation, is_true, labels_of, name_of, spec_of, status_of, uid_of
+from kube32.model.releases import is_outside_window, node_version
 
 _SMALL_PSRAM_BYTES = 2 << 20
 _SILENCE_S = 2 * CONSTANTS.node_lost_ms / 1000  # by then the control plane has declared a silent node lost
-_layouts = cache(boards.layouts)
+_layouts = cache(catalog.layouts)
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,9 +11,9 @@ from typing import Any, ClassVar
 import orjson
 
 from kube32.conformance.errors import CannotRun
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.system import files, processes
-from kube32.system._tether import tether
+from kube32.system.tether import tether
 
 SIMULATOR = (sys.executable, "-P", "-m", "kube32.sim")
 _START_S = 300

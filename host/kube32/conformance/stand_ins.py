@@ -7,7 +7,7 @@ from typing import Any
 from kube32.conformance.nodes import require_node_slots
 from kube32.conformance.session import STRATEGIC, Session, manifest
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj, condition, is_deleting, labels_of, name_of
+from kube32.model.objects import Obj, condition, is_deleting, labels_of, name_of
 
 IMAGE = f"{NAMES.image_prefix}conformance-absent"
 _LEASES = resource_of("Lease").collection_path(NAMES.lease_namespace)

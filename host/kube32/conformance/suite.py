@@ -32,7 +32,7 @@ from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Side, connected
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation
+from kube32.model.objects import annotation
 from kube32.system import processes, shell
 
 

@@ -3,7 +3,7 @@
 import re
 
 from kube32.conformance.session import TABLE, Session
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _VOLATILE = ("Age", "Last Seen", "First Seen", "Duration", "Expires")
 _YOUNG = re.compile(r"(\d+[ms])+|<unknown>")

@@ -12,8 +12,8 @@ from kube32.conformance.relay import Relay
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR, NodeProcess
 from kube32.contract import JOIN_PATH, NAMES, NODE_CREDENTIALS_PATH
-from kube32.formats import _local_kubelets
-from kube32.formats.objects import Obj, annotation, is_true
+from kube32.model.objects import Obj, annotation, is_true
+from kube32.net import local_kubelets
 
 
 class Worker:
@@ -39,7 +39,7 @@ class Worker:
         """Returns when the API shows it as Ready."""
         token = ("--token", self.token) if self.is_firmware else ()
         self.facts = await self.process.start(*self.options, *token, *options, token=self.token)
-        registration = _local_kubelets.registered(self._s.side.access.server, self.facts["kubeletPort"])
+        registration = local_kubelets.registered(self._s.side.access.server, self.facts["kubeletPort"])
         self._s.cleanup.enter_context(registration)
         await self._s.wait("Node", self.name, "to be Ready", lambda node: is_true(node, "Ready"))
 

@@ -1,6 +1,6 @@
 # Every text that both sides print. {fields} are filled in by name. Texts taken from the specification are its own.
 # Python prints one with text.section.name(field=...), C++ with text::section::name and the arguments that
-# kube32_build/message_arguments.yaml lists. After a change here, run `make format` to update that list and texts.pyi.
+# kube32_build/generate/message_arguments.yaml lists. After a change here, run `make format` to update that list and texts.pyi.
 
 checkpoint_phases: [Pending, Saving, Saved, Moving, Completed, Failed]
 checkpoint_actions: [Save, Move]

@@ -1,6 +1,6 @@
 # The structure of a project's rules.yaml, test.yaml and secrets.yaml, for editors. Each is a JSON Schema, in which
 # `fields` stands for an object with exactly these properties, and `doc` for the description.
-# tests/unit/sdk/test_schemas.py compares the fields with those that the readers accept.
+# tests/unit/project/test_schemas.py compares the fields with those that the readers accept.
 shared:
   - &text {type: [string, number, boolean]}
   - &texts {type: [string, number, boolean, array], items: *text}

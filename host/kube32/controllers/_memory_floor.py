@@ -4,9 +4,9 @@ from kube32.contract import K32S, NAMES, limits_for
 from kube32.controllers import _socket_needs
 from kube32.controllers.node_match import tolerated
 from kube32.controllers.resources import allocatable, requests
-from kube32.formats.footprint import allocatable_bytes, memory_limit
-from kube32.formats.needs import Amounts
-from kube32.formats.objects import Obj, annotation, spec_of
+from kube32.model.footprint import allocatable_bytes, memory_limit
+from kube32.model.needs import Amounts
+from kube32.model.objects import Obj, annotation, spec_of
 
 _BOARD = limits_for("board-psram")
 _PRESSURE_TAINT: Obj = {"key": NAMES.taint_memory_pressure, "effect": "NoSchedule"}

@@ -2,8 +2,8 @@
 
 from kube32.contract import NAMES, Limits, limits_for
 from kube32.controllers.resources import allocatable
-from kube32.formats.needs import Amounts, amounts, runs_firmware
-from kube32.formats.objects import Obj, status_of
+from kube32.model.needs import Amounts, amounts, runs_firmware
+from kube32.model.objects import Obj, status_of
 
 _SMALL_BOARD, _LARGE_BOARD = limits_for("board"), limits_for("board-psram")
 

@@ -18,8 +18,8 @@ from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits
 from kube32.controllers.lost_pods import is_lost
-from kube32.formats._homes import home_of
-from kube32.formats.objects import (
+from kube32.model.homes import home_of
+from kube32.model.objects import (
     Obj,
     annotation,
     controller_of,
@@ -34,8 +34,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.state_records import MAX_GENERATION, StateRecord
-from kube32.formats.workloads import Workload, state_generation, workload_of
+from kube32.model.state_records import MAX_GENERATION, StateRecord
+from kube32.model.workloads import Workload, state_generation, workload_of
 
 T = TypeVar("T")
 _POLL_S = 0.25

@@ -2,7 +2,7 @@
 
 from kube32.client.informer import Informer
 from kube32.controllers.load import Load
-from kube32.formats.objects import Key, Obj, key_of, node_of, uid_of
+from kube32.model.objects import Key, Obj, key_of, node_of, uid_of
 
 
 class Bookings:

@@ -7,9 +7,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import text
-from kube32.formats.budgets import Room, covers, room, scale
-from kube32.formats.objects import Key, Obj, condition, key_of, metadata_of, namespace_of, status_of
 from kube32.formats.times import now_rfc3339
+from kube32.model.budgets import Room, covers, room, scale
+from kube32.model.objects import Key, Obj, condition, key_of, metadata_of, namespace_of, status_of
 
 _CONDITION = "DisruptionAllowed"
 

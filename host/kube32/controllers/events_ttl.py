@@ -4,7 +4,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.contract import Limits
 from kube32.controllers.deadlines import Deadlines
-from kube32.formats.objects import Key, Obj, key_of, uid_of
+from kube32.model.objects import Key, Obj, key_of, uid_of
 
 
 class EventsTtl:

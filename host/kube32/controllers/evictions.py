@@ -23,9 +23,9 @@ from kube32.controllers.checkpoint.whereabouts import memory_missing
 from kube32.controllers.lost_pods import is_lost
 from kube32.controllers.policies.rescue import asks
 from kube32.controllers.scheduling import is_cordoned
-from kube32.formats.blockers import NEVER
-from kube32.formats.checkpoints import has_failed_eviction, is_eviction, is_open, latest_periodic
-from kube32.formats.objects import (
+from kube32.model.blockers import NEVER
+from kube32.model.checkpoints import has_failed_eviction, is_eviction, is_open, latest_periodic
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -36,7 +36,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.policies import saved_every_s
+from kube32.model.policies import saved_every_s
 
 _RETRY_MAX_S = 10.0
 # Until the loss of a node is written.

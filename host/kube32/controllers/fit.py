@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from kube32.contract import text
 from kube32.controllers import _socket_needs
 from kube32.controllers.resources import requests
-from kube32.formats.blockers import pinned_digest
-from kube32.formats.footprint import Footprint, memory_limit, reserved_bytes
-from kube32.formats.objects import Obj, containers, key_of
+from kube32.model.blockers import pinned_digest
+from kube32.model.footprint import Footprint, memory_limit, reserved_bytes
+from kube32.model.objects import Obj, containers, key_of
 
 _UNITS = {
     "moduleBytes": text.fit.module_bytes(),

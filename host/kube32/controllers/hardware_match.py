@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from kube32.contract import NAMES, hardware
-from kube32.formats.objects import Obj, annotation, labels_of
+from kube32.model.objects import Obj, annotation, labels_of
 
 _BEHIND_MUX = "bus-0.mux-"
 

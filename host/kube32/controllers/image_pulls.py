@@ -8,7 +8,7 @@ from kube32.client.queue import WorkQueue
 from kube32.client.status import Written
 from kube32.client.tasks import Backoff
 from kube32.contract import NAMES, Limits
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -19,7 +19,7 @@ from kube32.formats.objects import (
     spec_of,
     uid_of,
 )
-from kube32.formats.pins import pin_of
+from kube32.model.pins import pin_of
 from kube32.oci.cache import ModuleCache
 from kube32.oci.reference import OciError
 

@@ -6,10 +6,10 @@ from dataclasses import dataclass
 
 from kube32.controllers._memory_floor import charge_of
 from kube32.controllers.resources import requests
-from kube32.formats._sockets import all_host_ports
-from kube32.formats.hardware.requests import Request, request_of
-from kube32.formats.needs import Amounts
-from kube32.formats.objects import Obj, is_finished, labels_of, namespace_of, node_of, spec_of, uid_of
+from kube32.model.hardware.requests import Request, request_of
+from kube32.model.needs import Amounts
+from kube32.model.objects import Obj, is_finished, labels_of, namespace_of, node_of, spec_of, uid_of
+from kube32.model.sockets import all_host_ports
 
 # Namespace and owners of pods that are to be spread over nodes.
 _Family = tuple[str, tuple[str, ...]]

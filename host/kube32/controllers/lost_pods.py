@@ -5,7 +5,8 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import text
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model.objects import (
     Key,
     Obj,
     condition,
@@ -17,7 +18,6 @@ from kube32.formats.objects import (
     node_of,
     uid_of,
 )
-from kube32.formats.times import now_rfc3339
 
 
 def is_lost(node: Obj | None) -> bool:

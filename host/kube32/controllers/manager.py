@@ -13,8 +13,8 @@ from kube32.controllers._state_handover import StateHandover
 from kube32.controllers.bookings import Bookings
 from kube32.controllers.checkpoint.controller import CheckpointController
 from kube32.controllers.checkpoint.replacement import Replacements
-from kube32.controllers.claims._capacity import ClaimCapacity
 from kube32.controllers.claims.binding import ClaimBinding
+from kube32.controllers.claims.capacity import ClaimCapacity
 from kube32.controllers.claims.keeper import ClaimKeeper
 from kube32.controllers.devices.controller import DeviceController
 from kube32.controllers.devices.rules import RulesController
@@ -29,7 +29,6 @@ from kube32.controllers.namespaces import Namespaces
 from kube32.controllers.node_lifecycle import NodeLifecycle
 from kube32.controllers.placer import Placer
 from kube32.controllers.pod_gc import PodGc
-from kube32.controllers.policies._returns import Returns
 from kube32.controllers.policies.full_nodes import FullNodes
 from kube32.controllers.policies.own_moves import OwnMoves
 from kube32.controllers.policies.periodic import PeriodicSaves
@@ -37,6 +36,7 @@ from kube32.controllers.policies.periodic_retention import PeriodicRetention
 from kube32.controllers.policies.placement import FastestNode
 from kube32.controllers.policies.pressure import MemoryPressure
 from kube32.controllers.policies.rescue import Rescue
+from kube32.controllers.policies.returns import Returns
 from kube32.controllers.routes.controller import RoutesController
 from kube32.controllers.scheduler import Scheduler
 from kube32.controllers.served import ServedKinds
@@ -45,7 +45,7 @@ from kube32.controllers.workloads.daemons.controller import DaemonSetController
 from kube32.controllers.workloads.deployments.controller import DeploymentController
 from kube32.controllers.workloads.held import Held
 from kube32.controllers.workloads.jobs.controller import JobController
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _WORKLOADS = ("Deployment", "DaemonSet", "Job")
 

@@ -6,7 +6,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, is_deleting
+from kube32.model.objects import Obj, is_deleting
 
 # The namespace is being deleted or gone, or somebody else has created the object.
 _NO_MATTER = (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT)

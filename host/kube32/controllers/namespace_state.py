@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 
 from kube32.contract import Resource, text
 from kube32.contract.messages import NAMESPACE_CONDITIONS
-from kube32.formats.objects import Obj
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Obj
 
 
 @dataclass(slots=True)

@@ -12,7 +12,7 @@ from kube32.client.queue import NotYet, WorkQueue
 from kube32.contract import NAMES, Resource
 from kube32.controllers.namespace_state import Remaining, conditions
 from kube32.controllers.served import ServedKinds
-from kube32.formats.objects import Obj, is_deleting, name_of, spec_of, status_of, uid_of
+from kube32.model.objects import Obj, is_deleting, name_of, spec_of, status_of, uid_of
 
 _RETRY_MAX_S = 15.0
 _WORKERS = 4

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from kube32.contract import text
 from kube32.controllers.load import Load, Tenant
 from kube32.controllers.workloads.selectors import matches
-from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, spec_of
+from kube32.model.objects import Obj, labels_of, name_of, namespace_of, spec_of
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"

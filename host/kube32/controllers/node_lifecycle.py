@@ -11,8 +11,8 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, Limits, text
 from kube32.controllers.deadlines import Deadlines
-from kube32.formats.objects import Obj, condition, is_true, name_of, spec_of, status_of
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Obj, condition, is_true, name_of, spec_of, status_of
 
 _MANAGED = (
     NAMES.taint_not_ready,

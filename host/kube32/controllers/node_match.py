@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Mapping
 
 from kube32.contract import NAMES
-from kube32.formats.needs import granted_capabilities, volume_claims
-from kube32.formats.objects import Obj, annotation, labels_of, name_of, spec_of
+from kube32.model.needs import granted_capabilities, volume_claims
+from kube32.model.objects import Obj, annotation, labels_of, name_of, spec_of
 
 _HARD_EFFECTS = ("NoSchedule", "NoExecute")
 

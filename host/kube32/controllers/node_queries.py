@@ -10,9 +10,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, limits_for, resource_of
 from kube32.controllers.fit import Capacity
 from kube32.controllers.resources import allocatable
-from kube32.formats.footprint import Footprint, ceilings, profiles_by_pods
-from kube32.formats.needs import runs_firmware
-from kube32.formats.objects import Obj, key_of, name_of, node_of
+from kube32.model.footprint import Footprint, ceilings, profiles_by_pods
+from kube32.model.needs import runs_firmware
+from kube32.model.objects import Obj, key_of, name_of, node_of
 
 _TIMEOUT_S = 3.0
 _NO_ANSWER = (OSError, ApiError, ValueError, KeyError, TypeError, AttributeError)

@@ -15,9 +15,9 @@ from kube32.controllers.bookings import Bookings
 from kube32.controllers.fit import Capacity, obstacles
 from kube32.controllers.node_queries import NodeQueries
 from kube32.controllers.scheduling import Placement, Unfit, choose
-from kube32.formats.checkpoints import awaits
-from kube32.formats.footprint import Footprint
-from kube32.formats.objects import (
+from kube32.model.checkpoints import awaits
+from kube32.model.footprint import Footprint
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,

@@ -10,7 +10,7 @@ from kube32.contract import Limits
 from kube32.controllers.checkpoint.whereabouts import is_on_its_way
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.policies.rescue import Rescue
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     has_started,

@@ -1,7 +1,7 @@
 """What pods request and nodes offer, as whole numbers: cpu in thousandths, memory in bytes, pods, other resources."""
 
-from kube32.formats.needs import Amounts, amounts
-from kube32.formats.objects import Obj, containers, spec_of, status_of
+from kube32.model.needs import Amounts, amounts
+from kube32.model.objects import Obj, containers, spec_of, status_of
 
 
 def _container_requests(container: Obj) -> Amounts:

@@ -17,8 +17,9 @@ from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.neighbours import wants_company
 from kube32.controllers.placer import Placer, saved_footprint
 from kube32.controllers.scheduling import Placement, Unfit, choose, nowhere
-from kube32.formats.checkpoints import is_eviction, was_drained
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model.checkpoints import is_eviction, was_drained
+from kube32.model.objects import (
     Key,
     Obj,
     condition,
@@ -33,9 +34,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.releases import node_version
-from kube32.formats.rule_sets import is_rules_pod
-from kube32.formats.times import now_rfc3339
+from kube32.model.releases import node_version
+from kube32.model.rule_sets import is_rules_pod
 
 _REFUSED_RETRY_S = 5.0
 # If this many pods fit nowhere, they are not tried again for every single change.

@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass
 
 from kube32 import __version__
+from kube32.boards import flash_storage
 from kube32.contract import NAMES, text
 from kube32.controllers import _memory_floor, _socket_needs
 from kube32.controllers.hardware_match import scan_label
@@ -24,14 +25,13 @@ from kube32.controllers.node_match import (
     untolerated_taints,
 )
 from kube32.controllers.resources import allocatable, requests
-from kube32.formats import _flash_storage
-from kube32.formats.hardware import allocation
-from kube32.formats.hardware.requests import Request, is_pin_resource, request_of
-from kube32.formats.needs import Amounts, volume_claims
-from kube32.formats.objects import Obj, annotation, controller_of, is_true, name_of, spec_of
-from kube32.formats.policies import mops_of, wants_fastest
-from kube32.formats.releases import is_before, is_outside_window, node_version
-from kube32.formats.workloads import state_generation, workload_of
+from kube32.model.hardware import allocation
+from kube32.model.hardware.requests import Request, is_pin_resource, request_of
+from kube32.model.needs import Amounts, volume_claims
+from kube32.model.objects import Obj, annotation, controller_of, is_true, name_of, spec_of
+from kube32.model.policies import mops_of, wants_fastest
+from kube32.model.releases import is_before, is_outside_window, node_version
+from kube32.model.workloads import state_generation, workload_of
 
 # A text of the contract, and its fields but the count.
 Refusal = tuple[Callable[..., str], tuple[tuple[str, str], ...]]
@@ -96,7 +96,7 @@ def choose(
         return Placement(None, _reason(len(nodes), refusals))
     fitting = [node for node in fitting if _stays_within_floor(node, pod, load)] or fitting
     if next(volume_claims(pod), None) is not None:
-        fitting = [node for node in fitting if not _flash_storage.capacity_of(node)] or fitting
+        fitting = [node for node in fitting if not flash_storage.capacity_of(node)] or fitting
     if wants_fastest(pod):
         fastest = max(mops_of(node) for node in fitting)
         fitting = [node for node in fitting if mops_of(node) == fastest]

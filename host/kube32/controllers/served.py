@@ -9,7 +9,7 @@ from kube32.client.discovery import served
 from kube32.client.informer import Informer
 from kube32.client.tasks import Backoff
 from kube32.contract import Resource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _LOG = logging.getLogger(__name__)
 # Definitions that are applied together are read together.

@@ -24,9 +24,10 @@ from kube32.controllers.node_match import toleration_of
 from kube32.controllers.policies.full_nodes import is_pinned_by_template
 from kube32.controllers.policies.rescue import Rescue
 from kube32.controllers.scheduling import choose
-from kube32.formats.hardware.requests import request_of
-from kube32.formats.needs import volume_claims
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model.hardware.requests import request_of
+from kube32.model.needs import volume_claims
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -39,7 +40,6 @@ from kube32.formats.objects import (
     spec_of,
     uid_of,
 )
-from kube32.formats.times import now_rfc3339
 
 _Ticket = tuple[str, str, str]
 _LOOK_AGAIN_S = 5.0

@@ -18,11 +18,11 @@ import aiohttp
 from kube32.contract import ABI, CONSTANTS, NAMES, text
 from kube32.egress.mocks import mocked
 from kube32.egress.policy import covers
-from kube32.formats.headers import is_for_servers
-from kube32.formats.objects import Obj
-from kube32.formats.outside_tls import OutsideContext, Refusal, client_context
-from kube32.formats.service_call import ServiceCall
-from kube32.formats.urls import exact_url
+from kube32.model.objects import Obj
+from kube32.net.headers import is_for_servers
+from kube32.net.outside_tls import OutsideContext, Refusal, client_context
+from kube32.net.service_call import ServiceCall
+from kube32.net.urls import exact_url
 
 _LOG = logging.getLogger(__name__)
 _ERRORS = ABI.errors

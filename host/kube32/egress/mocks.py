@@ -6,9 +6,9 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from kube32.contract import ABI
-from kube32.formats import _mock_log
-from kube32.formats.objects import Obj
-from kube32.formats.service_call import ServiceCall
+from kube32.model.objects import Obj
+from kube32.net import mock_log
+from kube32.net.service_call import ServiceCall
 
 
 def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
@@ -18,16 +18,16 @@ def mocked(call: ServiceCall) -> tuple[int, bytes] | None:
     """
     if not (file := os.environ.get("KUBE32_MOCKS")):
         return None
-    verdict = _mock_log.admit(Path(file), urlsplit(call.url).hostname or "")
+    verdict = mock_log.admit(Path(file), urlsplit(call.url).hostname or "")
     if verdict == HTTPStatus.FORBIDDEN:
         return ABI.errors["K32_ERR_PERM"], b"the test has no mock for this host"
     if verdict == HTTPStatus.NOT_FOUND:
         return None
-    status, body = _mock_log.respond(Path(file), call)
+    status, body = mock_log.respond(Path(file), call)
     return status, body[: call.capacity + 1]
 
 
 def _mocked_peer(target: str) -> Obj:
     """The verdict on a socket's destination, or nothing if it is a real host."""
     file = os.environ.get("KUBE32_MOCKS")
-    return _mock_log.review_peer(Path(file), target) if file else {}
+    return mock_log.review_peer(Path(file), target) if file else {}

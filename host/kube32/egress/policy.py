@@ -5,9 +5,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from ipaddress import IPv4Network, IPv6Network, ip_network
 
-from kube32.formats._sockets import all_host_ports
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj, is_finished, labels_of, namespace_of, spec_of, status_of
+from kube32.model.label_selectors import selects
+from kube32.model.objects import Obj, is_finished, labels_of, namespace_of, spec_of, status_of
+from kube32.model.sockets import all_host_ports
 
 
 @dataclass(frozen=True, slots=True)

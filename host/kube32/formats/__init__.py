@@ -1,0 +1,1 @@
+"""Codecs: K32S, K32L, WebAssembly, YAML, quantities and times."""

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.hardware.allocation import Allocation
-from kube32.hardware._signals import FALLING, RISING, EdgeQueue, SpiTraffic, Strip, pixel_bytes
 from kube32.hardware.board import Board
 from kube32.hardware.errors import BUSY, DENIED, FAULT, INVALID, IO
+from kube32.hardware.signals import FALLING, RISING, EdgeQueue, SpiTraffic, Strip, pixel_bytes
+from kube32.model.hardware.allocation import Allocation
 
 if TYPE_CHECKING:
     from kube32.hardware.calls import Memory

@@ -6,11 +6,11 @@ from itertools import accumulate
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.hardware._signals import SpiPeer
 from kube32.hardware.board import Board
 from kube32.hardware.errors import bad_input
 from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseTrain
+from kube32.hardware.signals import SpiPeer
 
 _SIGNAL = re.compile(rb"(low|high) ([0-9]{1,7}) (-|[0-9]{1,7})((?: [0-9]{1,7})+)")
 _ENCODER = re.compile(rb"([0-9]{1,7}) (-?[0-9]{1,7}) ([0-9]{1,7})")

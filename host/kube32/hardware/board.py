@@ -9,21 +9,21 @@ from typing import TYPE_CHECKING
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
-from kube32.formats.hardware.allocation import Allocation, allocate, read_offer
-from kube32.formats.hardware.layout import Layout
-from kube32.formats.hardware.requests import Request
-from kube32.formats.hardware.screen import Screen
-from kube32.formats.objects import Obj
-from kube32.hardware._signals import EdgeQueue, SpiPeer, SpiTraffic, Strip
 from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.focus import Focus
 from kube32.hardware.parts import Parts
 from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseCounter, PulseTrain
 from kube32.hardware.saved_outputs import SavedOutputs
+from kube32.hardware.signals import EdgeQueue, SpiPeer, SpiTraffic, Strip
+from kube32.model.hardware.allocation import Allocation, allocate, read_offer
+from kube32.model.hardware.layout import Layout
+from kube32.model.hardware.requests import Request
+from kube32.model.hardware.screen import Screen
+from kube32.model.objects import Obj
 
 if TYPE_CHECKING:
-    from kube32.formats._board_limits import BoardLimits  # slow to import
+    from kube32.boards.limits import BoardLimits  # slow to import
 
 MODES = ("input", "output", "pull-up", "pull-down")
 

@@ -9,16 +9,16 @@ from typing import Protocol
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.hardware.requests import FAMILIES
-from kube32.formats.hardware.screen import Screen
-from kube32.hardware._buses import Buses, frame_bits
 from kube32.hardware._signal_calls import SignalCalls
-from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import MODES, Board, Claim, Uart
+from kube32.hardware.buses import Buses, frame_bits
 from kube32.hardware.errors import AGAIN, BUSY, DENIED, FAULT, INVALID, IO, NODEV, TIMEOUT
 from kube32.hardware.keys import ascii_of
 from kube32.hardware.pulses import DebouncedInput, PulseCounter
 from kube32.hardware.sensors.single_wire import WireSensor, bits_of, bytes_of
+from kube32.hardware.signals import EdgeQueue
+from kube32.model.hardware.requests import FAMILIES
+from kube32.model.hardware.screen import Screen
 
 _RGB565 = 1
 _PALETTE_BYTES = 2 * 256

@@ -4,9 +4,9 @@ import logging
 
 from kube32.contract import text
 from kube32.contract.hardware import NAMES, SETTINGS
-from kube32.formats.objects import Obj
 from kube32.hardware.board import Board
 from kube32.hardware.errors import NODEV, TIMEOUT
+from kube32.model.objects import Obj
 
 _LOG = logging.getLogger(__name__)
 _ADDRESSES, _MUXES, _CHANNELS = (

@@ -9,13 +9,13 @@ import orjson
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.hardware.parts import normalized
 from kube32.hardware._signal_inputs import INPUTS
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
 from kube32.hardware.keys import events_of
 from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseTrain
+from kube32.model.hardware.parts import normalized
 
 _POLL_MS = 2
 _LEVELS = {b"low": False, b"high": True, b"open": None}

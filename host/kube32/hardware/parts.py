@@ -8,19 +8,19 @@ from collections.abc import Callable, Collection
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.hardware.parts import REGISTERS
-from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO, NODEV, TIMEOUT, InputError, bad_input, no_input
 from kube32.hardware.mfrc522 import Mfrc522, Tag
 from kube32.hardware.peers import Peer
-from kube32.hardware.sensors._hx711 import Hx711
 from kube32.hardware.sensors.aht20 import Aht20
 from kube32.hardware.sensors.bh1750 import Bh1750
 from kube32.hardware.sensors.bosch import Bmx280
+from kube32.hardware.sensors.hx711 import Hx711
 from kube32.hardware.sensors.oled import Sh1106, Ssd1306
 from kube32.hardware.sensors.sensirion import Scd4x, Sht3x, Sht4x
 from kube32.hardware.sensors.sensor import I2cSensor, Sensor
 from kube32.hardware.sensors.single_wire import Dht11, Dht22, Ds18b20, WireSensor, _SharedLine
+from kube32.model.hardware.parts import REGISTERS
+from kube32.model.objects import Obj
 
 _STATUS, _GAS, _CTRL_GAS, _CTRL_MEAS, _RESET = 0x1D, 0x2C, 0x71, 0x74, 0xE0
 _RAW, _GRAMS, _LED, _GAP, _TARE, _CENTIGRAMS, _OWN_ADDRESS = 0x00, 0x10, 0x30, 0x40, 0x50, 0x60, 0xFF

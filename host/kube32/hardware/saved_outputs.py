@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.contract import ABI
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 
 _ERRORS = ABI.errors
 _MAX_VALUE = 2**31 - 1

@@ -1,10 +1,10 @@
 """The response to GET hardware: docs/reference/hardware.md."""
 
 from kube32.contract.hardware import COLORS
-from kube32.formats.hardware.allocation import Allocation
-from kube32.formats.objects import Obj
-from kube32.hardware._buses import UART_DEFAULTS, pins_of
 from kube32.hardware.board import Board
+from kube32.hardware.buses import UART_DEFAULTS, pins_of
+from kube32.model.hardware.allocation import Allocation
+from kube32.model.objects import Obj
 
 _LIT = 0xFFFFFF  # a plain LED that is on
 

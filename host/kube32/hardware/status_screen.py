@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from kube32 import __version__
 from kube32.contract import text
 from kube32.contract.hardware import COLORS, HARDWARE_LIMITS
-from kube32.formats.hardware.screen import Screen
 from kube32.hardware.board import Board
+from kube32.model.hardware.screen import Screen
 
 
 @dataclass(frozen=True, slots=True)

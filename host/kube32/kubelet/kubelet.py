@@ -17,8 +17,6 @@ from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
-from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import Obj, key_of, spec_of, uid_of, version_of
 from kube32.kubelet._sockets.outgoing import Gateway
 from kube32.kubelet._sockets.pool import SocketPool
 from kube32.kubelet.calls.threads import NodeThreads
@@ -54,6 +52,8 @@ from kube32.kubelet.pods.stored import starts_from_spec
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.kubelet.state.node_services import CallService, NodeServices
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.model.footprint import pool_overhead
+from kube32.model.objects import Obj, key_of, spec_of, uid_of, version_of
 from kube32.system.clocks import boot_seconds
 from kube32.wasm import ChannelHub, Engine, Heap, interp_mops
 

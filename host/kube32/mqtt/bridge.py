@@ -12,13 +12,13 @@ from kube32.client.events import EventRecorder
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.formats.objects import Obj, is_true, metadata_of, name_of, uid_of
-from kube32.formats.outside_tls import is_board
+from kube32.model.objects import Obj, is_true, metadata_of, name_of, uid_of
 from kube32.mqtt.courier import Courier
 from kube32.mqtt.devices import Devices
 from kube32.mqtt.link import Link
 from kube32.mqtt.pods import PREFIX, Pods, subscribes
 from kube32.mqtt.settings import Settings, data_of
+from kube32.net.outside_tls import is_board
 from kube32.store import Change
 
 _SECRET = f"{WORDS['secret_namespace']}/{WORDS['secret_name']}"

@@ -15,7 +15,7 @@ from kube32.api.status import ApiFailure
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.formats.objects import Obj, is_true
+from kube32.model.objects import Obj, is_true
 from kube32.mqtt.link import Link
 
 _REFUSALS = (NAMES.header_not_delivered, NAMES.header_frozen, NAMES.header_not_here)

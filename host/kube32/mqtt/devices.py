@@ -16,8 +16,8 @@ import orjson
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, COMMANDS, WORDS
-from kube32.formats.devices import invalid_report
-from kube32.formats.objects import (
+from kube32.model.devices import invalid_report
+from kube32.model.objects import (
     Obj,
     container_id,
     controller_of,

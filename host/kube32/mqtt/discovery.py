@@ -3,9 +3,9 @@
 import orjson
 
 from kube32.contract.mqtt import DISCOVERY, ENTITIES, WORDS
-from kube32.formats._entities import TYPES, Description, Entity, feature_prefix, mapping
-from kube32.formats._outputs import FADE
-from kube32.formats.objects import Obj
+from kube32.model.entities import TYPES, Description, Entity, feature_prefix, mapping
+from kube32.model.objects import Obj
+from kube32.model.outputs import FADE
 from kube32.mqtt.settings import Settings
 
 

@@ -9,8 +9,8 @@ from urllib.parse import quote
 from kube32.client.events import EventRecorder, EventText
 from kube32.contract import ABI, NAMES, text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_held_up
+from kube32.model.objects import (
     Obj,
     annotation,
     former_uids,

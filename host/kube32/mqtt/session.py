@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.formats.outside_tls import NoUsableRoot, Refusal, client_context
 from kube32.mqtt.client import Client, Malformed, Refused
 from kube32.mqtt.settings import Settings
+from kube32.net.outside_tls import NoUsableRoot, Refusal, client_context
 
 
 class Failure(Exception):

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 
 from kube32.contract import text
 from kube32.contract.mqtt import BOUNDS, WORDS
-from kube32.formats.objects import Obj
-from kube32.formats.outside_tls import NoUsableRoot, client_context
+from kube32.model.objects import Obj
+from kube32.net.outside_tls import NoUsableRoot, client_context
 
 _URL = re.compile(r"mqtt(s?)://(?:([\w.-]{1,253})|\[([0-9A-Fa-f:.]{2,45})\])(?::(\d{1,5}))?/?", re.ASCII)
 _NAME = re.compile(rf"[A-Za-z0-9-]{{1,{BOUNDS['name_bytes']}}}")

@@ -13,8 +13,8 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.client.ownership import Owner
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, metadata_of, name_of, status_of, uid_of
-from kube32.formats.pins import pins
+from kube32.model.objects import Obj, metadata_of, name_of, status_of, uid_of
+from kube32.model.pins import pins
 from kube32.oci.credentials import Login, logins_of
 from kube32.oci.reference import OciError, Reference
 

@@ -9,8 +9,8 @@ from fnmatch import fnmatchcase
 from typing import Any
 
 from kube32.client.api import ApiClient, ApiError
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of, uid_of
 from kube32.formats.text_files import decode
+from kube32.model.objects import Obj, name_of, namespace_of, spec_of, uid_of
 from kube32.oci.reference import OciError, Reference, canonical_registry
 
 

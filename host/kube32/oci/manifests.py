@@ -2,7 +2,7 @@
 
 import re
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.oci.reference import DIGEST, OciError
 
 LAYER_TYPE = "application/wasm"

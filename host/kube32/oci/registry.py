@@ -20,7 +20,7 @@ from oras.provider import Registry
 from requests.adapters import HTTPAdapter
 
 import requests
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.oci import manifests
 from kube32.oci.credentials import Login
 from kube32.oci.docker_config import docker_login

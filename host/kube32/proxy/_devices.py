@@ -3,7 +3,7 @@
 from enum import Enum, auto
 
 from kube32.contract import NAMES
-from kube32.formats.service_call import Caller, ServiceCall
+from kube32.net.service_call import Caller, ServiceCall
 from kube32.proxy.table import RouteTable, ServicePort
 
 REPORT_START_BYTES = 2048

@@ -11,10 +11,10 @@ from kube32.client.api import ApiError
 from kube32.client.transport import ClientResponse, ConnectFailed, Transport, TransportError
 from kube32.contract import ABI, HEADERS, NAMES, Limits
 from kube32.egress.policy import covers
-from kube32.formats.callers import operates_devices
-from kube32.formats.headers import is_for_servers
-from kube32.formats.service_call import Caller, ServiceCall
-from kube32.formats.urls import path_fault
+from kube32.net.callers import operates_devices
+from kube32.net.headers import is_for_servers
+from kube32.net.service_call import Caller, ServiceCall
+from kube32.net.urls import path_fault
 from kube32.proxy._devices import REPORT_START_BYTES, Callee, callee_of, device_port, is_report
 from kube32.proxy.egress import CallRefused, Egress
 from kube32.proxy.forward import Forwarder, NoAnswer

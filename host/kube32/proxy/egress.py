@@ -7,8 +7,8 @@ import orjson
 from kube32.client.transport import Transport, TransportError
 from kube32.contract import ABI, NAMES
 from kube32.egress.dialer import Dialer
-from kube32.formats.objects import Obj
-from kube32.formats.service_call import ServiceCall
+from kube32.model.objects import Obj
+from kube32.net.service_call import ServiceCall
 from kube32.proxy.table import ServicePort
 
 

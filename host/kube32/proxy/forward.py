@@ -6,7 +6,7 @@ from contextlib import suppress
 from zlib import crc32
 
 from kube32.contract import NAMES, Limits, text
-from kube32.formats.waiting import RoomFull, Try, WaitingRoom
+from kube32.net.waiting import RoomFull, Try, WaitingRoom
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, Pods
 from kube32.proxy.table import Endpoint, RouteTable, ServicePort
 

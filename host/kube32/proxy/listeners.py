@@ -6,14 +6,14 @@ from pathlib import Path
 
 from kube32.client.tasks import Tasks
 from kube32.contract import Limits, text
-from kube32.formats.disk import write_atomic
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.proxy.forward import Forwarder
 from kube32.proxy.matching import match
 from kube32.proxy.pods import Pods
 from kube32.proxy.serving import Listener
 from kube32.proxy.table import RouteTable, ServicePort, TableError, parse
 from kube32.system import sockets
+from kube32.system.disk import write_atomic
 
 _LOG = logging.getLogger(__name__)
 

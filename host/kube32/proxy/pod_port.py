@@ -9,9 +9,9 @@ from functools import partial
 from http import HTTPStatus
 
 from kube32.contract import NAMES, Limits, text
-from kube32.formats.names import is_dns_subdomain
-from kube32.formats.pod_failures import failure_in_words, pod_failure
-from kube32.formats.waiting import RoomFull, Try, WaitingRoom
+from kube32.model.names import is_dns_subdomain
+from kube32.net.pod_failures import failure_in_words, pod_failure
+from kube32.net.waiting import RoomFull, Try, WaitingRoom
 from kube32.proxy.http.messages import Request
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, Pods, failed
 from kube32.proxy.serving import HttpListener, Send, always

@@ -8,8 +8,8 @@ from urllib.parse import quote, unquote
 
 from kube32.client.transport import ClientResponse, ConnectFailed, Transport
 from kube32.contract import NAMES, resource_of
-from kube32.formats.generation import Attempt, Sender
-from kube32.formats.pod_failures import PodFailure
+from kube32.net.generation import Attempt, Sender
+from kube32.net.pod_failures import PodFailure
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,9 +7,9 @@ from urllib.parse import urlsplit
 
 from kube32.client.transport import TransportError
 from kube32.contract import CONSTANTS, Limits, text
-from kube32.formats.headers import FOR_PODS
-from kube32.formats.pod_failures import failure_in_words, pod_failure
-from kube32.formats.urls import path_fault
+from kube32.net.headers import FOR_PODS
+from kube32.net.pod_failures import failure_in_words, pod_failure
+from kube32.net.urls import path_fault
 from kube32.proxy.forward import Forwarder, NoAnswer
 from kube32.proxy.http.messages import Request
 from kube32.proxy.http.reader import too_busy

@@ -11,8 +11,8 @@ from typing import Any
 
 import orjson
 
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj, namespace_of
+from kube32.model.label_selectors import selects
+from kube32.model.objects import Obj, namespace_of
 
 _PORTS = range(1, 65536)
 

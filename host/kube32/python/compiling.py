@@ -11,8 +11,8 @@ import wasmtime
 from kube32.contract import ABI, NAMES, limits_for
 from kube32.formats.wasm_module import parse_module
 from kube32.sdk.errors import SdkError
-from kube32.wasm._constants import lowered
 from kube32.wasm.cache import CompiledCache
+from kube32.wasm.constants import lowered
 
 _PAGE_BYTES = 1 << 16
 _STACK_BYTES = 1 << 18

@@ -9,39 +9,30 @@ from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from kube32.formats import _findings
-from kube32.python import (
-    _absent,
-    _adapting,
-    _compaction,
-    _declared,
-    _description,
-    _failing,
-    _headers,
-    _large,
-    _library,
-    _linked_os,
-    _memory,
-    _mistakes,
-    _mpy,
-    _optional,
-    _private_modules,
-    _reading_heap,
-    _socket_imports,
-    _undefined,
-    _variables,
-    archive,
+from kube32.console import findings
+from kube32.python import runtime
+from kube32.python.analysis import (
+    absent,
     certainty,
-    runtime,
+    description,
+    failing,
+    headers,
+    mistakes,
+    socket_imports,
+    undefined,
+    variables,
 )
-from kube32.python._advice import advice_for
-from kube32.python._features import computed_imports, expressions, stored_modules
-from kube32.python._features import library as features
-from kube32.python._references import References, references_of
-from kube32.python._settings import Settings
-from kube32.python._socket_use import SocketUse
-from kube32.python.needs import Needs, needs_of
-from kube32.sdk import _loader
+from kube32.python.analysis.advice import advice_for
+from kube32.python.analysis.needs import Needs, needs_of
+from kube32.python.analysis.socket_use import SocketUse
+from kube32.python.heap import declared, large, memory, readings
+from kube32.python.packing import adapting, archive, compaction, linked_os, mpy, optional, private_modules
+from kube32.python.packing import library as packing_library
+from kube32.python.packing.features import computed_imports, expressions, stored_modules
+from kube32.python.packing.features import library as features
+from kube32.python.source import loader
+from kube32.python.source.references import References, references_of
+from kube32.python.source.settings import Settings
 from kube32.sdk.errors import SdkError
 
 MAIN = "main.py"
@@ -52,7 +43,7 @@ BUILT_IN = frozenset({
 """MicroPython's own modules. The library adds those in firmware/modules/python/lib."""
 _WITHOUT_ALIAS = {"builtins", "framebuf", "gc", "math", "micropython", "uctypes"}
 # A folder without __init__.py cannot replace these modules.
-_RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in _library.FOR_DYNAMIC_CODE)}
+_RESERVED = {*BUILT_IN, *(name.partition(".")[0] for name in packing_library.FOR_DYNAMIC_CODE)}
 _BOOT, _BOOT_PATH = "boot.py", "__boot__.py"  # the port runs the second before MAIN
 _INTEGER_BITS = 1 << 18  # a larger literal takes minutes to compile
 _CALLBACK_MODULES = ("machine/_timer.py", "machine/_edges.py")
@@ -78,9 +69,9 @@ class Program:
     """The sources of `modules`."""
     declared_outputs: tuple[str, ...] = ()
     """The entities that the library makes outputs."""
-    variable_reads: tuple[_variables.Read, ...] = ()
+    variable_reads: tuple[variables.Read, ...] = ()
     settings: Settings = field(default_factory=Settings)
-    declarations: _description.Declarations | None = None
+    declarations: description.Declarations | None = None
     """Those of a driver, if its source makes them certain."""
     reading_heap_bytes: int = 0
     """The free heap that a driver with many readings needs for them, or 0."""
@@ -108,16 +99,16 @@ class Program:
     @property
     def is_large(self) -> bool:
         """Whether its own code decides how much heap and flash it needs."""
-        return _large.is_large(self.modules)
+        return large.is_large(self.modules)
 
     def packed(self, flags: int = 0, devices: Collection[str] = ()) -> str:
         """As archive.program. `devices` are those of its project."""
-        modules, library = self.modules, _linked_os.linked(self.library, self.words)
+        modules, library = self.modules, linked_os.linked(self.library, self.words)
         if self.is_compact:
             modules = _interned(modules)
-            library = _interned(library, _memory._RARE)  # these load into a full heap, and must stay short
-        modules = modules | _private_modules.packed(library)
-        if _optional.FILESYSTEM in self.library:
+            library = _interned(library, memory._RARE)  # these load into a full heap, and must stay short
+        modules = modules | private_modules.packed(library)
+        if optional.FILESYSTEM in self.library:
             flags |= archive._MAPS_FILES
         if "display" in self.needs.grants:
             is_exclusive = "keyboard" in self.needs.grants or "kube32.screen.clear" in self.needs.names
@@ -126,7 +117,7 @@ class Program:
 
     def _start(self, devices: Collection[str]) -> archive._Start:
         """It lists only the Devices that the code may call, so that adding another does not restart the program."""
-        if _compaction.DRIVER in self.library:
+        if compaction.DRIVER in self.library:
             return archive._Start()
         named = {name.partition(".")[0] for name in self.needs.devices}
         called = [name for name in sorted(devices) if name in named or self.needs.unknown_devices]
@@ -135,13 +126,13 @@ class Program:
 
 def _interned(modules: dict[str, bytes], excepted: Set[str] = frozenset()) -> dict[str, bytes]:
     paths = modules.keys() - excepted - {archive._DATA}
-    return modules | {path: _mpy.Module(modules[path]).interned() for path in paths}
+    return modules | {path: mpy.Module(modules[path]).interned() for path in paths}
 
 
 @cache
 def available() -> frozenset[str]:
     """The top-level modules that a program can import. Most built-in ones also have a name with the prefix u."""
-    library = {path.stem for path in (runtime.OWN / "lib").iterdir()} - _private_modules.names()
+    library = {path.stem for path in (runtime.OWN / "lib").iterdir()} - private_modules.names()
     return frozenset(
         {*BUILT_IN, *(f"u{name}" for name in BUILT_IN - _WITHOUT_ALIAS), *library, "__main__", "_k32"}
     )
@@ -151,9 +142,7 @@ def read(file: Path, *, settings: Settings | None = None) -> Program:
     """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
     settings, boot = settings or Settings(), file.with_name(_BOOT)
     has_boot = file.name == MAIN and os.path.lexists(boot)
-    runs_boot = has_boot and _BOOT not in _loader.load(
-        file, reserved=_RESERVED
-    )  # an import runs it only once
+    runs_boot = has_boot and _BOOT not in loader.load(file, reserved=_RESERVED)  # an import runs it only once
     return _read(file, boot if runs_boot else None, settings)
 
 
@@ -171,14 +160,14 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
     trees: dict[Path, ast.Module] = {}
     references: dict[str, References] = {}
     sources, warnings = _sources_of(file, boot)
-    always_run = _loader.always_run(sources, (_loader.MAIN_PATH, _BOOT_PATH))
-    must_compile = always_run | _loader.always_run(sources, _imported_as_main(sources))
+    always_run = loader.always_run(sources, (loader.MAIN_PATH, _BOOT_PATH))
+    must_compile = always_run | loader.always_run(sources, _imported_as_main(sources))
     built_in = available()
-    importable = {*built_in, *(_library.module_name(path).partition(".")[0] for path in sources)}
+    importable = {*built_in, *(packing_library.module_name(path).partition(".")[0] for path in sources)}
     for path, source in sources.items():
         is_first = source.file in (file, boot)
         name = source.file.name if source.file and is_first else path
-        with _findings.tolerated():
+        with findings.tolerated():
             modules[path] = (
                 _compiled(source, name)
                 if path in must_compile
@@ -188,11 +177,11 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         if source.file:
             trees[source.file] = source.tree
         if source.file and path in always_run:
-            for problem in _failing.of_imports(source.file, source.tree, importable):
-                _findings.report(SdkError(problem, 1))
+            for problem in failing.of_imports(source.file, source.tree, importable):
+                findings.report(SdkError(problem, 1))
         for problem in _missing_modules(source, built_in):
             if path in always_run:
-                _findings.report(SdkError(problem, 1))
+                findings.report(SdkError(problem, 1))
             else:
                 warnings.append(f"{problem}. The program fails only if it imports this file.")
     warnings += _undefined_names(trees, file, boot, references)
@@ -202,28 +191,28 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         trees[file].body[:0] = _imports_without_lines(trees[boot])
     data_files = None if settings.has_unread_files else settings.files
     needs = needs_of(trees, file, data_files=data_files, settings=settings)
-    if "socket" not in _socket_imports.built_in(sources):
+    if "socket" not in socket_imports.built_in(sources):
         needs.sockets = SocketUse()
     replaced = features.replacements(references, needs, settings)
-    references |= {path: _library.references(each) for path, each in replaced.items()}
+    references |= {path: packing_library.references(each) for path, each in replaced.items()}
     has_sockets = _has_sockets(sources, references, needs, settings)
-    without = frozenset() if has_sockets else _socket_imports.PATHS
-    library = _library.modules_for(references, without)
+    without = frozenset() if has_sockets else socket_imports.PATHS
+    library = packing_library.modules_for(references, without)
     if "kube32/__init__.py" in library:
         warnings += _misuses_of_kube32(trees)
-    heap_bytes = _memory.other_heap_bytes(references, trees.values(), without=without)
+    heap_bytes = memory.other_heap_bytes(references, trees.values(), without=without)
     replacements = features.compiled(replaced)
-    heap_bytes += _memory.code_heap_bytes(replacements.values())
+    heap_bytes += memory.code_heap_bytes(replacements.values())
     body_bytes = features.body_heap_bytes(replaced)
     heap_bytes += body_bytes
-    heap_bytes += _large.further_heap_bytes(modules)
+    heap_bytes += large.further_heap_bytes(modules)
     warnings += [
-        _findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
+        findings.Note(f"{place}: no chip has GPIO {pin}, so it is not requested, and opening it fails")
         for place, pin in needs.dropped_pins
     ]
     warnings += needs.failing_calls
-    warnings += [note for each, tree in trees.items() for note in _mistakes.stars_after_keywords(each, tree)]
-    warnings += _absent.findings(trees, file, set(map(_library.module_name, references)))
+    warnings += [note for each, tree in trees.items() for note in mistakes.stars_after_keywords(each, tree)]
+    warnings += absent.findings(trees, file, set(map(packing_library.module_name, references)))
     warnings += stored_modules.notes(needs)
     if stored_modules.is_checked(needs, settings):
         library |= stored_modules.module(
@@ -239,26 +228,26 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
         heap_bytes,
         tuple(certainty.graded((each for each in warnings if not each.startswith(f"{file}:0:")), certain)),
         files=tuple(trees),
-        unused_heap_bytes=_memory.unused_output_bytes(trees.values()) + body_bytes,
+        unused_heap_bytes=memory.unused_output_bytes(trees.values()) + body_bytes,
         words=_words_in(references),
         settings=settings,
-        variable_reads=tuple(each for item in trees.items() for each in _variables.reads_in(*item)),
-        declared_outputs=_declared.outputs_in(trees.values()),
+        variable_reads=tuple(each for item in trees.items() for each in variables.reads_in(*item)),
+        declared_outputs=declared.outputs_in(trees.values()),
         has_sockets=has_sockets,
         certain_places=certain,
-        header_reads=_headers.dropped_in(trees) if has_sockets else {},
+        header_reads=headers.dropped_in(trees) if has_sockets else {},
     )
     is_parsed = not any(source.parse_error or source.read_error for source in sources.values())
-    if _compaction.DRIVER in library and is_parsed:
-        whole = replace(whole, declarations=_description.declared_in(trees[file], trees.values()))
-        whole = replace(whole, reading_heap_bytes=_reading_heap.bytes_for(trees.values()))
+    if compaction.DRIVER in library and is_parsed:
+        whole = replace(whole, declarations=description.declared_in(trees[file], trees.values()))
+        whole = replace(whole, reading_heap_bytes=readings.bytes_for(trees.values()))
     added = _optional_modules(whole, references)
     if "requests.py" not in sources:
-        added |= _optional.for_streamed_responses(library, trees.values())
-    if _compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
-        added |= _optional.for_fades(library, trees.values())
+        added |= optional.for_streamed_responses(library, trees.values())
+    if compaction.DRIVER not in library:  # a compact library cannot take a variant of `Device`
+        added |= optional.for_fades(library, trees.values())
     added |= features.variants(library | added, added, trees.values(), needs, settings) | replacements
-    if _compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
+    if compaction.DRIVER not in library or whole.code_bytes > _COMPACTED_BYTES:
         return _extended(whole, added)
     return _extended(replace(whole, compact=_compacted(whole, references, list(trees.values()))), added)
 
@@ -266,65 +255,67 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
 def _words_in(references: dict[str, References]) -> frozenset[str]:
     words = {word for file in references.values() for word in file.words}
     if any(name in ("os.*", "uos.*") for file in references.values() for name, _ in file.imports):
-        words.add(_linked_os.ALL_NAMES)
+        words.add(linked_os.ALL_NAMES)
     return frozenset(words)
 
 
-def _sources_of(file: Path, boot: Path | None) -> tuple[dict[str, _loader.Source], list[str]]:
+def _sources_of(file: Path, boot: Path | None) -> tuple[dict[str, loader.Source], list[str]]:
     """The program's files as they are compiled, and warnings."""
     first = {_BOOT_PATH: boot} if boot else {}
-    sources = _loader.load(file, first, reserved=_RESERVED)
+    sources = loader.load(file, first, reserved=_RESERVED)
     if computed := computed_imports.candidates(sources):
-        sources = _loader.load(file, first | computed, reserved=_RESERVED)
-    warnings = _adapting.adapt(sources)
+        sources = loader.load(file, first | computed, reserved=_RESERVED)
+    warnings = adapting.adapt(sources)
     expressions.rewrite(sources)
     return sources, warnings
 
 
-def _imported_as_main(sources: dict[str, _loader.Source]) -> list[str]:
+def _imported_as_main(sources: dict[str, loader.Source]) -> list[str]:
     """The paths of the modules that the main file imports below `if __name__ == "__main__"`."""
-    body = sources[_loader.MAIN_PATH].tree.body
-    tests = [node for node in body if isinstance(node, ast.If) and _loader.is_main_test(node.test)]
-    names = [f"{each.name}." for test in tests for line in test.body for each in _loader.imports_in(line, ())]
+    body = sources[loader.MAIN_PATH].tree.body
+    tests = [node for node in body if isinstance(node, ast.If) and loader.is_main_test(node.test)]
+    names = [f"{each.name}." for test in tests for line in test.body for each in loader.imports_in(line, ())]
     return [
-        path for path in sources if any(name.startswith(f"{_library.module_name(path)}.") for name in names)
+        path
+        for path in sources
+        if any(name.startswith(f"{packing_library.module_name(path)}.") for name in names)
     ]
 
 
 def _has_sockets(
-    sources: dict[str, _loader.Source], references: dict[str, References], needs: Needs, settings: Settings
+    sources: dict[str, loader.Source], references: dict[str, References], needs: Needs, settings: Settings
 ) -> bool:
     """The settings are for the project's program, and not for its drivers."""
     is_app = "kube32.driver" not in needs.names
     imported = {name.partition(".")[0] for file in references.values() for name, _ in file.imports}
-    imports_them = not imported.isdisjoint(_socket_imports.built_in(sources))
+    imports_them = not imported.isdisjoint(socket_imports.built_in(sources))
     is_requested = is_app and (settings.wants_sockets or needs.sockets.has_streams or imports_them)
-    return is_requested or _socket_imports.is_certain(sources, (_loader.MAIN_PATH, _BOOT_PATH))
+    return is_requested or socket_imports.is_certain(sources, (loader.MAIN_PATH, _BOOT_PATH))
 
 
 def _optional_modules(program: Program, references: dict[str, References]) -> dict[str, bytes]:
     """Those for the project's settings. A driver has little heap, so it gets only what it names."""
-    settings, is_app = program.settings, _compaction.DRIVER not in program.library
+    settings, is_app = program.settings, compaction.DRIVER not in program.library
     words = {word for file in references.values() for word in file.words}
-    added = _optional.for_sockets(program.library, references.values())
-    if settings.zone_table and (is_app or words & _optional.LOCAL_TIME_WORDS):
-        added |= _optional.for_zone(settings.zone_table)
+    added = optional.for_sockets(program.library, references.values())
+    if settings.zone_table and (is_app or words & optional.LOCAL_TIME_WORDS):
+        added |= optional.for_zone(settings.zone_table)
     has_zone_directive = any("%z" in text.lower() for file in references.values() for text in file.strings)
-    if has_zone_directive and _optional.STRFTIME in program.library:
-        added |= _optional.for_zone_directives(settings.zone_names)
+    if has_zone_directive and optional.STRFTIME in program.library:
+        added |= optional.for_zone_directives(settings.zone_names)
     may_read_data = settings.files and (is_app or program.needs.opens)
     has_root_folder = is_app and (settings.storage or "chdir" in words)
     if may_read_data or has_root_folder:
-        added |= _optional.for_files(settings.files)
-    own = set(map(_library.module_name, program.modules)) - _private_modules.names()
-    return {path: code for path, code in added.items() if _library.module_name(path) not in own}
+        added |= optional.for_files(settings.files)
+    own = set(map(packing_library.module_name, program.modules)) - private_modules.names()
+    return {path: code for path, code in added.items() if packing_library.module_name(path) not in own}
 
 
 def _extended(program: Program, added: dict[str, bytes]) -> Program:
     return replace(
         program,
         library=program.library | added,
-        other_heap_bytes=program.other_heap_bytes + _optional.heap_bytes(added, program.library),
+        other_heap_bytes=program.other_heap_bytes + optional.heap_bytes(added, program.library),
         compact=program.compact and _extended(program.compact, added),
     )
 
@@ -341,11 +332,11 @@ def _undefined_names(
     found: list[str] = []
     for file, tree in trees.items():
         if not file.is_relative_to(main.parent / "lib"):
-            found += map(kind, _undefined.names_in(file, tree, first if tree in first else [], available()))
+            found += map(kind, undefined.names_in(file, tree, first if tree in first else [], available()))
     return found
 
 
-def _missing_modules(source: _loader.Source, built_in: frozenset[str]) -> list[str]:
+def _missing_modules(source: loader.Source, built_in: frozenset[str]) -> list[str]:
     if source.parse_error:  # its imports are only guessed
         return []
     return [
@@ -356,20 +347,20 @@ def _missing_modules(source: _loader.Source, built_in: frozenset[str]) -> list[s
 
 
 def _compacted(whole: Program, references: dict[str, References], trees: list[ast.Module]) -> Program:
-    library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=False)
-    without = _socket_imports.PATHS - whole.library.keys()
-    heap_bytes = _memory.other_heap_bytes(references, trees, library, without)
-    if _memory.is_tight(whole.code_bytes, heap_bytes):
-        library = _compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=True)
+    library = compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=False)
+    without = socket_imports.PATHS - whole.library.keys()
+    heap_bytes = memory.other_heap_bytes(references, trees, library, without)
+    if memory.is_tight(whole.code_bytes, heap_bytes):
+        library = compaction.library_for(whole.library, trees, whole.modules.values(), is_tight=True)
     return replace(whole, library=library, other_heap_bytes=heap_bytes, is_compact=True)
 
 
 def _misuses_of_kube32(trees: dict[Path, ast.Module]) -> list[str]:
-    checks = (_mistakes.unknown_names, _mistakes.routes_without_request)
+    checks = (mistakes.unknown_names, mistakes.routes_without_request)
     return [message for file, tree in trees.items() for check in checks for message in check(file, tree)]
 
 
-def _check_integers(source: _loader.Source) -> None:
+def _check_integers(source: loader.Source) -> None:
     if max(map(len, re.findall(r"\w+", source.text)), default=0) > _INTEGER_BITS // 4:
         if source.parse_error:
             raise source.parse_error
@@ -378,7 +369,7 @@ def _check_integers(source: _loader.Source) -> None:
                 raise SdkError(f"{source.file}:{node.lineno}: the number has too many digits", 1)
 
 
-def _compiled_or_failing(source: _loader.Source, name: str, warnings: list[str]) -> bytes:
+def _compiled_or_failing(source: loader.Source, name: str, warnings: list[str]) -> bytes:
     """For a module that may never be imported. One that does not compile raises SyntaxError then, as on a board."""
     try:
         return _compiled(source, name)
@@ -390,7 +381,7 @@ def _compiled_or_failing(source: _loader.Source, name: str, warnings: list[str])
         return runtime.compiler().compile(name, f"raise SyntaxError({cause!r})")
 
 
-def _compiled(source: _loader.Source, name: str) -> bytes:
+def _compiled(source: loader.Source, name: str) -> bytes:
     """MicroPython's message about a syntax error takes precedence over CPython's."""
     file = source.file or name
     if source.read_error:
@@ -399,7 +390,7 @@ def _compiled(source: _loader.Source, name: str) -> bytes:
     try:
         code = runtime.compiler().compile(name, source.text, str(file))
     except SdkError as error:
-        cause = next(_mistakes.colons_in_f_strings(file, source.tree), str(error))
+        cause = next(mistakes.colons_in_f_strings(file, source.tree), str(error))
         raise SdkError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error

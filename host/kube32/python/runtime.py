@@ -7,9 +7,9 @@ from functools import cache
 from pathlib import Path
 
 from kube32.contract import NAMES, paths
-from kube32.formats.disk import write_atomic
 from kube32.python.compiling import Compiler
 from kube32.sdk.errors import SdkError
+from kube32.system.disk import write_atomic
 
 OWN = paths.FIRMWARE / "modules" / "python"
 """The port and the library."""
@@ -19,7 +19,7 @@ _CHECKSUMS = "SHA256SUMS"
 SOURCES = "library.json"
 """The file beside the module that has MicroPython's own Python modules."""
 PREBUILT = paths.ROOT / "python-runtime"
-"""Where kube32_build/bundling.py puts these files."""
+"""Where kube32_build/packaging/bundling.py puts these files."""
 _DIGEST_CHARS = 12
 # What the port shares with the drivers in C, by its path in firmware/modules.
 _DRIVER_HEADERS = (

@@ -3,12 +3,12 @@
 import json
 import math
 
-from kube32.formats import _outputs
-from kube32.formats.objects import Obj
-from kube32.rules import _sequences
+from kube32.model import outputs as model_outputs
+from kube32.model.objects import Obj
 from kube32.rules import format as fmt
-from kube32.rules._commands import Command, parse
+from kube32.rules import sequences
 from kube32.rules.catalog import Known
+from kube32.rules.commands import Command, parse
 from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
 from kube32.rules.words import Words, duration, is_number
 
@@ -40,16 +40,16 @@ def _actions(words: Words) -> list[Action]:
         return [Action(fmt.DO_WAIT, "", f"wait {words.next}", value=words.duration())]
     if name == "block" and (name not in words.devices or words.next.partition(".")[0] in words.devices):
         return _block(words)
-    if name == "stop" and _sequences.follows_stop(words):
-        return [_sequences.stop_action(words)]
-    if name not in words.devices and name in _sequences.names_in(words):
+    if name == "stop" and sequences.follows_stop(words):
+        return [sequences.stop_action(words)]
+    if name not in words.devices and name in sequences.names_in(words):
         raise RulesError(f"{name} is a rule, not a Device; to end its sequence, write 'stop {name}'")
     device = words.device(name.partition(".")[0], "wait", "block", "stop")
     lacks_verb = words.next in _SWITCHING and words.next not in _verbs(device)
     if "." not in name and not (device.outputs and lacks_verb):
         return _of_command(words, device)
     outputs = words._outputs(name)
-    if name.endswith(f".{_outputs.ALL}"):
+    if name.endswith(f".{model_outputs.ALL}"):
         if not words.accept("off"):
             raise RulesError(f"{name} takes only 'off' and 'block'; name each output that is to be turned on")
         fade = words.take("a duration such as 5m") if words.accept("over") else ""
@@ -98,7 +98,7 @@ def _of_command(words: Words, device: Known) -> list[Action]:
 def _block(words: Words) -> list[Action]:
     """The text tells whether the rule names the one output that it means."""
     word = words.take("a switch or light")
-    text = "block" if word.partition(".")[2] in ("", _outputs.ALL) else "block one"
+    text = "block" if word.partition(".")[2] in ("", model_outputs.ALL) else "block one"
     return [Action(fmt.DO_BLOCK, output.name, text) for output in words._outputs(word)]
 
 
@@ -108,7 +108,7 @@ def _sets_only_its_level(device: Known) -> bool:
 
 
 def _level_members(device: Known) -> set[str]:
-    return _LEVEL | {_outputs.FADE} if device._can_fade else _LEVEL
+    return _LEVEL | {model_outputs.FADE} if device._can_fade else _LEVEL
 
 
 def _verbs(device: Known) -> list[str]:
@@ -132,7 +132,7 @@ def _with_fade(action: Action, typed: str) -> Action:
 
 def _level_argument(command: Command, device: Known) -> int:
     """For a percentage. It is 0 for "off"."""
-    member = "brightness_pct" if device.actions is None else _outputs.percent_member(device.actions)
+    member = "brightness_pct" if device.actions is None else model_outputs.percent_member(device.actions)
     if not device.takes("set", "on", member):
         raise RulesError(f"{device.name} has no brightness or speed")
     if (percent := command.percent) is None:
@@ -188,7 +188,7 @@ def _other_action(command: Command, device: Known) -> Action:
             raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
         options = device.options(key) if verb == "set" else []
         kind = "string" if options or value.startswith('"') else (device.actions or {}).get(verb, {}).get(key)
-        body[key] = _outputs.member_value(value.strip('"'), kind)
+        body[key] = model_outputs.member_value(value.strip('"'), kind)
         if options and body[key] not in options:
             raise unknown("option", body[key], options, f"{device.name}.{key}")
     if verb == "set" and device.is_built_in and "." not in device.name and device.takes("set", "on", "color"):
@@ -198,9 +198,9 @@ def _other_action(command: Command, device: Known) -> Action:
 
 def _is_off(body: Obj, device: Known) -> bool:
     """Whether an action turns an output off, and none on."""
-    types = _outputs.further(device.entities)
+    types = model_outputs.further(device.entities)
     if body["action"] == "stop":
-        return types.get("state") == "cover" and not _outputs.may_be_door(device.entities)
+        return types.get("state") == "cover" and not model_outputs.may_be_door(device.entities)
     levels = [value for key, value in body.items() if key in types and body["action"] == "set"]
     return bool(levels) and all(level is False or level == "off" for level in levels)
 

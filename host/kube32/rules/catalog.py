@@ -4,8 +4,8 @@ import math
 from dataclasses import dataclass, field, replace
 
 from kube32.contract.devices import DESCRIPTIONS, readings_of, setting_key
-from kube32.formats import _outputs
-from kube32.formats.objects import Obj
+from kube32.model import outputs as model_outputs
+from kube32.model.objects import Obj
 
 _LEASE_S = 60
 
@@ -32,24 +32,27 @@ class Known:
     @property
     def _main_output(self) -> str:
         if self.actions is None:
-            return _outputs.MAIN
-        return _outputs.main_of({"actions": self.actions, "entities": self.entities, "outputs": self.outputs})
+            return model_outputs.MAIN
+        return model_outputs.main_of(
+            {"actions": self.actions, "entities": self.entities, "outputs": self.outputs}
+        )
 
     def _output(self, name: str) -> "Known":
         """One of its outputs, which the rules treat like a Device with a switch."""
-        if name == _outputs.MAIN:
+        if name == model_outputs.MAIN:
             return self
         may_dim = name in self.dimmable or self.actions is None
-        any_feature = {"set": {f"{name}_{key}": None for key in _outputs.FEATURES}}
+        any_feature = {"set": {f"{name}_{key}": None for key in model_outputs.FEATURES}}
         actions = any_feature if self.actions is None else self.actions
         return replace(
             self,
             name=f"{self.name}.{name}",
-            config=_outputs.settings_of(self.config, name, is_main=name == self._main_output),
+            config=model_outputs.settings_of(self.config, name, is_main=name == self._main_output),
             readings={"on": "bool"},
-            actions=_outputs.actions_of(name, actions, is_dimmable=may_dim),
+            actions=model_outputs.actions_of(name, actions, is_dimmable=may_dim),
             has_control=True,
-            entities={"on": _mapping(self.entities.get(name))} | _outputs.features_of(name, self.entities),
+            entities={"on": _mapping(self.entities.get(name))}
+            | model_outputs.features_of(name, self.entities),
             outputs=(),
         )
 
@@ -73,7 +76,7 @@ class Known:
     @property
     def _can_fade(self) -> bool:
         """Another driver's `over_s` may mean anything."""
-        return self.is_built_in and self.actions is not None and self.takes("set", _outputs.FADE)
+        return self.is_built_in and self.actions is not None and self.takes("set", model_outputs.FADE)
 
     @property
     def upgrade_advice(self) -> str:
@@ -110,7 +113,7 @@ def known(device: Obj, description: Obj | None = None) -> Known:
     """`description` is that of the running driver, as RemoteDevice.description returns it."""
     spec = _mapping(device.get("spec"))  # no server has validated a manifest
     config = {setting_key(str(key)): value for key, value in _mapping(spec.get("config")).items()}
-    config |= _outputs.settings_of(config, _outputs.MAIN, is_main=True)
+    config |= model_outputs.settings_of(config, model_outputs.MAIN, is_main=True)
     spec = spec | {"config": config, "driver": str(spec.get("driver"))}
     readings = actions = None
     if description and (description["readings"] or description["actions"]):

@@ -3,8 +3,8 @@
 import re
 from dataclasses import replace
 
-from kube32.rules import _sequences
 from kube32.rules import format as fmt
+from kube32.rules import sequences
 from kube32.rules._sun import Moment, SunTerm, moment_in
 from kube32.rules.model import ALL_DAYS, Condition, Reading, RulesError, Term, quoted, unknown
 from kube32.rules.words import Words, in_range, is_number
@@ -129,7 +129,7 @@ def _reading(words: Words) -> tuple[Reading, str | None]:
     word = words.take("a reading such as air.temperature_c")
     if "=" in word:
         raise RulesError(f"{quoted(word)}: write '==' to compare")
-    if running := _sequences.running_reading(word, words):
+    if running := sequences.running_reading(word, words):
         return running, "bool"
     name, _, key = word.partition(".")
     if (

@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from zoneinfo import ZoneInfo
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.rules import format as fmt
 
 ALL_DAYS = 0x7F

@@ -9,17 +9,17 @@ from importlib.resources import files
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import NAMES, limits_for
-from kube32.formats._projects import COMPONENT, RULES_COMPONENT
-from kube32.formats._user_files import file_at
-from kube32.formats.objects import Obj, labels_of, name_of, spec_of
-from kube32.formats.rule_sets import LABEL, SUMMARY_KEY
 from kube32.formats.text_files import TextError
+from kube32.formats.user_files import file_at
+from kube32.model.objects import Obj, labels_of, name_of, spec_of
+from kube32.model.projects import COMPONENT, RULES_COMPONENT
+from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 from kube32.rules import reader
-from kube32.rules._project_zone import zone_beside
 from kube32.rules.catalog import known
 from kube32.rules.format import MAX_DEVICES, PROGRAM_PATH
 from kube32.rules.model import RulesError, RuleSet
 from kube32.rules.program import encode, id_of
+from kube32.rules.project_zone import zone_beside
 
 FILE_BYTES = 32 << 10
 MEMORY = "8Ki"

@@ -6,8 +6,8 @@ from dataclasses import replace
 from hashlib import sha256
 from typing import Generic, TypeVar
 
-from kube32.formats import _outputs
 from kube32.formats.text_files import TextError
+from kube32.model import outputs
 from kube32.rules import format as fmt
 from kube32.rules._sun import SunTerm, halves
 from kube32.rules.catalog import Known
@@ -74,7 +74,7 @@ class _Encoder:
         name = self.texts.index(reading.name)
         if reading.kind == fmt.READING_RUNNING:
             return bytes([name, fmt.NONE, reading.kind])
-        output = reading.device if reading.name == _outputs.MAIN else f"{reading.device}.{reading.name}"
+        output = reading.device if reading.name == outputs.MAIN else f"{reading.device}.{reading.name}"
         is_level = reading.kind == fmt.READING_NUMBER and output in self.devices.entries
         kind = fmt.READING_LEVEL + self.devices.index(output) if is_level else reading.kind
         return bytes([name, self.devices.index(reading.device), kind])

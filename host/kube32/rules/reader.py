@@ -9,20 +9,21 @@ from dataclasses import replace
 
 import yaml
 
-from kube32.formats import _findings, yaml_io
-from kube32.formats.names import is_dns_label
-from kube32.formats.objects import Obj
+from kube32.console import findings
+from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
-from kube32.rules import _sequences, _sun, meaning, traps
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj
+from kube32.rules import _sun, meaning, sequences, traps
 from kube32.rules import format as fmt
-from kube32.rules._zone_database import newest_zone
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
 from kube32.rules.conditions import NO_EXCLAMATION, parse_condition
 from kube32.rules.model import Action, Condition, Rule, RulesError, RuleSet, nearest, quoted, unknown
 from kube32.rules.words import Words, duration
+from kube32.rules.zone_database import newest_zone
 
 _FILE_FIELDS = ("name", "timezone", "location", "numbers", "flags", "interlocks", "rules")
 _RULE_FIELDS = (
@@ -86,11 +87,11 @@ def _mapping(node: yaml.Node, what: str, fields: Collection[str] | None = None) 
             if node.flow_style and value.tag == NULL:
                 raise error_at(key, f"unexpected {quoted(name)}; inside braces, quote a text that has commas")
             is_else = name in ("else", "otherwise") and fields is _RULE_FIELDS
-            _findings.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
+            findings.report(error_at(key, _NO_ELSE if is_else else str(unknown("field", name, fields))))
             if not is_else and (meant := nearest(name, fields)):
                 misspelled[meant] = value
         elif name in found:
-            _findings.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
+            findings.report(error_at(key, f"{quoted(name)} is given twice in {what}"))
         else:
             found[name] = value
     return misspelled | found
@@ -121,7 +122,7 @@ def _zone(node: yaml.Node) -> zoneinfo.ZoneInfo:
 
 
 def _zone_or_stand_in(node: yaml.Node) -> zoneinfo.ZoneInfo:
-    with _findings.tolerated():
+    with findings.tolerated():
         return _zone(node)
     return zoneinfo.ZoneInfo("UTC")
 
@@ -161,7 +162,7 @@ def _own_devices(fields: Mapping[str, yaml.Node]) -> dict[str, Obj]:
             if name in found:
                 raise error_at(entry, f"{quoted(name)} is given twice")
             found[name] = {"driver": key.removesuffix("s")}  # lets the rules be checked after an error
-            with _findings.tolerated():
+            with findings.tolerated():
                 found[name] = spec_of(name, entry)
             if len(found) > fmt.MAX_DEVICES_LARGE:
                 raise error_at(entry, f"there are more than {fmt.MAX_DEVICES_LARGE} numbers and flags")
@@ -249,15 +250,15 @@ class _RuleReader:
     def report_all(self) -> None:
         """After `read` has failed, reports the mistakes in each of the other fields."""
         for key in ("when", "while", "until", "if"):
-            with _findings.tolerated():
+            with findings.tolerated():
                 if key != "when" or not self._period():
                     self._condition(key)
         for check in (self._name, self._failsafe, self._retrigger, lambda: self._delay(())):
-            with _findings.tolerated():
+            with findings.tolerated():
                 check()
         if "then" in self._fields:
             for item in _items(self._fields["then"], "'then'"):
-                with _findings.tolerated(), _at(item):
+                with findings.tolerated(), _at(item):
                     list(parse_actions(Words(_text(item, "'then'"), self._devices)))
             self._actions()
 
@@ -268,7 +269,7 @@ class _RuleReader:
                 raise error_at(fields[key], NO_EXCLAMATION)
         may_lack_trigger = "name" in fields and not fields.keys() & {"until", "for"}
         if "then" not in fields or not (fields.keys() & {"when", "while"} or may_lack_trigger):
-            raise error_at(self._node, _sequences.NO_TRIGGER)
+            raise error_at(self._node, sequences.NO_TRIGGER)
         if "while" in fields and (other := fields.get("when") or fields.get("until")):
             raise error_at(other, "'while' replaces both 'when' and 'until'")
 
@@ -368,7 +369,7 @@ class _RuleReader:
         if self._set.location is None and any(isinstance(term, _sun.SunTerm) for term in terms):
             problems.append(_sun.NO_LOCATION)
         for problem in problems[:-1]:
-            _findings.report(error_at(node, problem))
+            findings.report(error_at(node, problem))
         if problems:
             raise RulesError(problems[-1])
 
@@ -407,7 +408,7 @@ class _RuleReader:
                     if len(actions) >= fmt.NONE:
                         raise RulesError(f"the rule exceeds {fmt.MAX_PROGRAM_BYTES} bytes when compiled")
         if actions[-1].kind == fmt.DO_WAIT and not self._fields.keys() & {"name", "retrigger"}:
-            raise error_at(item, _sequences.useless_wait(""))
+            raise error_at(item, sequences.useless_wait(""))
         return tuple(actions)
 
     def _check_held(self, action: Action, earlier: list[Action]) -> None:
@@ -458,12 +459,12 @@ def _rule_names(nodes: list[yaml.Node]) -> tuple[str, ...]:
 def _rules(nodes: list[yaml.Node], devices: Mapping[str, Known], rule_set: RuleSet, text: str) -> list[Rule]:
     found = []
     for node in nodes:
-        with _findings.tolerated():
+        with findings.tolerated():
             reader = _RuleReader(node, devices, rule_set, text)
             try:
                 found.append(reader.read())
             except TextError as error:
-                _findings.report(error)
+                findings.report(error)
                 reader.report_all()
     return found
 
@@ -501,9 +502,9 @@ def read(
         rule_set.numbers[key] = spec
         devices[key] = known({"metadata": {"name": key}, "spec": spec})
     groups = _list(fields["interlocks"], "'interlocks'", _MAX_INTERLOCKS) if "interlocks" in fields else []
-    errors, interlocks = _findings.error_count(), []
+    errors, interlocks = findings.error_count(), []
     for group in groups:
-        with _findings.tolerated():
+        with findings.tolerated():
             interlocks.append((group, _interlock(group, devices)))
     rule_set = replace(rule_set, interlocks=tuple(names for _, names in interlocks))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
@@ -523,12 +524,12 @@ def read(
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
-        for mistake in _sequences.mistakes_in(rule, rules):
-            _findings.report(TextError(mistake, rule.source["line"]))
-        notes = [*_sequences.undone_offs(rule, rules), *_sequences.overlaps(rule, rule_set.interlocks)]
-        warnings += [(rule.source["line"], _findings.Note(each)) for each in notes]
+        for mistake in sequences.mistakes_in(rule, rules):
+            findings.report(TextError(mistake, rule.source["line"]))
+        notes = [*sequences.undone_offs(rule, rules), *sequences.overlaps(rule, rule_set.interlocks)]
+        warnings += [(rule.source["line"], findings.Note(each)) for each in notes]
     rule_set = replace(rule_set, rules=rules)
-    if _findings.error_count() == errors:  # a faulty rule may turn an output off
+    if findings.error_count() == errors:  # a faulty rule may turn an output off
         warnings += [
             (rule.source["line"], each) for rule in rules for each in traps._latches(rule, rule_set, devices)
         ]

@@ -3,10 +3,10 @@
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
-from kube32.formats import _outputs
-from kube32.formats._entities import Description
-from kube32.formats._findings import Note
-from kube32.formats.objects import Obj
+from kube32.console.findings import Note
+from kube32.model import outputs
+from kube32.model.entities import Description
+from kube32.model.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
@@ -130,7 +130,7 @@ def _in_blocks(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
     blocked = {action.device for action in blocks}
     for name in {action.device.partition(".")[0] for action in blocks if action.text != "block one"}:
         device = devices[name]
-        left_out = [each for each in _outputs.further(device.entities) if f"{name}.{each}" not in blocked]
+        left_out = [each for each in outputs.further(device.entities) if f"{name}.{each}" not in blocked]
         if not left_out:
             continue
         advice = f"write 'block {name}.all'" if {*left_out} <= {*device.outputs} else device.upgrade_advice

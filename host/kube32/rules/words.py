@@ -4,8 +4,8 @@ import re
 from collections.abc import Mapping
 from decimal import Decimal
 
-from kube32.formats import _outputs
 from kube32.formats.duration import duration_ms
+from kube32.model import outputs
 from kube32.rules import format as fmt
 from kube32.rules.catalog import Known
 from kube32.rules.model import RulesError, nearest, quoted, unknown
@@ -68,15 +68,15 @@ class Words:
         """The outputs for DEVICE, DEVICE.OUTPUT or DEVICE.all. An unknown driver is assumed to have any."""
         name, dot, output = word.partition(".")
         device = self.device(name)
-        names = [*[_outputs.MAIN] * device.takes("set", "on"), *filter(_OUTPUT.fullmatch, device.outputs)]
+        names = [*[outputs.MAIN] * device.takes("set", "on"), *filter(_OUTPUT.fullmatch, device.outputs)]
         if not dot and not (output := device._main_output):
             example = f"; name an output, as in {name}.{names[0]} or {name}.all" if names else ""
             raise RulesError(f"{name} is not a switch or light{example}")
         if output in names or (device.actions is None and _OUTPUT.fullmatch(output)):
             return [device._output(output)]
-        if output == _outputs.ALL and names:
+        if output == outputs.ALL and names:
             return [device._output(each) for each in names]
-        if output in _outputs.further(device.entities) and not device.is_built_in:
+        if output in outputs.further(device.entities) and not device.is_built_in:
             raise RulesError(
                 f"the driver of {name} does not make {output} an output; {device.upgrade_advice}, "
                 "and in C list it in OUTPUT_ENTITIES"

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from kube32 import caches
 from kube32.contract import paths
-from kube32.system._ownership import is_private_folder
 from kube32.system.files import make_private_folder
+from kube32.system.ownership import is_private_folder
 
 
 def compiled_dir(data_dir: Path) -> Path:

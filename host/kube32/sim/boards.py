@@ -11,17 +11,18 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32 import system
+from kube32.boards import catalog, limits
+from kube32.boards.components import CONTROL_PLANE
+from kube32.boards.fields import BoardError
 from kube32.contract import NAMES, paths
-from kube32.formats import _board_limits, boards, firmware_image
-from kube32.formats.board_fields import BoardError
-from kube32.formats.components import CONTROL_PLANE
-from kube32.formats.disk import write_atomic
-from kube32.formats.hardware import layout_file
+from kube32.formats import firmware_image
+from kube32.model.hardware import layout_file
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
 from kube32.system import processes
+from kube32.system.disk import write_atomic
 
 PROGRAM_VARIABLE = "KUBE32_K32NODE"
 _PROGRAM = "k32node"
@@ -47,21 +48,21 @@ class Model:
     gaps: tuple[str, ...] = ()
 
 
-def read(name: str, folder: str, flag: str = "--board") -> boards.Board:
+def read(name: str, folder: str, flag: str = "--board") -> catalog.Board:
     """The board that `flag` names; `folder` is as for `room`. Raises StartError."""
-    own = boards.user_folder() or (Path(folder) if folder else None)
+    own = catalog.user_folder() or (Path(folder) if folder else None)
     try:
-        known = [each for each in boards.names(own) if each != _EMULATED_CORE]
+        known = [each for each in catalog.names(own) if each != _EMULATED_CORE]
         if name not in known and (own is None or own.is_dir()):
             raise StartError(f'{flag} "{name}": unknown board; the boards are {", ".join(known)}')
-        return boards.board(name, own)
+        return catalog.board(name, own)
     except BoardError as error:
         raise StartError(str(error)) from None
 
 
 def folder_of(board: str) -> str:
     """The absolute path of KUBE32_BOARDS if that folder defines the board, else ""."""
-    own = boards.user_folder()
+    own = catalog.user_folder()
     return str(own.absolute()) if own and any(own.glob(f"{board}.y*ml")) else ""
 
 
@@ -73,16 +74,16 @@ def room(board: str, folder: str = "") -> Room | None:
     facts = read(board, folder)
     if not facts.is_esp:
         return None
-    worker = _board_limits.of(facts, is_worker=True)
+    worker = limits.of(facts, is_worker=True)
     return Room(worker.limits.profile, worker.memory_bytes)
 
 
 def hardware_option(board: str) -> list[str]:
     """The words that give k32node the hardware of a built-in board."""
-    return _hardware_words(boards.board(board)) if board in boards.names() else []
+    return _hardware_words(catalog.board(board)) if board in catalog.names() else []
 
 
-def _hardware_words(facts: boards.Board) -> list[str]:
+def _hardware_words(facts: catalog.Board) -> list[str]:
     if not facts.hardware:
         return []
     has_storage = "sd" in facts.components or facts.flash_storage_bytes
@@ -166,7 +167,7 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
     found = paths.build_dir() / board / _PROGRAM
     if found.exists() and not fresh:
         return found
-    own = ["--boards", folder] if folder and boards.user_folder() is None else []
+    own = ["--boards", folder] if folder and catalog.user_folder() is None else []
     command = [sys.executable, "-P", "-m", "kube32_build.main", *own, "build", "--board", board]
     with subprocess.Popen(
         [*command, "--target", _PROGRAM],

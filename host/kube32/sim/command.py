@@ -8,7 +8,7 @@ import click
 
 from kube32 import __version__
 from kube32.contract import PROFILES, limits_for
-from kube32.formats.hosts import is_loopback
+from kube32.net.hosts import is_loopback
 from kube32.sim.addresses import everywhere
 from kube32.sim.lifecycle import VERBS
 from kube32.sim.options import (

@@ -20,11 +20,11 @@ from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
 from kube32.egress.dialer import Dialer
-from kube32.formats.hosts import https_url, is_loopback
-from kube32.formats.objects import controller_of, key_of, node_of, uid_of
-from kube32.formats.outside_tls import is_board
 from kube32.kubelet.node.status import NodeOptions
+from kube32.model.objects import controller_of, key_of, node_of, uid_of
 from kube32.mqtt.bridge import bridging
+from kube32.net.hosts import https_url, is_loopback
+from kube32.net.outside_tls import is_board
 from kube32.sim._compiled import compiled_dir
 from kube32.sim.addresses import ANYWHERE, own_addresses
 from kube32.sim.console import Console

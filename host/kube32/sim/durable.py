@@ -10,8 +10,8 @@ import time
 from itertools import chain
 from pathlib import Path
 
+from kube32.boards.cluster_limits import control_plane_limits
 from kube32.contract import CONSTANTS, Limits, limits_for
-from kube32.formats.cluster_limits import control_plane_limits
 from kube32.formats.k32l import Geometry
 from kube32.formats.times import clock_is_set
 from kube32.sim.options import SimOptions, StartError

@@ -3,9 +3,9 @@
 import subprocess
 from collections.abc import Mapping, Sequence
 
+from kube32.boards.components import CONTROL_PLANE
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.components import CONTROL_PLANE
-from kube32.formats.hosts import is_loopback
+from kube32.net.hosts import is_loopback
 from kube32.sim import boards
 from kube32.sim.addresses import everywhere
 from kube32.sim.clusters import ClusterFolder, Record

@@ -1,14 +1,14 @@
 """--hardware and --sim-i2c: gives a simulated node a board."""
 
+from kube32.boards import catalog, limits
+from kube32.boards.fields import BoardError
 from kube32.contract import NAMES, hardware, text
-from kube32.formats import _board_limits, boards
-from kube32.formats.board_fields import BoardError
-from kube32.formats.hardware.layout import Layout
-from kube32.formats.hardware.parts import from_option
 from kube32.hardware.board import Board
 from kube32.hardware.discovery import default_scan
 from kube32.hardware.errors import InputError
 from kube32.kubelet.node.status import NodeOptions
+from kube32.model.hardware.layout import Layout
+from kube32.model.hardware.parts import from_option
 from kube32.sim.options import NodeFlags, StartError
 
 
@@ -38,17 +38,17 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
 
 def use_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
     assert options.hardware is not None
-    options.hardware.real_limits = _board_limits.named(options.hardware.layout.name, is_worker=is_worker)
+    options.hardware.real_limits = limits.named(options.hardware.layout.name, is_worker=is_worker)
 
 
 def _layout(name: str) -> Layout:
     """A broken file of another board matters only if no correct file has the name."""
-    own = boards.user_folder()
+    own = catalog.user_folder()
     try:
-        if name in boards.names(own) and (layouts := boards.board(name, own).hardware):
+        if name in catalog.names(own) and (layouts := catalog.board(name, own).hardware):
             return layouts[0]
-        known = boards.readable_layouts(own)
-        known = known if name in known else boards.layouts(own)
+        known = catalog.readable_layouts(own)
+        known = known if name in known else catalog.layouts(own)
     except BoardError as error:
         raise StartError(str(error)) from None
     if name not in known:

@@ -16,8 +16,8 @@ from urllib.parse import urlsplit
 from kube32.client.transport import TransportError, is_untrusted
 from kube32.contract import text as messages
 from kube32.formats.duration import parse_ms
-from kube32.formats.hosts import https_url, is_loopback
-from kube32.formats.join_secrets import NO_END, ca_fingerprint, join_secret
+from kube32.model.join_secrets import NO_END, ca_fingerprint, join_secret
+from kube32.net.hosts import https_url, is_loopback
 from kube32.sim.addresses import ANYWHERE, own_addresses
 from kube32.sim.options import StartError
 from kube32.system.sockets import error_number

@@ -5,17 +5,17 @@ from http import HTTPStatus
 from kube32.client.transport import Transport
 from kube32.contract import NAMES, Limits, text
 from kube32.egress.dialer import Dialer
-from kube32.formats.outside_tls import is_board
-from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered as Refused
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.kubelet import Kubelet
 from kube32.kubelet.node.status import NodeOptions
-from kube32.proxy._socket_gateway import SocketGateway
+from kube32.net.outside_tls import is_board
+from kube32.net.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.proxy.calls import ServiceCalls, service_links
 from kube32.proxy.egress import Egress
 from kube32.proxy.listeners import Listeners
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, RemotePods, failed
+from kube32.proxy.socket_gateway import SocketGateway
 from kube32.sim.options import INGRESS_PORT, Seat, SimOptions, StartError
 
 _PORTS_TRIED = 100

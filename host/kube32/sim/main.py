@@ -10,7 +10,7 @@ def main() -> None:
 
         collect_seldom()
         use_precise_monotonic()
-        from kube32.formats.terminal import escape_output
+        from kube32.console.terminal import escape_output
         from kube32.sim.command import run
     except KeyboardInterrupt:
         raise SystemExit(130) from None

@@ -8,12 +8,12 @@ from ipaddress import IPv4Network
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, Limits
-from kube32.formats._home import home
-from kube32.formats.certificates import split
-from kube32.formats.names import is_dns_subdomain
-from kube32.formats.outside_tls import client_context
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.model.names import is_dns_subdomain
+from kube32.net.certificates import split
+from kube32.net.outside_tls import client_context
 from kube32.system.files import make_private_folder
+from kube32.system.home import home
 
 LARGEST_PORT = 65535
 _LAPTOP = "laptop"

@@ -3,7 +3,7 @@
 A bare port follows the API server's host, so it is on the network only while the API server is.
 """
 
-from kube32.formats.hosts import is_loopback
+from kube32.net.hosts import is_loopback
 from kube32.sim.addresses import everywhere, is_free
 from kube32.sim.clusters import Record
 from kube32.sim.options import LARGEST_PORT, StartError, parse_listen

@@ -15,10 +15,10 @@ from typing import Any, Self
 
 import orjson
 
-from kube32.formats.disk import is_full, write_atomic
-from kube32.formats.terminal import escape_output
+from kube32.console.terminal import escape_output
 from kube32.sim.options import StartError, prepare_data_dir
 from kube32.system import files, loop
+from kube32.system.disk import is_full, write_atomic
 from kube32.system.processes import allow_many_connections, keep_heap_small
 
 _LOCK_TRIES = 5

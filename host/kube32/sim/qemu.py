@@ -11,12 +11,12 @@ from urllib.parse import urlsplit
 import orjson
 
 from kube32 import system
+from kube32.boards.catalog import VARIABLE as BOARDS_VARIABLE
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.contract import JOIN_PATH
-from kube32.formats.boards import VARIABLE as BOARDS_VARIABLE
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
+from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
 from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record

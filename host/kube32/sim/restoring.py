@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from kube32.backup import archive, folder, plan, startup
 from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError
 from kube32.backup.options import Choices
-from kube32.formats.hosts import is_loopback
+from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
 from kube32.sim.addresses import everywhere, is_free
 from kube32.sim.clusters import ClusterFolder, Record

@@ -7,8 +7,8 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import KubeconfigError
-from kube32.formats.checkpoints import is_over, phase_of
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_over, phase_of
+from kube32.model.objects import (
     Obj,
     controller_of,
     is_deleting,

@@ -15,7 +15,7 @@ from typing import NoReturn, Protocol
 
 import click
 
-from kube32.formats.terminal import escape_output
+from kube32.console.terminal import escape_output
 from kube32.sim import interrupts
 from kube32.system import processes
 

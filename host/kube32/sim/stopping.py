@@ -7,9 +7,9 @@ from contextlib import asynccontextmanager
 
 from kube32.client.api import ApiError
 from kube32.contract import CONSTANTS, Limits, resource_of, text
-from kube32.formats.checkpoints import phase_of
-from kube32.formats.objects import status_of
 from kube32.kubelet.node.departure import Departure
+from kube32.model.checkpoints import phase_of
+from kube32.model.objects import status_of
 from kube32.sim.node import SimNode
 from kube32.store import Store
 

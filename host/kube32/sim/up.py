@@ -8,7 +8,7 @@ import click
 
 from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
-from kube32.formats._option_sections import OptionSections
+from kube32.console.option_sections import OptionSections
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, changing
 from kube32.sim.exits import one_line_errors

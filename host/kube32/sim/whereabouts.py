@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from urllib.parse import urlsplit
 
-from kube32.formats.hosts import https_url, is_loopback
+from kube32.net.hosts import https_url, is_loopback
 from kube32.sim.addresses import everywhere, is_free
 from kube32.sim.node import SimNode
 from kube32.sim.offer import Offer

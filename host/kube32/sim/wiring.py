@@ -6,7 +6,7 @@ from contextlib import suppress
 from kube32.client.api import ApiError
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.contract import NAMES
-from kube32.formats.objects import node_of
+from kube32.model.objects import node_of
 from kube32.sim.clusters import ClusterFolder
 
 _WAIT_S, _RETRY_S = 5.0, 0.2

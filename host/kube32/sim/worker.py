@@ -15,9 +15,9 @@ from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import NAMES, Limits, limits_for, text
-from kube32.formats import _local_kubelets
 from kube32.kubelet.node import resumable
 from kube32.kubelet.node.status import NodeOptions
+from kube32.net import local_kubelets
 from kube32.sim import credentials, joining, trust
 from kube32.sim._compiled import compiled_dir
 from kube32.sim.addresses import own_address_towards
@@ -63,7 +63,7 @@ async def run_worker(options: SimOptions, offers: list[Offer]) -> int:
                 node.way[0].credentials = issued[node.name]
         await start_all(nodes)
         for node in nodes:
-            registrations.enter_context(_local_kubelets.registered(access.server, node.kubelet_port))
+            registrations.enter_context(local_kubelets.registered(access.server, node.kubelet_port))
         tasks.spawn(_follow, options, nodes, control_plane)
 
     try:

@@ -8,9 +8,9 @@ from pathlib import Path
 from typing import Protocol
 
 from kube32.contract import K32L
-from kube32.formats.disk import atomic_file
 from kube32.formats.k32l import Geometry
 from kube32.system import files
+from kube32.system.disk import atomic_file
 
 _BLANK = bytes([K32L.blank])
 _CREATE_BYTES = 1 << 20

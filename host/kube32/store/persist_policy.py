@@ -9,7 +9,7 @@ from enum import IntEnum
 from typing import Any
 
 from kube32.contract import NAMES, RESOURCES
-from kube32.formats.objects import Obj, annotation, has_started
+from kube32.model.objects import Obj, annotation, has_started
 from kube32.store.entry import Entry
 from kube32.store.ring import resource_of_key
 

@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from kube32.system import processes
-from kube32.system._unix_paths import short_path
+from kube32.system.unix_paths import short_path
 
 _SELECT_SOCKETS = 512
 _POLL_S = 0.005

@@ -3,7 +3,7 @@
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Tasks
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, name_of
+from kube32.model.objects import Obj, name_of
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 from kube32.ui.readings import Readings

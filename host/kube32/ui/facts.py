@@ -3,13 +3,13 @@
 from contextlib import suppress
 from typing import Any
 
+from kube32.boards import limits
+from kube32.boards.fields import BoardError
 from kube32.contract import NAMES
-from kube32.formats import _board_limits
-from kube32.formats._cards import raw_readings
-from kube32.formats._projects import zone_of
-from kube32.formats.blockers import blockers_of
-from kube32.formats.board_fields import BoardError
-from kube32.formats.objects import (
+from kube32.formats.quantity import whole_quantity
+from kube32.model.blockers import blockers_of
+from kube32.model.cards import raw_readings
+from kube32.model.objects import (
     Obj,
     annotation,
     condition,
@@ -27,7 +27,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.quantity import whole_quantity
+from kube32.model.projects import zone_of
 
 Item = dict[str, Any]
 FINAL = ("Saved", "Completed", "Failed")
@@ -65,10 +65,10 @@ def node_item(node: Obj) -> Item:
     }
 
 
-def _real_board(node: Obj) -> _board_limits.BoardLimits | None:
+def _real_board(node: Obj) -> limits.BoardLimits | None:
     """The board that a node simulates, if its file is known."""
     with suppress(BoardError):
-        return _board_limits.of_node(node) if _board_limits.is_simulated(node) else None
+        return limits.of_node(node) if limits.is_simulated(node) else None
     return None
 
 

@@ -11,7 +11,7 @@ from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.client.simulated_parts import part_name
 from kube32.contract.hardware import ARROW_CODES, KEYBOARD
-from kube32.formats.objects import Obj, name_of
+from kube32.model.objects import Obj, name_of
 
 _FRAME_S = 1 / 60
 _PHYSICAL_FRAME_S = 0.25  # each request takes CPU time from the board's pods

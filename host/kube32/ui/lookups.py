@@ -9,20 +9,11 @@ from urllib.parse import quote
 
 import orjson
 
-from kube32._page import history
 from kube32.client import rules
 from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
-from kube32.formats._projects import (
-    COMPONENT,
-    LAYOUT_COMPONENT,
-    LAYOUT_KEY,
-    PAGE_COMPONENT,
-    is_of_page,
-    zone_of,
-)
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Obj,
     annotation,
     key_of,
@@ -32,7 +23,16 @@ from kube32.formats.objects import (
     spec_of,
     status_of,
 )
-from kube32.formats.rule_sets import LABEL
+from kube32.model.projects import (
+    COMPONENT,
+    LAYOUT_COMPONENT,
+    LAYOUT_KEY,
+    PAGE_COMPONENT,
+    is_of_page,
+    zone_of,
+)
+from kube32.model.rule_sets import LABEL
+from kube32.page import history
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 

@@ -6,14 +6,14 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from http import HTTPStatus
 
-from kube32._page.format import OUTPUTS_PER_STATE
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.devices import RemoteDevice
-from kube32.formats._cards import card_of
-from kube32.formats._entities import state_of
-from kube32.formats._outputs import MAIN
-from kube32.formats.devices import problem_of
-from kube32.formats.objects import Obj
+from kube32.model.cards import card_of
+from kube32.model.devices import problem_of
+from kube32.model.entities import state_of
+from kube32.model.objects import Obj
+from kube32.model.outputs import MAIN
+from kube32.page.format import OUTPUTS_PER_STATE
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from kube32.client.api import ApiClient
 from kube32.contract import resource_of
-from kube32.formats.objects import status_of
+from kube32.model.objects import status_of
 
 
 @dataclass(frozen=True, slots=True)

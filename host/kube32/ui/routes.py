@@ -12,7 +12,7 @@ from kube32.client import rules
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.board import RemoteBoard
 from kube32.client.polling import followed_log
-from kube32.formats.objects import status_of
+from kube32.model.objects import status_of
 from kube32.ui import hardware
 from kube32.ui.actions import Actions
 from kube32.ui.feed import Feed

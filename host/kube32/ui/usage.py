@@ -6,12 +6,12 @@ from http import HTTPStatus
 
 import orjson
 
+from kube32.boards import limits
+from kube32.boards.capacity import needs, offers
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import KUBELET, resource_of
-from kube32.formats import _board_limits
-from kube32.formats._capacity import needs, offers
-from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import is_finished
+from kube32.model.footprint import pool_overhead
+from kube32.model.objects import is_finished
 from kube32.ui.facts import Item
 from kube32.ui.feed import Feed
 
@@ -52,7 +52,7 @@ async def _usage(client: ApiClient, node: Item) -> Item | None:
 
 async def _charges(client: ApiClient, node: str, board: str) -> int:
     """What the pods of a simulated board would take of the real one's budget."""
-    real = _board_limits.named(board, is_worker=False)
+    real = limits.named(board, is_worker=False)
     assert real
     overhead, unit_bytes = pool_overhead(real.limits), offers.unit_bytes(real.limits)
     pods = (await client.list("Pod", field_selector=f"spec.nodeName={node}")).items

@@ -8,7 +8,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.client.polling import POLL_S
 from kube32.client.tasks import Tasks
-from kube32.formats.objects import Key, Obj, key_of
+from kube32.model.objects import Key, Obj, key_of
 from kube32.ui import facts, lookups
 from kube32.ui.feed import Feed
 from kube32.ui.rights import Rights

@@ -9,7 +9,7 @@ import os
 from importlib.metadata import version
 from pathlib import Path
 
-from kube32.formats.disk import atomic_file
+from kube32.system.disk import atomic_file
 
 _DIGEST_BYTES = 32
 _SUFFIX = ".cwasm"

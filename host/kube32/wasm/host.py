@@ -9,14 +9,14 @@ from pathlib import Path
 from typing import Literal, Protocol
 
 from kube32.contract import ABI, CONSTANTS, text
-from kube32.formats.service_call import ServiceCall
-from kube32.hardware._signals import EdgeQueue
 from kube32.hardware.board import Board, Claim
-from kube32.wasm._sockets import Sockets
+from kube32.hardware.signals import EdgeQueue
+from kube32.net.service_call import ServiceCall
 from kube32.wasm.channels import ChannelTable
 from kube32.wasm.files import FileTable
 from kube32.wasm.guard import Guard
 from kube32.wasm.heap import Heap
+from kube32.wasm.sockets import Sockets
 
 _NS_PER_MS = 1_000_000
 

@@ -15,10 +15,10 @@ from typing import Any
 from wasmtime import TrapCode
 
 from kube32.contract import ABI, CONSTANTS, K32S, Limits, text
-from kube32.formats.call_rules import CallRules
-from kube32.formats.footprint import reserved_bytes
 from kube32.formats.k32s import Expectation, HeldEvent, Reader, Snapshot
-from kube32.formats.luggage import SECTIONS
+from kube32.model.call_rules import CallRules
+from kube32.model.footprint import reserved_bytes
+from kube32.model.luggage import SECTIONS
 from kube32.wasm.abi import Interrupted, NotOffered, PodAbi, callback
 from kube32.wasm.abi.wasi import WasiFunctions
 from kube32.wasm.engine import LoadedModule

@@ -8,7 +8,7 @@ from itertools import islice
 
 from kube32.contract import ABI, text
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm import _constants
+from kube32.wasm import constants
 from kube32.wasm.code import CODE_SECTION, bodies, leb, locals_of
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
@@ -35,7 +35,7 @@ def places_of(
         nth = frame.function - len(info.imports)
         body, end = next(islice(bodies(wasm, start, start + code.size), nth, None))
         replaced = _replaced_body(wasm[body:end], others)
-        offset = _constants.original_offset(replaced, info, frame.function, frame.offset)
+        offset = constants.original_offset(replaced, info, frame.function, frame.offset)
         # A trap without an instruction of its own, such as a first `unreachable`, is reported at the locals.
         offset = max(original_offset(wasm[body:end], offset, others), locals_of(wasm, body)[1] - body)
         if frame is frames[0]:

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 
 from kube32.contract import K32S
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm import _constants
+from kube32.wasm import constants
 from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, encode_leb, instructions, leb, locals_of
 
 REWRITE_VERSION = 5
@@ -94,7 +94,7 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
         code = _replaced_code(sections[_CODE], replacements(info, sub_page))
         grows = code is not None
         sections[_CODE] = code or sections[_CODE]
-    _constants.lower(sections, info)
+    constants.lower(sections, info)
     if grows:
         sections[_TYPE] = _extended(sections.get(_TYPE), [_GROW_TYPE])
         sections[_TABLE] = _extended(sections.get(_TABLE), [_TABLE_OF_ONE])

@@ -3,8 +3,8 @@ import subprocess
 
 import pytest
 
+from kube32.boards.cluster_limits import control_plane_limits
 from kube32.contract import limits_for
-from kube32.formats.cluster_limits import control_plane_limits
 from tests.contract.admission.servers import Servers
 from tests.support.builds import build
 from tests.unit.api.server import Api, make_server

@@ -13,7 +13,7 @@ from types import SimpleNamespace
 from unittest import mock
 
 import orjson
-from kube32_build import documents
+from kube32_build.generate import documents
 
 from kube32.api.admission import metadata
 from kube32.api.kinds import addresses

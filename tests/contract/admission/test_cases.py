@@ -3,7 +3,7 @@
 import hashlib
 import itertools
 
-from kube32_build import documents
+from kube32_build.generate import documents
 
 from kube32.api.schema import protobuf
 from kube32.contract import CONSTANTS, resource_of

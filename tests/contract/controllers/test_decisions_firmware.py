@@ -10,8 +10,8 @@ from kube32.controllers.checkpoint.whereabouts import Whereabouts, whereabouts
 from kube32.controllers.fit import obstacles
 from kube32.controllers.node_queries import _parse
 from kube32.controllers.scheduling import choose
-from kube32.formats.footprint import ceilings
-from kube32.formats.releases import release_of
+from kube32.model.footprint import ceilings
+from kube32.model.releases import release_of
 from tests.unit.controllers.scheduling_objects import node, pod
 
 NOT_REPLACED, IN_TRANSIT, STARTED, GONE = Whereabouts

@@ -7,7 +7,7 @@ import re
 
 import pytest
 
-from kube32.formats.objects import version_of
+from kube32.model.objects import version_of
 from tests.unit.controllers.workloads.conftest import world
 from tests.unit.controllers.workloads.world import daemon_set, deployment, job, template
 

@@ -7,7 +7,7 @@ where its result goes. Each op becomes the WebAssembly instructions that are tra
 import re
 from random import Random
 
-from kube32_build.build import ROOT
+from kube32_build.compile.build import ROOT
 from wasmtime import wat2wasm
 
 from tests.contract.modules_gen import F32, I32, I64

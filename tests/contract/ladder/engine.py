@@ -6,7 +6,7 @@ from pathlib import Path
 
 from kube32.contract import LIMITS
 from kube32.formats.k32s import HeldEvent, encode
-from kube32.formats.service_call import ServiceCall
+from kube32.net.service_call import ServiceCall
 from kube32.wasm import (
     ChannelHub,
     Engine,

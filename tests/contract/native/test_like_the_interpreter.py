@@ -5,7 +5,8 @@ Both engines run on the emulated Xtensa, because the depth of a stack depends on
 
 import pytest
 
-from kube32.python import archive, runtime
+from kube32.python import runtime
+from kube32.python.packing import archive
 from tests.contract import constant_segments
 from tests.contract.differential.trap_bodies import BODIES
 from tests.contract.firmware import word

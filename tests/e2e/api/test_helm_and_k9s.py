@@ -9,7 +9,7 @@ import termios
 from functools import partial
 
 import pytest
-from kube32_build.kubernetes import program
+from kube32_build.rigs.kubernetes import program
 
 from tests.conftest import ROOT, SimCluster
 from tests.e2e.support.world import World

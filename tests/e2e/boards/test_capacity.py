@@ -7,10 +7,10 @@ from dataclasses import dataclass
 import pytest
 
 from kube32.contract import limits_for
-from kube32.formats.footprint import ceilings
 from kube32.formats.k32s import decode, encode
 from kube32.formats.k32s.own_sections import pack
-from kube32.formats.objects import is_true, node_of
+from kube32.model.footprint import ceilings
+from kube32.model.objects import is_true, node_of
 from kube32.sim.boards import room
 from tests.conftest import SimCluster
 from tests.e2e.support.hoarder import PODS, count, create, take

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from kube32.formats import boards
-from kube32.formats.hardware import layout_file
+from kube32.boards import catalog
+from kube32.model.hardware import layout_file
 from tests.e2e.support.devkit import k32node
 from tests.e2e.support.home import home  # noqa: F401
 from tests.patience import PATIENCE, PATIENCE_S
@@ -54,7 +54,7 @@ def test_a_custom_board_has_its_pins_and_a_plain_led(home, tmp_path):  # noqa: F
     listed = json.loads(home.type("kubectl", "get", "nodes", "-o", "json"))["items"]
     for node, board in nodes.items():
         found = next(each for each in listed if each["metadata"]["name"] == node)
-        layout = boards.board(board, tmp_path).hardware[0]
+        layout = catalog.board(board, tmp_path).hardware[0]
         assert found["metadata"]["labels"]["kube32.io/board"] == board
         assert found["metadata"]["annotations"]["kube32.io/hardware"] == layout.offer
         assert found["status"]["capacity"]["esp32.io/gpio"] == str(len(layout.free))
@@ -85,7 +85,7 @@ def test_a_custom_control_plane_and_a_board_with_every_part_keep_their_hardware(
 )
 def test_a_damaged_hardware_file_is_refused(tmp_path, old, new):
     file = tmp_path / "hardware.json"
-    file.write_text(layout_file.encode(boards.board("cardputer").hardware).decode().replace(old, new))
+    file.write_text(layout_file.encode(catalog.board("cardputer").hardware).decode().replace(old, new))
     options = ["--console", "console", "--hardware", "cardputer", "--hardware-file", file]
     done = subprocess.run(
         [k32node(), *options], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE_S

@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from kube32.formats.hardware.parts import from_option
+from kube32.model.hardware.parts import from_option
 from tests.conftest import SimCluster
 from tests.e2e.support.desk import CORE, DEVICES, HARDWARE, Desk
 

@@ -14,7 +14,7 @@ import pytest
 
 from kube32 import __version__
 from kube32.contract import NAMES
-from kube32.formats.footprint import pool_overhead
+from kube32.model.footprint import pool_overhead
 from kube32.sim.boards import room
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support.cardputer import cardputer, provision

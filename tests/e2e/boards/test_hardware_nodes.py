@@ -9,7 +9,7 @@ from http.client import HTTPConnection
 import pytest
 import wasmtime
 
-from kube32.formats.hardware.screen import Screen
+from kube32.model.hardware.screen import Screen
 from tests.conftest import ROOT, SimCluster
 from tests.e2e.support.console import command
 from tests.e2e.support.devkit import Devkit

@@ -5,17 +5,17 @@ import shutil
 import subprocess
 
 import pytest
-from kube32_build import partitions
+from kube32_build.generate import partitions
 from kube32_build.system_packages import MissingPackages
 
-from kube32.formats import boards
-from kube32.formats._partition_table import TABLE_AT
+from kube32.boards import catalog
+from kube32.boards.partition_table import TABLE_AT
 from tests.conftest import BIN, node_program
 from tests.e2e.support import web_serial
 from tests.e2e.support.browser import browser
 from tests.e2e.support.usb_board import PASSWORD, plugged_in
-from tests.unit.device import images
-from tests.unit.device.scripted_board import holds
+from tests.unit.build.device import images
+from tests.unit.build.device.scripted_board import holds
 
 MARKUP = '<img src=x onerror="alert(1)"> & </h3><script>alert(2)</script>'
 DIALOG = "document.querySelector('ewt-install-dialog')?.shadowRoot"
@@ -32,8 +32,8 @@ def release(tmp_path_factory):
     folder = tmp_path_factory.mktemp("release")
     names = ("cardputer", "devkit", "devkit-octal")
     archives = [images.archive(folder, name, seed, 100_000) for seed, name in enumerate(names)]
-    described = (boards.FOLDER / "cardputer.yaml").read_text()
-    for text in (boards.board("cardputer").name, boards.board("cardputer").download_mode):
+    described = (catalog.FOLDER / "cardputer.yaml").read_text()
+    for text in (catalog.board("cardputer").name, catalog.board("cardputer").download_mode):
         described = described.replace(f": {text}\n", f": {json.dumps(MARKUP)}\n")
     (folder / "cardputer.yaml").write_text(described)
     command = [BIN / "kube32-build", "--boards", folder, "installer", "-o", folder / "site", *archives]
@@ -98,7 +98,7 @@ async def test_a_board_is_flashed_gets_wifi_and_keeps_its_data_at_a_second_flash
             assert holds(board, image)
             assert board.flash[SETTINGS] == board.flash[JOURNAL] == b"settings, state."
 
-            small = partitions.binary(partitions.of_board(boards.board("generic-s3-4mb")))
+            small = partitions.binary(partitions.of_board(catalog.board("generic-s3-4mb")))
             board.flash[TABLE_AT : TABLE_AT + len(small)] = small
             before = bytes(board.flash)
             assert "would lose any objects and files in: modules, journal." in await start_installing(

@@ -8,8 +8,8 @@ from http.client import HTTPConnection
 
 import pytest
 
-from kube32.cli.testing.screenshots import pixels_of
 from kube32.client.board import part_screens
+from kube32.testing.screenshots import pixels_of
 from tests.conftest import BIN, node_program, own_port
 from tests.e2e.support.desk import HARDWARE, Desk
 from tests.patience import PATIENCE_S

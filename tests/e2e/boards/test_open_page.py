@@ -16,7 +16,7 @@ from contextlib import contextmanager, nullcontext, suppress
 import pytest
 
 from kube32.contract import text
-from kube32.formats.objects import is_true
+from kube32.model.objects import is_true
 from kube32.python import runtime
 from tests.e2e.support.bad_link import cluster_on_a_small_link, losing
 from tests.e2e.support.cardputer import provision

@@ -6,7 +6,7 @@ import pytest
 import wasmtime
 
 from kube32.contract import CONSTANTS
-from kube32.formats.objects import is_true
+from kube32.model.objects import is_true
 from tests.e2e.support.devkit import Devkit, devkit_program
 from tests.e2e.support.tiny import SMALL
 from tests.e2e.support.world import WITNESS

@@ -8,11 +8,11 @@ import pytest
 
 from kube32.contract import LIMITS
 from kube32.formats.wasm_module import parse_module
-from kube32.sdk._languages import LANGUAGES
-from kube32.sdk.build import build
+from kube32.project.build import build
+from kube32.project.new import new_project
+from kube32.project.source import Project
 from kube32.sdk.errors import SdkError
-from kube32.sdk.new import new_project
-from kube32.sdk.projects import Project
+from kube32.sdk.languages import LANGUAGES
 from kube32.wasm.traits import function_sizes
 from tests.contract.prober import RESULTS, prober
 from tests.e2e.support.newcomer import need

@@ -6,14 +6,14 @@ Covers kube32_build/device, kube32_build/link and kube32_build/setup.
 import json
 
 import pytest
-from kube32_build.device import _identity
-from kube32_build.link._records import Record
+from kube32_build.device import identity
+from kube32_build.link.records import Record
 
 from tests.conftest import BIN, node_program, own_port
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.support.ports import bus
 from tests.support.ports.devices import Board, K32node
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 
 @pytest.fixture
@@ -30,7 +30,7 @@ def test_a_control_plane_keeps_its_pod_behind_a_bridge_that_damages_long_writes(
     board = Board(K32node(node_program(), cluster.folder / "board", "tiny"), psram_mb=2)
     cable = usb.plug(board, bus.CH343_ON_MACOS)
     # Its default ports could belong to a test that runs in parallel.
-    Record(_identity.select(cable.path), (own_port(), own_port(), own_port())).save()
+    Record(identity.select(cable.path), (own_port(), own_port(), own_port())).save()
     image = images.write(cluster.folder / "image", app_bytes=6000, components="control-plane")
     setup = ("setup", "devkit", "--usb", "--control-plane", "--from", str(image), "--wait", str(PATIENCE_S))
 
@@ -56,6 +56,6 @@ def test_a_control_plane_keeps_its_pod_behind_a_bridge_that_damages_long_writes(
     assert board.downloads == downloads
 
     starts = board.starts
-    _identity.reset(_identity.select(cable.by_path))
+    identity.reset(identity.select(cable.by_path))
     cluster.until("it has restarted", lambda: board.starts > starts)
     cluster.until("its pod responds", has_pod)

@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 import wasmtime
 
-from kube32.formats.objects import condition, is_true
+from kube32.model.objects import condition, is_true
 from tests.conftest import ROOT
 from tests.e2e.support.desk import DEVICES
 from tests.e2e.support.devkit import Devkit

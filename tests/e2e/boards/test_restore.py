@@ -16,7 +16,7 @@ from tests.e2e.support.credentials import PODS, Issuer
 from tests.e2e.support.usb_board import UsbBoard
 from tests.e2e.support.world import WITNESS
 from tests.patience import PATIENCE_S
-from tests.unit.device import images as firmware
+from tests.unit.build.device import images as firmware
 
 PARTITIONS = {"journal.img": slice(0x6A0000, 0x7A0000), "modules.img": slice(0x4A0000, 0x6A0000)}
 

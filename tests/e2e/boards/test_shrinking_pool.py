@@ -8,8 +8,8 @@ import pytest
 import wasmtime
 
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import is_true
 from kube32.formats.quantity import parse
+from kube32.model.objects import is_true
 from tests.conftest import BIN
 from tests.e2e.support.console import command
 from tests.e2e.support.devkit import CONFIG_MAPS, Devkit, devkit_program

@@ -13,7 +13,7 @@ import pytest
 from kube32.conformance import agent
 from kube32.conformance.agent import Errors, Out, Script
 from kube32.contract import ABI, NAMES
-from kube32.formats.objects import is_true
+from kube32.model.objects import is_true
 from tests.e2e.support.bad_link import cluster_on_a_small_link, losing
 from tests.e2e.support.cardputer import provision
 from tests.e2e.support.flash_board import PODS

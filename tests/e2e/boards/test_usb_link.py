@@ -13,14 +13,14 @@ from xml.etree import ElementTree
 
 import pytest
 from kube32_build.device.ports import Port
-from kube32_build.link._records import Record
+from kube32_build.link.records import Record
 
 from tests.conftest import BIN, node_program, own_port
 from tests.e2e.support.linked_board import linked_board
 from tests.e2e.support.ota_images import NEXT, image
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.support.releases import release
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 FAULTY = 8_000  # bytes between faults
 

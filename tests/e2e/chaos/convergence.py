@@ -5,7 +5,7 @@ import json
 import time
 from contextlib import suppress
 
-from kube32.formats.objects import (
+from kube32.model.objects import (
     is_deleting,
     is_finished,
     is_true,

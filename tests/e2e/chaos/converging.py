@@ -5,7 +5,7 @@ import random
 import time
 from dataclasses import dataclass
 
-from kube32.formats.objects import is_true, name_of
+from kube32.model.objects import is_true, name_of
 from tests.e2e.chaos.convergence import Convergence
 from tests.e2e.chaos.play import Play
 from tests.e2e.chaos.workloads import Workloads

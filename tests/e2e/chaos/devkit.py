@@ -5,7 +5,7 @@ import time
 from dataclasses import dataclass, field, replace
 
 from kube32.contract import CONSTANTS
-from kube32.formats.objects import name_of
+from kube32.model.objects import name_of
 from tests.e2e.chaos.converging import ConvergingPlay
 from tests.e2e.chaos.plan import CONTROL, Kind
 from tests.e2e.chaos.play import _CONFIGS, _MOVES, _PODS

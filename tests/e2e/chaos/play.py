@@ -16,7 +16,7 @@ from functools import partial
 import wasmtime
 
 from kube32.contract import CONSTANTS, LIMITS
-from kube32.formats.objects import uid_of
+from kube32.model.objects import uid_of
 from tests.e2e.chaos.clients import Client, counter
 from tests.e2e.chaos.judge import Loss, complaints
 from tests.e2e.chaos.plan import BY_USERS, CONTROL, LINKS, SOURCE, TARGET, Fault, Kind, Round

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from kube32.contract import limits_for
-from kube32.formats.objects import has_started, node_of, uid_of
+from kube32.model.objects import has_started, node_of, uid_of
 from tests.e2e.chaos.clients import Client
 from tests.e2e.chaos.plan import SOURCE, Fault, Kind
 from tests.e2e.chaos.play import _MOVES, _PODS, Play

@@ -5,7 +5,7 @@ import time
 
 import wasmtime
 
-from kube32.formats.objects import is_finished, is_true, name_of
+from kube32.model.objects import is_finished, is_true, name_of
 from tests.e2e.chaos.clients import READY_PATH, TOGGLE_PATH
 from tests.e2e.chaos.convergence import BROKEN, CORE, DEPLOYMENTS, DEVICES, JOBS, PODS
 from tests.e2e.support.parties import CONTROL

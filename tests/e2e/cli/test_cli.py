@@ -7,11 +7,12 @@ from pathlib import Path
 import pytest
 import wasmtime
 
-from kube32.cli.cluster import Target, connected
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _deploy, _folder
-from kube32.cli.projects.plan import Options
 from kube32.client.api import ApiClient
+from kube32.client.cluster import Target, connected
+from kube32.deploy import workflow
+from kube32.deploy.plan import Options
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
 from tests.conftest import ROOT, SimCluster
 from tests.patience import PATIENCE
 
@@ -87,9 +88,9 @@ def test_deploy_keeps_a_change_made_between_its_read_and_its_write(cluster, monk
         return await update(*arguments)
 
     monkeypatch.setattr(ApiClient, "update", overtaken)
-    wanted = _folder.read(ROOT / COUNTER, "busy", PodFlags())
+    wanted = folder.read(ROOT / COUNTER, "busy", PodFlags())
     target = Target(cluster.kubeconfig, "", "")
-    asyncio.run(connected(target, lambda it: _deploy.run(it, wanted, Options(), quiet=True)))
+    asyncio.run(connected(target, lambda it: workflow.run(it, wanted, Options(), quiet=True)))
     found = cluster.get("deployment", "busy")
     assert found["metadata"]["labels"] == {"app": "busy", "first": "1", "second": "2"}
     assert found["spec"]["template"]["spec"]["containers"][0]["image"] == "wasm://inline/busy"

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from click.testing import _NamedTextIOWrapper
 
-from kube32.cli.cluster import Target, connected
+from kube32.client.cluster import Target, connected
 from kube32.ui import facts, usage
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.full_devkit import full_devkit

@@ -5,8 +5,8 @@ import subprocess
 
 import pytest
 
-from kube32.sdk.new import new_project
-from kube32.sdk.projects import DEVICE_TEMPLATES
+from kube32.project.new import new_project
+from kube32.project.source import DEVICE_TEMPLATES
 from tests.conftest import BIN
 from tests.e2e.support.devkit import devkit_program
 from tests.patience import PATIENCE_S

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from kube32.sdk._languages import LANGUAGES
+from kube32.sdk.languages import LANGUAGES
 from tests.conftest import BIN, SimCluster
 from tests.e2e.support.newcomer import Newcomer, need
 from tests.e2e.support.transcripts import comparable

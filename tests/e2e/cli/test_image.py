@@ -11,7 +11,8 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from kube32_build import image, release
+from kube32_build.packaging import container as image
+from kube32_build.packaging import release
 from kube32_build.steps import BuildError
 
 from tests.conftest import SimCluster, own_port

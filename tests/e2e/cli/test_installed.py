@@ -13,19 +13,20 @@ from itertools import product
 from pathlib import Path
 
 import pytest
-from kube32_build import firmware, project, release
+from kube32_build.generate import firmware, project
+from kube32_build.packaging import release
 from packaging.requirements import Requirement
 
-from kube32.formats import boards
-from kube32.sdk._languages import LANGUAGES
+from kube32.boards import catalog
+from kube32.sdk.languages import LANGUAGES
 from kube32.sim.addresses import own_addresses
 from tests.conftest import BIN, OTHER_PROGRAM, ROOT, own_port
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need
 from tests.e2e.support.usb_board import plugged_in
 from tests.patience import PATIENCE_S
 from tests.support.builds import build
-from tests.unit.device import images
-from tests.unit.device.web import served
+from tests.unit.build.device import images
+from tests.unit.build.device.web import served
 
 
 def needed(package: Distribution, extras: tuple[str, ...] = ()) -> dict[str, Distribution]:
@@ -256,7 +257,7 @@ def test_every_board_is_rendered_as_in_a_checkout(user: Elsewhere) -> None:
     for name in ("boards", "firmware"):
         assert files_of(bundled / name) == files_of(ROOT / name)
     listed = user.types("kube32-build boards")
-    for board in map(boards.board, boards.names()):
+    for board in map(catalog.board, catalog.names()):
         assert board.id in listed
         if board.is_esp:
             user.types(f"kube32-build render board {board.id}")

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from kube32.formats import boards
+from kube32.boards import catalog
 from tests.conftest import ROOT, own_port
 from tests.e2e.support.cardputer import cardputer
 from tests.e2e.support.home import ASK, WORK, Home
@@ -125,7 +125,7 @@ def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     console.symlink_to(home.folder / ".kube32/desk-cardputer/console")
     assert "desk-cardputer" in home.type("kube32-build", "monitor", "STATUS", "--port", str(console))
     heap = json.loads(home.type("kube32-build", "monitor", "HEAP", "--json", "--port", str(console)))["HEAP"]
-    assert 0 < int(heap["largestFreeBytes"]) < boards.board("cardputer").internal_heap_bytes
+    assert 0 < int(heap["largestFreeBytes"]) < catalog.board("cardputer").internal_heap_bytes
     assert (home.folder / ".kube32/desk-cardputer/node/flash/modules.img").exists()
     assert "board NODE plug" in home.sim("up", "other", "--board", "cardputer", "--sim-i2c", "bme688", code=2)
 

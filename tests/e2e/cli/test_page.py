@@ -10,8 +10,9 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
-from kube32._page.format import CONTENT_TYPE
+from kube32.page.format import CONTENT_TYPE
 from tests.conftest import BIN, SimCluster, own_port
+from tests.e2e.python.cluster import write
 from tests.e2e.support.browser import browser
 from tests.e2e.support.cardputer import boot, cardputer, facts, provision
 from tests.e2e.support.desk import CORE
@@ -28,7 +29,6 @@ from tests.e2e.support.page import (
 )
 from tests.e2e.support.projects import DEPLOYMENTS, House, switch
 from tests.e2e.support.ui import shown
-from tests.python.cluster import write
 from tests.support.entities import APPLIANCE
 
 SETPOINT, HEATER, AIR = row("setpoint", "value"), row("heater", "on"), row("air", "temperature_c")

@@ -8,8 +8,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from kube32._page.format import CONTENT_TYPE
 from kube32.client import mdns
+from kube32.page.format import CONTENT_TYPE
 from tests.conftest import BIN, SimCluster, own_port
 from tests.e2e.support.devkit import devkit_program
 from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day

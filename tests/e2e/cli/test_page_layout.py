@@ -8,13 +8,13 @@ import pytest
 import yaml
 
 from tests.conftest import SimCluster
+from tests.e2e.python.cluster import write
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day, row
 from tests.e2e.support.projects import House
 from tests.e2e.support.ui import shown
 from tests.e2e.support.webkit import webkit
-from tests.python.cluster import write
 from tests.support.releases import release
 
 PUMP_PIN = 17

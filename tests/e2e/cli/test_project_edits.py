@@ -21,7 +21,7 @@ from click.testing import CliRunner
 
 from kube32.cli.command import app
 from kube32.client.http import HttpTransport
-from kube32.formats.objects import is_deleting, is_true
+from kube32.model.objects import is_deleting, is_true
 from tests.conftest import BIN
 from tests.e2e.support.desk import CORE, DEVICES
 from tests.e2e.support.devkit import k32node

@@ -9,15 +9,15 @@ import time
 from pathlib import Path
 
 import pytest
-from kube32_build import project
+from kube32_build.generate import project
 
-from kube32.formats import boards
+from kube32.boards import catalog
 from kube32.sim.clusters import process_of
 from tests.conftest import BIN, ROOT, node_program, own_port
 from tests.e2e.support.home import ASK
 from tests.e2e.support.home import home as home
 from tests.patience import PATIENCE, PATIENCE_S
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 STAND_IN = ROOT / "tests" / "e2e" / "support" / "qemu_stand_in.py"
 
@@ -31,7 +31,7 @@ def install_qemu(folder, script):
 
 def built(home, name, seed=1):
     """As if ESP-IDF had just built the board's project."""
-    board = boards.board(f"{name}-qemu")
+    board = catalog.board(f"{name}-qemu")
     folder = Path(home.environment["KUBE32_BUILD_DIR"], "firmware", board.id)
     project.write(board, folder)
     return images.write(folder / "build", seed, 6000, board.firmware_kind) / "kube32.bin"

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from kube32.sdk._languages import LANGUAGES
+from kube32.sdk.languages import LANGUAGES
 from tests.conftest import BIN, ROOT, SimCluster
 from tests.e2e.support.newcomer import ALL_TEMPLATES, Newcomer, need
 

@@ -8,8 +8,8 @@ from xml.etree import ElementTree
 
 import pytest
 
-from kube32.formats.hardware.screen import Screen
-from kube32.sdk.new import new_project
+from kube32.model.hardware.screen import Screen
+from kube32.project.new import new_project
 from tests.conftest import BIN, node_program
 from tests.patience import PATIENCE_S
 

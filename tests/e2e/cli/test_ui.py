@@ -11,11 +11,11 @@ import pytest
 
 from kube32.python import runtime
 from tests.conftest import BIN, SimCluster
+from tests.e2e.python.cluster import write
 from tests.e2e.support.browser import browser
 from tests.e2e.support.desk import Desk
 from tests.e2e.support.ui import shown
 from tests.patience import PATIENCE, PATIENCE_S
-from tests.python.cluster import write
 from tests.support.entities import APPLIANCE
 
 COUNTER = "examples/counter/counter.wasm"

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 from kube32.contract import LIMITS
-from kube32.formats.hardware.screen import Screen
 from kube32.formats.wasm_module import parse_module
-from kube32.sdk._languages import LANGUAGES
-from kube32.sdk.build import build
-from kube32.sdk.new import new_project
-from kube32.sdk.projects import TEMPLATES, Project
+from kube32.model.hardware.screen import Screen
+from kube32.project.build import build
+from kube32.project.new import new_project
+from kube32.project.source import TEMPLATES, Project
+from kube32.sdk.languages import LANGUAGES
 from kube32.wasm.minimum import minimum_memory
 from tests.conftest import BIN
 from tests.e2e.support.newcomer import ALL_TEMPLATES, need

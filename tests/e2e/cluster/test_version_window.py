@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from kube32 import __version__
 from kube32.cli.command import app
 from kube32.contract import ABI
-from kube32.formats.releases import release_of
+from kube32.model.releases import release_of
 from tests.conftest import ROOT, own_port
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.projects import House, switch

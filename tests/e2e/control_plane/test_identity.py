@@ -5,7 +5,7 @@ import signal
 import time
 from contextlib import closing
 
-from kube32.formats.join_secrets import join_secret
+from kube32.model.join_secrets import join_secret
 from tests.e2e.support.devkit import CONFIG_MAPS
 from tests.e2e.support.joins import join, join_token
 

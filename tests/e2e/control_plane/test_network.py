@@ -10,7 +10,7 @@ from email.utils import parsedate_to_datetime
 from pathlib import Path
 
 from kube32.contract import CONSTANTS, LIMITS, limits_for
-from kube32.formats.join_secrets import join_secret
+from kube32.model.join_secrets import join_secret
 from tests.e2e.support.clocks import make_clocks
 from tests.e2e.support.devkit import CONFIG_MAPS, k32node
 from tests.e2e.support.joins import join, join_token

@@ -6,9 +6,9 @@ from contextlib import closing
 import pytest
 
 from tests.conftest import SimCluster, own_port
-from tests.python import file_operations
-from tests.python.cluster import write
+from tests.e2e.python.cluster import write
 from tests.support.releases import release
+from tests.unit.python import file_operations
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
 PREVIOUS = "fd5d9d42"

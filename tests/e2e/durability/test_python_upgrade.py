@@ -10,9 +10,9 @@ from contextlib import closing
 import pytest
 
 from tests.conftest import SimCluster, own_port
+from tests.e2e.python.cluster import ask, write
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.projects import House
-from tests.python.cluster import ask, write
 from tests.support.releases import release
 
 pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]

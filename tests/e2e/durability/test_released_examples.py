@@ -37,7 +37,7 @@ LISTINGS = (
 )
 NIGHTLY_LISTINGS = (
     "tests/e2e/cli/test_thermostat.py",
-    "tests/python/test_guide_examples.py::test_an_example_passes_a_strict_test",
+    "tests/e2e/python/test_guide_examples.py::test_an_example_passes_a_strict_test",
 )
 
 

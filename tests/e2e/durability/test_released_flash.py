@@ -11,7 +11,7 @@ from zlib import crc32
 
 import pytest
 
-from kube32.cli import journal
+from kube32.operations import journal
 from tests.support.builds import build
 
 

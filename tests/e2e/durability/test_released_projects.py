@@ -15,13 +15,13 @@ import pytest
 import yaml
 
 from kube32.contract import resource_of
+from kube32.project.new import new_project
 from kube32.python import runtime
-from kube32.sdk.new import new_project
 from tests.conftest import ROOT, SimCluster
+from tests.e2e.python.cluster import ask, pod_of, write
 from tests.e2e.support import cardputer
 from tests.e2e.support.desk import CORE, DEVICES, HARDWARE
 from tests.e2e.support.projects import DEPLOYMENTS, House, switch
-from tests.python.cluster import ask, pod_of, write
 
 pytestmark = pytest.mark.both_control_planes
 PROJECTS = Path(__file__).with_name("releases") / "a4a57663-projects"

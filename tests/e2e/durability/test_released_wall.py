@@ -12,7 +12,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from kube32._page.format import CONTENT_TYPE
+from kube32.page.format import CONTENT_TYPE
 from tests.conftest import SimCluster, node_program, own_port
 from tests.e2e.durability.stored import put_runtime_back, unpack, with_and_without_runtime
 from tests.e2e.support.page import PASSWORD

@@ -13,7 +13,7 @@ import pytest
 import wasmtime
 
 from kube32.contract import LIMITS, text
-from kube32.formats.objects import condition
+from kube32.model.objects import condition
 from tests.conftest import SimCluster
 from tests.e2e.support.world import HAS_PROC, RESTORE_FROM, World, forget_peak, peak_memory
 from tests.plugins import control_planes

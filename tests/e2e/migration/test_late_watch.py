@@ -10,7 +10,7 @@ import wasmtime
 import yaml
 
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, is_true, node_of, uid_of
+from kube32.model.objects import annotation, is_true, node_of, uid_of
 from tests.conftest import node_program
 from tests.e2e.support.devkit import Devkit
 from tests.e2e.support.link import Link

@@ -20,7 +20,7 @@ from kube32.conformance.scenarios._socket_errors import _NAME
 from kube32.conformance.scenarios._socket_trust import _PAST, _UNKNOWN, _verdict
 from kube32.conformance.session import Settings
 from kube32.conformance.side import connected
-from kube32.formats.certificates import Certificate, public_roots
+from kube32.net.certificates import Certificate, public_roots
 from tests.conftest import SimCluster, node_program, own_port
 from tests.patience import PATIENCE_S
 

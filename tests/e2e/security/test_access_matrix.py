@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from kube32.conformance.access_rules import STATED, is_as_stated, requests, routes
-from kube32.formats.join_secrets import join_secret
+from kube32.model.join_secrets import join_secret
 from tests.e2e.support.credentials import Credential, authorization, started, token_request
 
 IN_THE_SCENARIO = (

@@ -15,9 +15,9 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from kube32._page.format import CONTENT_TYPE
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, labels_of
+from kube32.model.objects import annotation, labels_of
+from kube32.page.format import CONTENT_TYPE
 from tests.conftest import node_program
 from tests.e2e.support.home import Home
 from tests.e2e.support.linked_board import linked_board
@@ -25,7 +25,7 @@ from tests.e2e.support.listeners import listeners, own_network
 from tests.e2e.support.page import PASSWORD, Phone, readme_file
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.support.waiting import poll
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 SWITCH_ON = json.dumps({"action": "set", "on": True})
 CLOSED = 0

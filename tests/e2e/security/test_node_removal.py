@@ -7,10 +7,10 @@ from itertools import count, product
 import pytest
 from click.testing import CliRunner
 
-from kube32.cli import node_removal
 from kube32.cli.command import app
 from kube32.contract import JOIN_PATH
-from kube32.formats.join_secrets import NO_END, join_secret
+from kube32.model.join_secrets import NO_END, join_secret
+from kube32.operations.nodes import removal
 from tests import warm
 from tests.conftest import BIN
 from tests.e2e.support.cardputer import facts
@@ -104,7 +104,7 @@ def test_drivers_and_daemon_pods_stop_before_the_credentials_end(own_cluster, mo
         arguments = ["--kubeconfig", str(own_cluster.kubeconfig), "node", "remove", "card"]
         return CliRunner().invoke(app, arguments)
 
-    api, desk, states, real_revoke = Issuer(own_cluster), Desk(own_cluster), [], node_removal._revoke
+    api, desk, states, real_revoke = Issuer(own_cluster), Desk(own_cluster), [], removal._revoke
     start = own_cluster.worker if own_cluster.control_plane_kind == "firmware" else own_cluster.board
     start("card", "--hardware", "cardputer")
     desk.create("valve", driver="switch", pins={"pin": 1}, config={"initial": True})
@@ -125,7 +125,7 @@ def test_drivers_and_daemon_pods_stop_before_the_credentials_end(own_cluster, mo
     own_cluster.until("both pods run", lambda: node_state() == ([1], 2))
     assert "pod default/valve-driver would be stopped\n" in remove(api, "card", "--dry-run")[0]
 
-    monkeypatch.setattr(node_removal, "_revoke", revoke)
+    monkeypatch.setattr(removal, "_revoke", revoke)
     assert run().exit_code != 0
     own_cluster.kubectl("uncordon", "card")
     own_cluster.until("a failed removal lets both return", lambda: node_state() == ([1], 2))

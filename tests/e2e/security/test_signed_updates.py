@@ -4,13 +4,13 @@ import hashlib
 import json
 from contextlib import closing
 
-from kube32_build import signing
+from kube32_build.image import signing
 
 from tests.conftest import BIN, ROOT, SimCluster, node_program
 from tests.e2e.support.ota_images import NEXT, NOW
 from tests.patience import PATIENCE_S
 from tests.signing import key_file
-from tests.unit.device import images
+from tests.unit.build.device import images
 
 FIRMWARE = "/api/v1/nodes/vault/proxy/firmware"
 SECTOR = 4096

@@ -8,7 +8,7 @@ from kube32.backup import archive, folder, plan
 from kube32.backup.model import SIMULATOR_LIMITS
 from kube32.backup.options import Choices
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import is_true, name_of
+from kube32.model.objects import is_true, name_of
 from tests.e2e.support.manifests import COUNTER, apply
 
 RESERVED = {

@@ -4,7 +4,7 @@ import random
 import subprocess
 from contextlib import closing, contextmanager
 
-from kube32_build.tcp import SMALL_MTU
+from kube32_build.generate.tcp import SMALL_MTU
 
 from tests import warm
 from tests.conftest import SimCluster

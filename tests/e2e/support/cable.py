@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from tests.unit.device.wires import PtyWire
+from tests.unit.build.device.wires import PtyWire
 
 
 class End:

@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
-from kube32_build.build import need_32_bits
+from kube32_build.compile.build import need_32_bits
 from kube32_build.steps import BuildError
 
 from kube32.contract import LIMITS

@@ -3,7 +3,7 @@
 import signal
 
 from kube32.contract import limits_for
-from kube32.formats.footprint import pool_overhead, reserved_bytes
+from kube32.model.footprint import pool_overhead, reserved_bytes
 from tests.e2e.support.cardputer import facts
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 from tests.e2e.support.flash_board import PODS, Board, followed_log

@@ -10,7 +10,7 @@ from contextlib import contextmanager, suppress
 import pytest
 
 from tests.e2e.support.usb_board import UsbBoard
-from tests.unit.device.wires import TcpWire
+from tests.unit.build.device.wires import TcpWire
 
 _LOG_LINE = b"I (1234) wifi: a line of another task\r\n"
 

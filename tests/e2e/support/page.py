@@ -9,8 +9,8 @@ from contextlib import closing
 from dataclasses import replace
 from urllib.parse import urlsplit
 
-from kube32._page.format import CONTENT_TYPE, STEPS
-from kube32._page.history import History
+from kube32.page.format import CONTENT_TYPE, STEPS
+from kube32.page.history import History
 from tests.conftest import ROOT
 from tests.e2e.support.desk import CORE
 from tests.patience import PATIENCE_S

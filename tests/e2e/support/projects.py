@@ -3,7 +3,7 @@
 import json
 from contextlib import closing, contextmanager
 
-from kube32.formats.objects import is_deleting
+from kube32.model.objects import is_deleting
 from tests.conftest import SimCluster
 from tests.e2e.support.desk import CORE, DEVICES, Desk
 

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 from kube32 import __version__
 from kube32.contract import text
-from tests.unit.device.chip import Chip, Mode
-from tests.unit.device.wires import PtyWire
+from tests.unit.build.device.chip import Chip, Mode
+from tests.unit.build.device.wires import PtyWire
 
 PASSWORD = "correct horse"
 _SYNC = b"\x07\x07\x12\x20"

@@ -8,7 +8,7 @@ import json
 import subprocess
 from pathlib import Path
 
-from kube32_build.fleet import BIN, is_ready
+from kube32_build.rigs.fleet import BIN, is_ready
 
 from kairon.kinds.tables import NAMES
 from kube32.client.objects import Obj, annotation

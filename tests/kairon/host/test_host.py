@@ -8,7 +8,7 @@ import json
 import re
 
 import pytest
-from kube32_build.fleet import BIN, is_ready
+from kube32_build.rigs.fleet import BIN, is_ready
 from kube32_build.steps import BuildError
 
 from tests.conftest import own_port

@@ -6,8 +6,8 @@ import subprocess
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
-from kube32_build.fleet import BIN
-from kube32_build.kubernetes import Kubernetes, program
+from kube32_build.rigs.fleet import BIN
+from kube32_build.rigs.kubernetes import Kubernetes, program
 
 from kube32.api.identity import pki
 from tests.kairon.kubelet import images

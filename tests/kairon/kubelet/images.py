@@ -8,7 +8,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from kube32_build import debian, image, release
+from kube32_build import debian
+from kube32_build.packaging import container, release
 from kube32_build.steps import alone
 
 from kube32.contract import paths
@@ -48,7 +49,7 @@ def archives():
                 builder = Buildah(Path(work))
                 builder.pause(folder / "pause.tar")
                 builder.kairon(folder / "kairon.tar")
-            image.make(release.make_wheel(folder), folder, release.epoch())
+            container.make(release.make_wheel(folder), folder, release.epoch())
             stamp.touch()
     return sorted(folder.glob("*.tar"))
 

@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 import pytest
-from kube32_build.cloud_image import cloud_image
+from kube32_build.rigs.cloud_image import cloud_image
 
 from tests.conftest import ROOT
 from tests.kairon.kubelet import images

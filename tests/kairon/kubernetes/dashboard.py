@@ -4,7 +4,7 @@ import json
 import re
 from contextlib import asynccontextmanager
 
-from kube32_build.fleet import BIN
+from kube32_build.rigs.fleet import BIN
 
 from tests.e2e.support.browser import browser
 

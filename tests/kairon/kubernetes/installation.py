@@ -6,8 +6,8 @@ import json
 import subprocess
 from contextlib import contextmanager
 
-from kube32_build.fleet import BIN, Fleet
-from kube32_build.kubernetes import program
+from kube32_build.rigs.fleet import BIN, Fleet
+from kube32_build.rigs.kubernetes import program
 
 import requests
 from kairon.kinds.tables import MACHINE

@@ -4,8 +4,8 @@ import os
 import subprocess
 
 import pytest
-from kube32_build.fleet import BIN
-from kube32_build.kubernetes import program
+from kube32_build.rigs.fleet import BIN
+from kube32_build.rigs.kubernetes import program
 
 from tests.conftest import own_port
 from tests.kairon.daemons import answers

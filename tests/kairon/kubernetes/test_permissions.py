@@ -5,7 +5,7 @@ import json
 from collections import defaultdict
 
 import pytest
-from kube32_build.fleet import BIN, is_ready
+from kube32_build.rigs.fleet import BIN, is_ready
 
 from kairon.kinds.tables import read
 from tests.kairon.kubernetes import csi_driver, scenarios

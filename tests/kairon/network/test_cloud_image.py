@@ -4,7 +4,7 @@ import asyncio
 import subprocess
 
 import pytest
-from kube32_build.cloud_image import cloud_image
+from kube32_build.rigs.cloud_image import cloud_image
 
 from kairon.ctl import machines, snapshots, tickets
 from kairon.ctl.cluster import Cluster

@@ -119,9 +119,9 @@ class Clock:
         patch("kube32_build.device.monitor.threading", threads)
         patch("kube32_build.link._wire.queue", SimpleNamespace(SimpleQueue=lambda: _Queue(self)))
         sockets = SimpleNamespace(socket=lambda: Socket(self), MSG_PEEK=socket.MSG_PEEK)
-        patch("kube32_build.link._control.socket", sockets)
+        patch("kube32_build.link.control.socket", sockets)
         processes = SimpleNamespace(Popen=self._start_link, DEVNULL=subprocess.DEVNULL)
-        patch("kube32_build.link._control.subprocess", processes)
+        patch("kube32_build.link.control.subprocess", processes)
         patch("kube32.system.loop.on_signal", lambda number, callback: None)
         patch(logging, "basicConfig", lambda **options: None)
         # Neither can matter within one process, and both take real time.

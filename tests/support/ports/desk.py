@@ -7,17 +7,17 @@ from functools import cache
 from types import SimpleNamespace
 
 import pytest
-from kube32_build import chosen
+from kube32_build.commands import chosen
 from kube32_build.main import app
 from tests.conftest import own_port
 from tests.support.ports.bus import CH340, Bus
 from tests.support.ports.clock import Clock, Socket
 from tests.support.ports.devices import Board
 from tests.support.ports.scripted import ScriptedKube32
-from tests.unit.device import images
-from tests.unit.device.conftest import Ended
+from tests.unit.build.device import images
+from tests.unit.build.device.conftest import Ended
 
-from kube32.cli.errors import CliError
+from kube32.console.errors import CliError
 
 _REQUEST = b"x" * 1200 + b"\n"  # as long as a TLS handshake's messages
 _REQUEST_S = 10
@@ -42,7 +42,7 @@ class Desk:
         monkeypatch.setattr(chosen, "known", _known_boards)
         monkeypatch.setattr("sys.stdin", io.StringIO())
         monkeypatch.setattr(
-            "kube32_build.link._records.free_numbers", lambda: tuple(own_port() for _ in "123")
+            "kube32_build.link.records.free_numbers", lambda: tuple(own_port() for _ in "123")
         )
         monkeypatch.setattr("kube32_build.setup.cluster.CurrentCluster", lambda *_, **__: self._cluster())
         monkeypatch.setattr("kube32_build.device.kubeconfig.connected", self._try_context)

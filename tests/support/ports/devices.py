@@ -13,9 +13,9 @@ from contextlib import suppress
 from dataclasses import replace
 
 from tests.support.ports.bus import OWN_USB
-from tests.unit.device.chip import Chip, Mode
+from tests.unit.build.device.chip import Chip, Mode
 
-from kube32.formats._link_frames import LINK_LIMITS, TYPE, Decoder, Frame
+from kube32.formats.link_frames import LINK_LIMITS, TYPE, Decoder, Frame
 
 _PIECE = re.compile(rb"(\xf8[^\xf8\xf9]*\xf9?|[^\xf8\n]*\n)")
 _RATE = struct.Struct("<BI")  # how `hello` and `welcome` begin

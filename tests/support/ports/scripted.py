@@ -13,7 +13,7 @@ from kube32_build.link._session import Session
 
 from kube32 import __version__
 from kube32.contract import text
-from kube32.formats._link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
+from kube32.formats.link_frames import LINK_LIMITS, NAMES, TYPE, VERSION, Decoder, Frame
 
 _SETTINGS = ("NAME", "API", "TOKEN", "ROLE", "LINK", "BOARD", "TIME", "WIFI")
 _KNOWN = ", ".join(f"K32_CMD:{verb}" for verb in ("STATUS", "NET", *_SETTINGS, "KUBECONFIG", "REBOOT"))

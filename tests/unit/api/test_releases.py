@@ -8,7 +8,7 @@ import wasmtime
 
 from kube32 import __version__
 from kube32.contract import ABI, NAMES
-from kube32.formats.releases import release_of
+from kube32.model.releases import release_of
 
 PODS = "/api/v1/namespaces/default/pods"
 

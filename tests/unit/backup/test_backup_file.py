@@ -13,8 +13,8 @@ from tests.unit.backup.samples import OF_FIRMWARE, OF_SIMULATOR, edited, with_fi
 
 from kube32.backup import archive
 from kube32.backup.model import BackupError
-from kube32.cli import cluster as cli_cluster
 from kube32.cli.command import app
+from kube32.client import cluster as cli_cluster
 
 
 def content(path):

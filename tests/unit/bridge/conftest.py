@@ -9,7 +9,7 @@ from tests.unit.controllers.peers import Cell, Intercepted, eventually
 
 from kube32.bridge import bridge
 from kube32.client.api import ApiClient
-from kube32.formats.objects import is_true, name_of
+from kube32.model.objects import is_true, name_of
 
 
 class Pair:

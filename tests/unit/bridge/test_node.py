@@ -5,7 +5,7 @@ from click.testing import CliRunner
 
 from kube32.bridge.clusters import BridgeError
 from kube32.cli.bridge import bridge
-from kube32.formats.objects import labels_of
+from kube32.model.objects import labels_of
 
 
 async def test_a_new_node_gets_its_labels_and_provider_id(pair):

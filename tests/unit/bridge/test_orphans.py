@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from kube32.formats.objects import is_true, labels_of
+from kube32.model.objects import is_true, labels_of
 
 ORPHAN = "bridge.kube32.io/orphan"
 # Longer than a copy waits for its replacement.

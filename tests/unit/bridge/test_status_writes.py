@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from kube32.formats.objects import is_true
+from kube32.model.objects import is_true
 
 
 @pytest.fixture

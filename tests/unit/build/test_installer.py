@@ -6,15 +6,15 @@ import shutil
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import project
+from kube32_build.generate import project
 from kube32_build.installer import page, web_tools
 from kube32_build.main import app
 from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
-from tests.unit.device import images
-from tests.unit.device.web import served
+from tests.unit.build.device import images
+from tests.unit.build.device.web import served
 
-from kube32.formats import boards
+from kube32.boards import catalog
 
 
 @pytest.fixture
@@ -44,7 +44,7 @@ def programs(site):
 def test_the_default_is_every_board_that_is_built(installer, tmp_path):
     assert "no firmware has been built" in installer(code=2)
     assert not (tmp_path / "site").exists()
-    built = images.write(project.default_folder(boards.board("devkit")) / "build", app_bytes=6000)
+    built = images.write(project.default_folder(catalog.board("devkit")) / "build", app_bytes=6000)
     assert re.search("not built: .*cardputer", installer())
     assert programs(tmp_path / "site") == {"devkit": (built / "kube32.bin").read_bytes()}
 

@@ -11,9 +11,10 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from kube32_build import esp, firmware, project
+from kube32_build.compile import esp
+from kube32_build.generate import firmware, project
 
-from kube32.formats import boards
+from kube32.boards import catalog
 
 pytestmark = pytest.mark.long
 
@@ -58,7 +59,7 @@ def folders() -> Iterator[list[str]]:
             path = place / header
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text("#include <idf.h>\n")
-        firmware.write(boards.board("devkit"), place)
+        firmware.write(catalog.board("devkit"), place)
         yield [f"-I{each}" for each in (place, DECLARATIONS.parent, FIRMWARE, FIRMWARE / "include")]
 
 

@@ -3,20 +3,21 @@
 from dataclasses import replace
 
 import pytest
-from kube32_build import images, partitions
+from kube32_build.generate import partitions
+from kube32_build.image import images
 from kube32_build.qemu import flash, machine
 from kube32_build.steps import BuildError
-from tests.unit.device import images as stand_ins
+from tests.unit.build.device import images as stand_ins
 
+from kube32.boards import catalog
 from kube32.contract import NAMES
-from kube32.formats import boards
 
-DEVKIT = boards.board("devkit-qemu")
+DEVKIT = catalog.board("devkit-qemu")
 JOURNAL = 0x6A0000
 
 
 def options(name):
-    return " ".join(machine.arguments(boards.board(name), [(16443, 6443)], 6))
+    return " ".join(machine.arguments(catalog.board(name), [(16443, 6443)], 6))
 
 
 def test_the_machine_has_the_boards_psram():

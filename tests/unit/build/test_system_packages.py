@@ -4,7 +4,7 @@ import re
 import subprocess
 
 import pytest
-from kube32_build import build, toolchain
+from kube32_build.compile import build, toolchain
 from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 from tests.conftest import ROOT

@@ -5,16 +5,17 @@ from dataclasses import replace
 
 import pytest
 from click.testing import CliRunner
-from kube32_build import images, updating
+from kube32_build.commands import update as updating
+from kube32_build.commands.update import meant
+from kube32_build.image import images
 from kube32_build.main import app
-from kube32_build.updating import meant
-from tests.unit.device.images import archive, write
+from tests.unit.build.device.images import archive, write
 
-from kube32.cli.errors import CliError
-from kube32.cli.firmware import Standing
-from kube32.formats import boards
+from kube32.boards import catalog
+from kube32.console.errors import CliError
+from kube32.operations.firmware import Standing
 
-KNOWN = [boards.board("cardputer"), boards.board("devkit"), boards.board("native")]
+KNOWN = [catalog.board("cardputer"), catalog.board("devkit"), catalog.board("native")]
 
 
 def nodes(**kinds: str) -> list[Standing]:

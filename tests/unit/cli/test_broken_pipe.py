@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import pytest
-from kube32_build import failing
+from kube32_build.commands import failing
 from tests.conftest import BIN
 from tests.patience import PATIENCE_S
 

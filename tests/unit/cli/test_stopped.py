@@ -4,11 +4,11 @@ from pathlib import Path
 
 import pytest
 from kube32_build.device.ports import Port
-from kube32_build.link._records import Record
+from kube32_build.link.records import Record
 
-from kube32.cli.cluster import Cluster, Target, run_in_cluster
+from kube32.boards.linked import LOCK
+from kube32.client.cluster import Cluster, Target, run_in_cluster
 from kube32.client.kubeconfig import render_kubeconfig
-from kube32.formats._linked_boards import LOCK
 from kube32.system import files
 
 

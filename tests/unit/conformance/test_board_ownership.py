@@ -3,8 +3,8 @@
 from types import SimpleNamespace
 
 import pytest
-from kube32_build._conformance import ownership
-from kube32_build._conformance.logbook import Logbook
+from kube32_build.conformance import ownership
+from kube32_build.conformance.logbook import Logbook
 from kube32_build.device import journals
 
 from kube32.contract import text

@@ -3,8 +3,8 @@
 import pytest
 from tests.unit.hardware.rig import Rig
 
-from kube32.cli.device_settings import problem_of
 from kube32.contract.devices import DESCRIPTIONS, readings_of
+from kube32.project.device_settings import problem_of
 from kube32.rules.catalog import known
 
 VARIANTS = [

@@ -11,9 +11,9 @@ ROOT = Path(__file__).resolve().parents[3]
 HOST = ROOT / "host" / "kube32"
 # The first release let callers of these functions omit the limits.
 RELEASED_DEFAULTS = {
-    "describe": "inspect.py",
-    "decode": "k32s/decode.py",
-    "parse_module": "wasm_module/parse.py",
+    "describe": "operations/migration/inspect.py",
+    "decode": "formats/k32s/decode.py",
+    "parse_module": "formats/wasm_module/parse.py",
 }
 
 
@@ -23,9 +23,10 @@ def words(path: Path) -> set[str]:
 
 
 def test_only_the_command_line_reads_the_limits_of_the_simulators_profile() -> None:
-    rooms = [folder for folder in HOST.iterdir() if folder.name not in ("cli", "contract")]
+    tools = ("cli", "check", "testing", "deploy", "operations", "project")
+    rooms = [folder for folder in HOST.iterdir() if folder.name not in (*tools, "contract")]
     faults = [str(path) for room in rooms for path in room.rglob("*.py") if "LIMITS" in words(path)]
-    faults = sorted(set(faults) - {str(HOST / "formats" / name) for name in RELEASED_DEFAULTS.values()})
+    faults = sorted(set(faults) - {str(HOST / name) for name in RELEASED_DEFAULTS.values()})
     assert not faults, f"hand in the node's limits, or use CONSTANTS: {', '.join(faults)}"
 
 
@@ -41,7 +42,9 @@ def test_nothing_in_kube32_relies_on_a_released_default_for_its_limits():
             alias.name
             for node in nodes
             if isinstance(node, ast.ImportFrom)
-            and re.match(r"kube32.formats.(inspect|k32s|wasm_module)", node.module)
+            and re.match(
+                r"kube32.(operations.migration.inspect|formats.k32s|formats.wasm_module)", node.module
+            )
             for alias in node.names
         } & RELEASED_DEFAULTS.keys()
         calls = [

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from kube32.boards.cluster_limits import control_plane_limits
 from kube32.contract import ABI, PROFILES, limits_for
 from kube32.contract.data import load
-from kube32.formats.cluster_limits import control_plane_limits
 
 PAGE = Path(__file__).parents[3] / "docs" / "reference" / "limits.md"
 TABLES = "<!-- The tables below are generated from contract/limits.yaml. -->\n"

@@ -7,7 +7,7 @@ import tomllib
 from fnmatch import fnmatch
 from pathlib import Path
 
-from kube32_build import types
+from kube32_build.generate import types
 
 ROOT = Path(__file__).resolve().parents[3]
 # A line of code, and what mypy says of it.

@@ -21,8 +21,8 @@ from kube32.client.informer import Informer
 from kube32.client.transport import ClientResponse
 from kube32.contract import LIMITS, NAMES, Limits
 from kube32.controllers.manager import Controllers
-from kube32.formats import state_records
 from kube32.formats.k32s import Snapshot, encode
+from kube32.model import state_records
 from kube32.sim.inprocess import InProcessTransport
 from kube32.store import Store
 

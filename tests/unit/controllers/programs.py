@@ -8,9 +8,9 @@ from tests.unit.controllers.peers import restore_from
 from tests.unit.controllers.workloads.world import deployment
 
 from kube32.contract import NAMES
-from kube32.formats.objects import has_started, is_deleting, name_of, node_of
-from kube32.formats.state_records import StateRecord
-from kube32.formats.workloads import workload_of
+from kube32.model.objects import has_started, is_deleting, name_of, node_of
+from kube32.model.state_records import StateRecord
+from kube32.model.workloads import workload_of
 
 PATH = "default/deployments/echo"
 

@@ -6,12 +6,12 @@ import pytest
 from tests.unit.controllers.peers import DIGEST
 
 from kube32.contract import NAMES
-from kube32.formats.blockers import (
+from kube32.model.blockers import (
     ModuleFacts,
     blockers_of,
     entry_point_of,
 )
-from kube32.formats.hardware.requests import request_of
+from kube32.model.hardware.requests import request_of
 
 Obj = dict[str, Any]
 

@@ -16,8 +16,8 @@ from tests.unit.controllers.peers import (
     snapshot_bytes,
 )
 
-from kube32.cli.checkpoints import was_not_stored
-from kube32.formats.objects import has_started, node_of
+from kube32.model.objects import has_started, node_of
+from kube32.operations.migration.checkpoints import was_not_stored
 
 
 def with_cause(status, cause):

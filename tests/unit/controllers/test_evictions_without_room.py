@@ -9,7 +9,7 @@ from tests.unit.controllers.peers import Cell, Obj, eventually, no_memory, resto
 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS, NAMES
-from kube32.formats.checkpoints import is_held_up
+from kube32.model.checkpoints import is_held_up
 from kube32.sim.stopping import moves_end
 
 

@@ -18,8 +18,8 @@ from tests.unit.controllers.peers import (
 from kube32.client.api import ApiError
 from kube32.contract import NAMES, limits_for
 from kube32.controllers.fit import Capacity, obstacles
-from kube32.formats.footprint import ceilings
-from kube32.formats.objects import has_started, node_of, uid_of
+from kube32.model.footprint import ceilings
+from kube32.model.objects import has_started, node_of, uid_of
 
 BOARD = ceilings(limits_for("board"))
 POD = {"metadata": {"namespace": "default", "name": "echo"}, "spec": {"containers": [{}]}}

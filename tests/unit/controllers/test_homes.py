@@ -19,7 +19,7 @@ from tests.unit.controllers.programs import (
 
 from kube32.client.api import ApiError
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, name_of, node_of
+from kube32.model.objects import annotation, name_of, node_of
 
 
 async def nodes_later(cell):

@@ -9,9 +9,9 @@ from tests.unit.controllers.peers import running
 from tests.unit.controllers.programs import PATH, active, deploy, drain, power_off, power_on, running_on, save
 
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, name_of
-from kube32.formats.state_records import StateRecord
-from kube32.formats.workloads import Workload
+from kube32.model.objects import annotation, name_of
+from kube32.model.state_records import StateRecord
+from kube32.model.workloads import Workload
 
 
 async def displaced(cell):

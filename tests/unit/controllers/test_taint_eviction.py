@@ -8,7 +8,7 @@ from tests.unit.controllers.peers import Cell, Obj, eventually, running
 
 from kube32.contract import LIMITS, NAMES, text
 from kube32.controllers.taint_eviction import seconds_tolerated
-from kube32.formats.checkpoints import is_held_up
+from kube32.model.checkpoints import is_held_up
 
 FIRE: Obj = {"key": "fire", "value": "yes", "effect": "NoExecute"}
 

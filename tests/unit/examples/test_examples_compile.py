@@ -10,8 +10,8 @@ import yaml
 
 from kube32.contract import ABI, LIMITS, NAMES
 from kube32.formats.duration import parse_ms
-from kube32.formats.grants import grants_of
 from kube32.formats.wasm_module import ModuleInfo, parse_module
+from kube32.model.grants import grants_of
 
 EXAMPLES = Path(__file__).parents[3] / "examples"
 BUILD = runpy.run_path(str(EXAMPLES / "build.py"))

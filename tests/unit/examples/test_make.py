@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from examples.demo import Progress, free_folder
-from kube32_build import build, pypi_tools
+from kube32_build.compile import build, pypi_tools
 from kube32_build.steps import run
 from tests.conftest import ROOT
 

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from kube32.contract import LIMITS, text
-from kube32.formats.inspect import describe
 from kube32.formats.k32s import Channel, Global, HeldEvent, Snapshot, Table, encode
 from kube32.formats.k32s.own_sections import pack
-from kube32.formats.luggage import Config, SavedLog, write_config, write_log
+from kube32.model.luggage import Config, SavedLog, write_config, write_log
+from kube32.operations.migration.inspect import describe
 
 Build = Callable[..., bytes]
 GOOD = encode(

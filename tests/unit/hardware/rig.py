@@ -7,15 +7,16 @@ from functools import cache
 
 import wasmtime
 
+from kube32.boards import catalog
 from kube32.contract import ABI
 from kube32.contract.devices import BUILT_IN_MEMORY, DRIVERS, driver_module
-from kube32.formats import boards, quantity
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.hardware.requests import request_of
+from kube32.formats import quantity
 from kube32.hardware.board import Board
 from kube32.hardware.calls import Calls
 from kube32.hardware.parts import Parts
 from kube32.hardware.pulses import PulseTrain
+from kube32.model.hardware.parts import from_option
+from kube32.model.hardware.requests import request_of
 
 ENGINE = wasmtime.Engine()
 CLIMATE = {"temperature_c": -9.5, "humidity_pct": 81.5}
@@ -50,7 +51,7 @@ class Rig:
         self.may_publish, self.status = True, None
         self.now, self.events, self.log, self.reply = 100.0, [], [], b""
         self.replace, self.on_call = lambda data: data, lambda: None
-        self.board = Board(boards.board("devkit").hardware[0])
+        self.board = Board(catalog.board("devkit").hardware[0])
         self.board.clock = lambda: self.now
         self.board.parts = Parts(self.board.layout.free, lambda: self.now)
         self.part = part or driver

@@ -10,11 +10,11 @@ from tests.devices.rig import Board
 from tests.unit.hardware.rig import Running
 from tests.unit.rules.rig import DEVICES, compiled, device
 
-from kube32.cli import _peer_checks
-from kube32.cli._entity_checks import missing_peers
 from kube32.contract import ABI
 from kube32.contract.devices import DEFAULTS
-from kube32.formats.devices import driver_of
+from kube32.deploy import peer_checks
+from kube32.deploy.entity_checks import missing_peers
+from kube32.model.devices import driver_of
 from kube32.mqtt.discovery import entities_of
 
 OPEN, CLOSE, SET = ({"action": name} for name in ("open", "close", "set"))
@@ -165,7 +165,7 @@ def test_a_cover_pulses_and_follows_a_named_output():
 )
 def test_deploy_checks_an_opener_that_is_a_named_output(opener, problem):
     devices = [*DEVICES, device("own", "own", **{"door.max-on-s": 0.1})]
-    assert problem in next(_peer_checks.problems(device("garage", "cover", opener=opener), devices, None))
+    assert problem in next(peer_checks.problems(device("garage", "cover", opener=opener), devices, None))
 
 
 def test_deploy_checks_a_reference_to_an_own_driver_once_that_runs():
@@ -174,7 +174,7 @@ def test_deploy_checks_a_reference_to_an_own_driver_once_that_runs():
         device("room", "thermostat", temperature="{own.temp}"),
     ]
     description = {"readings": {"temperature_c": "C"}, "actions": {}, "outputs": ["door"]}
-    assert [*_peer_checks.in_references_to(device("own", "own"), description, users)] == [
+    assert [*peer_checks.in_references_to(device("own", "own"), description, users)] == [
         "in the config of door, opener: own has no output 'dor'; did you mean 'door'?",
         "in the config of room, temperature: own has no reading 'temp'; did you mean 'temperature_c'?",
     ]
@@ -186,7 +186,7 @@ def test_deploy_checks_what_they_refer_to():
     door = device("garage", "cover", opener="gate", **{"pulse-ms": 600})
     devices = [*DEVICES, device("goal", "number", min=40, max=70)]
     rules = compiled("rules: [{while: air.temperature_c < goal, then: heater on}]", devices).rule_set
-    found = [text for each in (room, door) for text in _peer_checks.problems(each, devices, rules)]
+    found = [text for each in (room, door) for text in peer_checks.problems(each, devices, rules)]
     wanted = (
         "mean 'temperature_c'",
         "add min: 40, max: 70, step: 1",

@@ -7,8 +7,8 @@ from tests.unit.hardware.rig import SENSORS, Rig
 
 from kube32.contract.devices import DRIVERS
 from kube32.contract.hardware import PARTS
-from kube32.formats.hardware.requests import request_of
 from kube32.hardware.sensors.sensor import crc8
+from kube32.model.hardware.requests import request_of
 
 SILENT = "the sensor does not answer"
 CORRUPT = "the checksum is wrong: check the wires and pull-up resistors"

@@ -2,11 +2,11 @@
 
 import pytest
 
-from kube32.formats import boards
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.hardware.requests import request_of
+from kube32.boards import catalog
 from kube32.hardware.board import Board
 from kube32.hardware.discovery import Discovery, default_scan
+from kube32.model.hardware.parts import from_option
+from kube32.model.hardware.requests import request_of
 
 SCAN = "kube32.io/i2c-scan"
 DIRECT = {"i2c.kube32.io/0x70": "bus-0", "i2c.kube32.io/0x76": "bus-0"}
@@ -15,7 +15,7 @@ ALL = DIRECT | {"i2c.kube32.io/0x77": "bus-0.mux-70.2"}
 
 @pytest.fixture
 def board():
-    made = Board(boards.board("cardputer").hardware[0])
+    made = Board(catalog.board("cardputer").hardware[0])
     for name, part in from_option("pahub,bme688:0x76,bme688@2,bme688@5").items():
         made.parts.define(name, part)
     return made

@@ -10,14 +10,14 @@ from zoneinfo import ZoneInfo
 import pytest
 from tests.unit.hardware.rig import Running
 
-from kube32.cli.device_settings import problem_of
 from kube32.client.board import part_screens
 from kube32.contract import ABI
 from kube32.contract.hardware import LATIN1_FONT
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.hardware.screen import Screen
 from kube32.hardware.errors import IO
 from kube32.hardware.parts import Parts
+from kube32.model.hardware.parts import from_option
+from kube32.model.hardware.screen import Screen
+from kube32.project.device_settings import problem_of
 from kube32.rules.zones import _hex_table_of
 from kube32.ui.hardware import frames
 

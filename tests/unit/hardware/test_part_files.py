@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.formats.hardware.parts import normalized
+from kube32.model.hardware.parts import normalized
 
 
 @pytest.mark.parametrize(

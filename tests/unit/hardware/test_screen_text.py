@@ -3,7 +3,7 @@
 import pytest
 
 from kube32.contract.hardware import LATIN1_FONT
-from kube32.formats.hardware.screen import Screen
+from kube32.model.hardware.screen import Screen
 
 
 def drawn(text, scale):

@@ -2,13 +2,13 @@
 
 import pytest
 
-from kube32.formats import boards
-from kube32.formats.hardware.allocation import refusal
-from kube32.formats.hardware.requests import FAMILIES, is_pin_resource, request_of
+from kube32.boards import catalog
+from kube32.model.hardware.allocation import refusal
+from kube32.model.hardware.requests import FAMILIES, is_pin_resource, request_of
 
 
 def node(without=()):
-    layout = boards.board("devkit").hardware[0]
+    layout = catalog.board("devkit").hardware[0]
     offered = {name: str(n) for name, n in layout.capacity(8).items() if name.split("/")[1] not in without}
     return {
         "metadata": {"annotations": {"kube32.io/hardware": layout.offer}},

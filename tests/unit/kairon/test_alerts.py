@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from kube32_build.kubernetes import program
+from kube32_build.rigs.kubernetes import program
 from kube32_build.system_packages import MissingPackages
 
 from kairon.kinds import tables

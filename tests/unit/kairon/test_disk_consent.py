@@ -10,7 +10,7 @@ from kairon.ctl.errors import CtlError
 from kairon.ctl.machines import set_power
 from kairon.kinds.tables import MACHINE, MIGRATION
 from kairon.runtime.errors import BadRequest
-from kairon.runtime.qemu import _uefi
+from kairon.runtime.qemu import uefi
 from kairon.ui.actions import perform
 
 
@@ -118,6 +118,6 @@ async def test_a_consent_is_not_left_on_a_machine_without_a_node(world):
 def test_the_remedy_for_damaged_uefi_variables_has_the_consent(tmp_path, monkeypatch):
     template = tmp_path / "variables"
     template.write_bytes(bytes(8))
-    monkeypatch.setattr(_uefi, "_VARIABLES", template)
+    monkeypatch.setattr(uefi, "_VARIABLES", template)
     with pytest.raises(BadRequest, match="kaironctl stop --discard-disk"):
-        _uefi._decoded("AAAA")
+        uefi._decoded("AAAA")

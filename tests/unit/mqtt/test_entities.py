@@ -6,11 +6,11 @@ import pytest
 from jinja2 import Template
 from tests.unit.hardware.rig import Running
 
-from kube32.cli._entity_checks import problems, unrestored
-from kube32.cli.device_actions import action_of, reading_lines
 from kube32.conformance._entity_samples import DESCRIPTION
-from kube32.formats._entities import Description
+from kube32.deploy.entity_checks import problems, unrestored
+from kube32.model.entities import Description
 from kube32.mqtt.discovery import entities_of
+from kube32.operations.device_actions import action_of, reading_lines
 
 
 def test_a_released_driver_keeps_its_entities_and_gains_controls():

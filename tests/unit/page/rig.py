@@ -7,9 +7,9 @@ from functools import cache
 
 import wasmtime
 
-from kube32._page import module, objects
-from kube32._page.format import CONTENT_TYPE, MAX_SERIES, SAMPLE_MS
-from kube32._page.history import History
+from kube32.page import module, objects
+from kube32.page.format import CONTENT_TYPE, MAX_SERIES, SAMPLE_MS
+from kube32.page.history import History
 
 ENGINE = wasmtime.Engine()
 PASSWORD, UID = "correct hörse", "9f1c2d3e-uid"

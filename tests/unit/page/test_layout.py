@@ -9,11 +9,12 @@ import pytest
 from kube32_build.system_packages import MissingPackages
 from tests.unit.page.rig import Rig
 
-from kube32._page.history import History
-from kube32.cli.errors import CliError
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _page_content
-from kube32.formats._cards import card_of
+from kube32.console.errors import CliError
+from kube32.model.cards import card_of
+from kube32.page.history import History
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
+from kube32.project.page import content
 
 AQUARIUM = """\
 devices:
@@ -33,13 +34,13 @@ def read(tmp_path):
             f"name: reef\npage: public\n{layout}\n{AQUARIUM}", encoding="utf-8"
         )
         (tmp_path / "rules.yaml").write_text(rules)
-        return _folder.read(tmp_path, "", PodFlags(node="board"))
+        return folder.read(tmp_path, "", PodFlags(node="board"))
 
     return with_layout
 
 
 def page_of(wanted):
-    return _page_content._from_files(wanted, wanted.page, wanted.rule_objects())
+    return content._from_files(wanted, wanted.page, wanted.rule_objects())
 
 
 def plotted(page):
@@ -98,7 +99,7 @@ def test_a_mistake_about_a_sequence_is_named(read, layout, problem):
 
 def test_only_a_project_with_a_layout_gets_a_config_map_for_it(read):
     def stored(layout):
-        return [obj for obj in _folder.manifests_of(read(layout)) if obj["metadata"]["name"] == "reef-layout"]
+        return [obj for obj in folder.manifests_of(read(layout)) if obj["metadata"]["name"] == "reef-layout"]
 
     assert not stored("")
     (config_map,) = stored("layout: {target: {label: 水温, group: 007}, bottle.tare: {confirm: true}}")

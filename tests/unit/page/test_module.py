@@ -10,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 from tests.unit.page.rig import AIR, HEATER, PASSWORD, TIMEOUT, UID, Rig, report
 
-from kube32._page import objects
-from kube32._page.format import CONTENT_TYPE, FIXED_BYTES, MAX_SERIES, STEPS
 from kube32.contract import limits_for
-from kube32.formats.footprint import pool_overhead
+from kube32.model.footprint import pool_overhead
+from kube32.page import objects
+from kube32.page.format import CONTENT_TYPE, FIXED_BYTES, MAX_SERIES, STEPS
 
 ON = b'heater\n{"action":"set","on":true}'
 MINUTE_MS = 60_000

@@ -8,10 +8,11 @@ import struct
 import pytest
 from tests.unit.page.rig import Rig, report
 
-from kube32._page import objects
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _page_content
 from kube32.contract import NAMES
+from kube32.page import objects
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
+from kube32.project.page import content
 
 TAG = "04a1b2c3"
 DEVICES = """\
@@ -40,8 +41,8 @@ SECRETS = (TAG, "Anna", "Jewels", "Cellar", "humidity", "77.5", "damp", "vault",
 def page(tmp_path):
     (tmp_path / "devices.yaml").write_text(DEVICES)
     (tmp_path / "rules.yaml").write_text(RULES)
-    wanted = _folder.read(tmp_path, "", PodFlags(node="board"))
-    return _page_content._from_files(wanted, wanted.page, wanted.rule_objects())
+    wanted = folder.read(tmp_path, "", PodFlags(node="board"))
+    return content._from_files(wanted, wanted.page, wanted.rule_objects())
 
 
 def run(page):

@@ -10,13 +10,14 @@ from itertools import product
 import pytest
 from kube32_build.system_packages import MissingPackages
 
-from kube32._page import objects
-from kube32.cli.errors import CliError
-from kube32.cli.manifests import PodFlags
-from kube32.cli.projects import _folder, _page_content
+from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.formats.names import is_dns_label
-from kube32.formats.rule_reasons import Note, explained
+from kube32.model.names import is_dns_label
+from kube32.model.rule_reasons import Note, explained
+from kube32.page import objects
+from kube32.project import folder
+from kube32.project.manifests import PodFlags
+from kube32.project.page import content
 
 DEVICES = "devices:\n  air: {driver: sht4x}\n  heater: {driver: switch, pins: {pin: 15}}\n"
 RULES = (
@@ -30,13 +31,13 @@ def read(tmp_path):
         (tmp_path / "devices.yaml").write_text(f"name: shed\npage: {page}\n{DEVICES}{more}")
         (tmp_path / "rules.yaml").write_text(RULES)
         (tmp_path / "secrets.yaml").write_text(f"PAGE_PASSWORD: {json.dumps(password)}")
-        return _folder.read(tmp_path, "", PodFlags(node="board"))
+        return folder.read(tmp_path, "", PodFlags(node="board"))
 
     return with_page
 
 
 def recorded(wanted):
-    series, warnings = _page_content._from_files(wanted, wanted.page, wanted.rule_objects()).series()
+    series, warnings = content._from_files(wanted, wanted.page, wanted.rule_objects()).series()
     return [f"{one['device']}.{one['reading']}" for one in series], warnings
 
 
@@ -84,11 +85,11 @@ def test_the_history_prefers_measurements_unless_the_file_chooses(read):
 
 
 def test_the_manifests_refer_to_the_password_and_select_only_the_rules(read):
-    *others, for_rules, service, deployment = printed = _folder.manifests_of(read("{port: 30080}"))
+    *others, for_rules, service, deployment = printed = folder.manifests_of(read("{port: 30080}"))
     template = deployment["spec"]["template"]
     wasm = base64.b64decode(template["metadata"]["annotations"][NAMES.ann_wasm_base64])
     assert b"long enough" not in wasm + json.dumps(printed).encode()
-    assert printed == _folder.manifests_of(read("{port: 30080}", "another one"))
+    assert printed == folder.manifests_of(read("{port: 30080}", "another one"))
     assert '"secretKeyRef": {"name": "shed-secrets", "key": "PAGE_PASSWORD"}' in json.dumps(template)
     assert (service["spec"]["ports"][0]["nodePort"], template["spec"]["nodeName"]) == (30080, "board")
     selector = for_rules["spec"]["selector"].items()
@@ -105,10 +106,10 @@ def test_any_project_gets_valid_names():
 def test_the_page_words_reasons_as_the_cli_does(read):
     if not shutil.which("node"):
         raise MissingPackages(["nodejs"])
-    summary = _page_content._rules_in(read("true").rule_objects()[-2])
+    summary = content._rules_in(read("true").rule_objects()[-2])
     cases = product([0, *Note], [-5, 59_600, 3_605_000, 90_000_000], [0, 1, 255])
     states = [{"fired": index, "why": ["{x}", note, left, 2999, index, index]} for note, left, index in cases]
-    script = files("kube32._page").joinpath("web/items.js").read_text(encoding="utf-8")
+    script = files("kube32.page").joinpath("web/items.js").read_text(encoding="utf-8")
     script += (
         f"console.log(JSON.stringify({json.dumps(states)}.map((s) => explained(s, {json.dumps(summary)}))))"
     )

@@ -6,9 +6,9 @@ import orjson
 import pytest
 
 from kube32.contract import ABI, LIMITS, NAMES
-from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.kubelet.pods.registry import Registry
+from kube32.net.service_call import Caller, ServiceCall
 from kube32.proxy.calls import ServiceCalls
 from kube32.proxy.forward import Forwarder
 from kube32.proxy.pods import PodAnswer

@@ -6,7 +6,7 @@ import json
 import pytest
 
 from kube32.egress.mocks import mocked
-from kube32.formats.service_call import ServiceCall
+from kube32.net.service_call import ServiceCall
 
 MOCKS = [
     ("https://a.example/today", "", 200, b"old"),

@@ -4,12 +4,12 @@ import orjson
 import pytest
 
 from kube32.contract import ABI, LIMITS, NAMES
-from kube32.formats._sockets import HostPort
-from kube32.formats.service_call import Caller, ServiceCall
-from kube32.proxy._socket_gateway import SocketGateway
+from kube32.model.sockets import HostPort
+from kube32.net.service_call import Caller, ServiceCall
 from kube32.proxy.calls import ServiceCalls
 from kube32.proxy.forward import Forwarder
 from kube32.proxy.pods import NotDelivered, PodAnswer
+from kube32.proxy.socket_gateway import SocketGateway
 from kube32.proxy.table import RouteTable, parse
 
 NOENT = ABI.errors["K32_ERR_NOENT"]

@@ -9,7 +9,7 @@ from contextlib import suppress
 import pytest
 
 from kube32.conformance.broker import self_signed
-from kube32.formats.abandoned_requests import was_reset
+from kube32.net.abandoned_requests import was_reset
 
 
 @pytest.mark.parametrize("turns", range(4))

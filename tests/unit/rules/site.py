@@ -6,7 +6,7 @@ from tests.unit.hardware.rig import Running
 from tests.unit.rules.rig import SWITCHES, Fake, Rig, compiled
 
 from kube32.contract import ABI
-from kube32.formats.rule_reasons import explained
+from kube32.model.rule_reasons import explained
 
 
 class Site(Rig):

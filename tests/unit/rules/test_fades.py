@@ -9,7 +9,7 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import rules, stop
 from tests.unit.rules.site import Site
 
-from kube32.formats._findings import Note
+from kube32.console.findings import Note
 from kube32.rules import RulesError
 
 

@@ -11,9 +11,9 @@ from tests.devices.drivers import DIMMERS, FANS, GARDEN, dimmer_levels
 from tests.devices.rig import Board
 from tests.unit.rules.rig import DEVICES, ENGINE, Fake, Rig, compiled, device
 
-from kube32.cli._entity_checks import unguarded
-from kube32.cli.device_actions import action_of
 from kube32.contract import NAMES
+from kube32.deploy.entity_checks import unguarded
+from kube32.operations.device_actions import action_of
 from kube32.rules import RulesError, objects
 
 SET = {"action": "set"}

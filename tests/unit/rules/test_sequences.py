@@ -10,10 +10,10 @@ from tests.unit.rules.rig import DEVICES, Rig, compiled, device
 from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
-from kube32.cli._rules_outputs import reported_name
 from kube32.cli.command import app
 from kube32.contract import ABI, NAMES, paths
 from kube32.formats import yaml_io
+from kube32.operations.rules.outputs import reported_name
 from kube32.rules import RulesError
 
 DAY_S = 86400

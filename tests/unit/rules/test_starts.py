@@ -5,7 +5,7 @@ from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import CYCLE, FOLLOWER, changes_of, rules, running, stop
 from tests.unit.rules.site import Site
 
-from kube32.formats._findings import Note
+from kube32.console.findings import Note
 from kube32.rules import RulesError
 
 UNTRIGGERED = CYCLE.replace("when: button.pressed, ", "")

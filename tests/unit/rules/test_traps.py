@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from tests.unit.rules.rig import DEVICES, compiled, device
 
-from kube32.cli import rules_files
-from kube32.sdk.projects import DEVICE_TEMPLATES
+from kube32.project import rules_files
+from kube32.project.source import DEVICE_TEMPLATES
 
 HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detected, then: heater on}\n"
 

@@ -7,7 +7,7 @@ from importlib import resources
 
 import pytest
 
-from kube32.rules._project_zone import zone_in
+from kube32.rules.project_zone import zone_in
 
 
 @pytest.fixture

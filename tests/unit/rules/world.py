@@ -5,7 +5,7 @@ import struct
 from pathlib import Path
 
 import wasmtime
-from tests.python import rig as python
+from tests.unit.python import rig as python
 
 from kube32.contract import ABI
 from kube32.sdk.compilers import c_compiler

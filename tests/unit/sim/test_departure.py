@@ -6,7 +6,7 @@ from tests.unit.kubelet.tools import COUNTER
 from tests.unit.sim.world import World
 
 from kube32.contract import NAMES
-from kube32.formats.checkpoints import latest_periodic
+from kube32.model.checkpoints import latest_periodic
 
 
 async def test_pods_leave_with_their_state_and_the_copy_is_waited_for(world: World) -> None:

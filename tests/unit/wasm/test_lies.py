@@ -12,7 +12,7 @@ import wasmtime
 from tests.unit.wasm.conftest import Lab
 
 from kube32.contract import ABI
-from kube32.formats.call_rules import CallRules
+from kube32.model.call_rules import CallRules
 from kube32.wasm import HttpCall, Instance, Mount, PodExit, Trap
 
 EDGES = (0, 1, 4, 511, 65531, 65532, 65535, 65536, 0x7FFFFFFF, 0x80000000, 0xFFFFFFFF)

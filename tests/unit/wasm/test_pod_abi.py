@@ -9,8 +9,8 @@ import wasmtime
 from tests.unit.wasm.conftest import Lab, freeze
 
 from kube32.contract import ABI, text
-from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import HeldEvent
+from kube32.model.call_rules import CallRules
 from kube32.wasm import ChannelHub, HttpCall, Instance, Mount, NotStarted, PodExit, Trap
 
 ERRORS = ABI.errors

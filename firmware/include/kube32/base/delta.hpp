@@ -1,4 +1,4 @@
-// Decodes what kube32_build/delta.py has encoded: raw DEFLATE with a preset dictionary.
+// Decodes what kube32_build/generate/delta.py has encoded: raw DEFLATE with a preset dictionary.
 #pragma once
 
 #include "kube32/base/bytes.hpp"

@@ -15,7 +15,7 @@
 namespace kube32::memory {
 
 // What a container with this much linear memory takes from the budget. `pool_overhead` in
-// formats/footprint.py is the same.
+// model/footprint.py is the same.
 constexpr uint64_t charge_of(uint64_t memory_bytes) {
     return (memory_bytes + 7) / 8 * 8 + limits::pod_pool_overhead_bytes;
 }

@@ -1,5 +1,5 @@
 // Grants pins and buses: (board, grants in use, request) -> allocation, or the reason why not. Pure.
-// The scheduler and the kubelet both use it. formats/hardware/allocation.py is the same in Python.
+// The scheduler and the kubelet both use it. model/hardware/allocation.py is the same in Python.
 #pragma once
 
 #include "kube32/hardware/requests.hpp"

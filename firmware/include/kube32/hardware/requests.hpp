@@ -1,4 +1,4 @@
-// The pins, buses and devices that a pod requests. formats/hardware/requests.py is the same in Python.
+// The pins, buses and devices that a pod requests. model/hardware/requests.py is the same in Python.
 #pragma once
 
 #include "kube32/formats/strings.hpp"

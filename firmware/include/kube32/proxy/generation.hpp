@@ -1,5 +1,5 @@
 // Keeps an abandoned request from running after a later one: "Request order" in
-// docs/internals/architecture.md. formats/generation.py is the same in Python.
+// docs/internals/architecture.md. net/generation.py is the same in Python.
 #pragma once
 
 #include "kube32/net/head.hpp"

@@ -1,5 +1,5 @@
 // Imports compiled modules from the program, which is a file in base64 and so takes none of the pod's memory.
-// kube32/python/archive.py describes the format.
+// kube32/python/packing/archive.py describes the format.
 #include <string.h>
 
 #include "py/builtin.h"

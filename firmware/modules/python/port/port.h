@@ -108,7 +108,7 @@ void summarize_failures(void);
 
 // --- driver.c
 
-enum { TICK_MS = 100 }; // as in formats/python_pods.py
+enum { TICK_MS = 100 }; // as in model/python_pods.py
 int64_t driver_due_ms(void);
 void tick_driver(const void *unused);
 

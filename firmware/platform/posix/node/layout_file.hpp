@@ -1,4 +1,4 @@
-// --hardware-file: layouts of boards that are not compiled in. kube32.formats.hardware.layout_file writes
+// --hardware-file: layouts of boards that are not compiled in. kube32.model.hardware.layout_file writes
 // the file from a board file that it has validated.
 #pragma once
 

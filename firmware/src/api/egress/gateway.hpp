@@ -27,13 +27,13 @@ int64_t number_in(const Call &call, const char *name, int64_t most);
 // Repeats are dropped, so that a pod that retries does not flood the log.
 void log_denial(const Call &call, std::string_view host, int64_t port, Arg reason);
 #ifdef __linux__
-// Under `kube32-cli test`, the server that has its mocks: see cli/testing/_mock_server.py.
+// Under `kube32-cli test`, the server that has its mocks: see testing/mock_server.py.
 std::optional<net::Place> mock_server();
 #endif
 
 // --- reserved.cpp ---
 
-// What no socket of a pod reaches, whatever the allow-list says, as in egress/_reserved.py.
+// What no socket of a pod reaches, whatever the allow-list says, as in egress/reserved.py.
 struct Reserved {
     Reserved(const Cluster &cluster, const Destination &to);
     // Nodes can share a computer, so the ports of each are reserved on the addresses of all.

@@ -1,4 +1,4 @@
-// Tokens and invitations have the same form as kube32-sim's (formats/join_secrets.py).
+// Tokens and invitations have the same form as kube32-sim's (model/join_secrets.py).
 #include "kube32/api/identity/credentials.hpp"
 
 #include "kube32/formats/base64.hpp"

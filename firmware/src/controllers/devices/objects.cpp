@@ -112,7 +112,7 @@ Value annotation_file(const char *path, std::string_view annotation) {
                      cat("metadata.annotations['", annotation, "']"));
 }
 
-// As formats/python_pods.py.
+// As model/python_pods.py.
 void mount_program(const Value &program, Value &pod, Value &container) {
     Value &annotations = pod.edit("metadata").edit("annotations");
     annotations.set(names::ann_python_code, program);

@@ -13,7 +13,7 @@ from kairon.node.context import Options
 from kube32.client.api import ApiClient
 from kube32.client.kinds import custom
 from kube32.client.objects import Obj, is_deleting, name_of, spec_of, status_of
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 
 _DRIVER = custom("storage.k8s.io", "v1", "CSIDriver", "csidrivers", namespaced=False)
 _ATTACHMENT = custom("storage.k8s.io", "v1", "VolumeAttachment", "volumeattachments", namespaced=False)

@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from kairon.runtime.errors import BadRequest
-from kairon.runtime.qemu import _uefi, cpus
+from kairon.runtime.qemu import cpus, uefi
 from kairon.runtime.qemu.host import PROGRAM, Host, emulated_tsc_khz
 from kairon.runtime.records import Disk, Machine
 from kairon.runtime.request import Chap, Volume
@@ -200,7 +200,7 @@ def _disk(disk: Disk, key: str, driver: str, login: dict[str, str]) -> Iterator[
     }
     yield from ("-blockdev", json.dumps(layer))
     if disk.kind == "nvram":
-        code = {"driver": "file", "node-name": "firmware", "filename": str(_uefi.code()), "read-only": True}
+        code = {"driver": "file", "node-name": "firmware", "filename": str(uefi.code()), "read-only": True}
         yield from ("-blockdev", json.dumps(code))
         yield from ("-M", f"pflash0=firmware,pflash1=disk-{key}")
         return

@@ -10,7 +10,7 @@ from pathlib import Path
 from kairon.runtime.errors import VmmFault
 from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.vmm import ENDED
-from kube32.formats.disk import atomic_file
+from kube32.system.disk import atomic_file
 
 # The proxy's addresses. 127.0.0.1 is not one, because every guest in user mode reaches it as 10.0.2.2.
 _PROXY_NETWORK = "127.32"

@@ -9,10 +9,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from kairon.kinds import _boot
+from kairon.kinds import boot
 from kairon.runtime import _conversion, bases, disks, seed
 from kairon.runtime.errors import BadRequest, NotOffered, VmmFault
-from kairon.runtime.qemu import _uefi, cpus, microvm, process, tls, transfer
+from kairon.runtime.qemu import cpus, microvm, process, tls, transfer, uefi
 from kairon.runtime.qemu import host as hosts
 from kairon.runtime.qemu.command import MICROVM, ODD_KIB, command, credentials, own_option
 from kairon.runtime.qemu.host import Host
@@ -91,9 +91,9 @@ class Qemu:
             "accelerator": self._accelerator,
             "machineTypes": self.machine_types(),
             "cpuModels": self._cpu_models,
-            "features": [_boot.DISK_SIZE, _boot.UEFI, _boot.VARIABLES]
-            if _uefi.is_installed()
-            else [_boot.DISK_SIZE],
+            "features": [boot.DISK_SIZE, boot.UEFI, boot.VARIABLES]
+            if uefi.is_installed()
+            else [boot.DISK_SIZE],
             "migration": [
                 {
                     "backend": "qemu",
@@ -116,7 +116,7 @@ class Qemu:
         hardware.machine_type = (
             MICROVM if request.sandbox else (await asyncio.to_thread(self.machine_types))[0]
         )
-        has_uefi = request.firmware == _boot.UEFI
+        has_uefi = request.firmware == boot.UEFI
         if request.image:
             image, base = await self._conversions.base(self.host.image(request.image), request.image, folder)
             own = await disks.overlay("own", image, folder / "disk.qcow2", request.disk_size_mib << 20, base)
@@ -124,10 +124,10 @@ class Qemu:
             if damage := await self._conversions.damage(image, base):
                 raise BadRequest(f"image {request.image} {damage}")
             if not request.kernel:
-                tables = await _uefi.partition_tables(own)
+                tables = await uefi.partition_tables(own)
                 if not request.firmware:
-                    has_uefi = _uefi.is_required(tables)
-                if not _uefi.may_boot(tables):
+                    has_uefi = uefi.is_required(tables)
+                if not uefi.may_boot(tables):
                     machine.warning = (
                         f"image {request.image} has neither a boot signature nor an EFI system partition, so the "
                         "guest may not boot: check that it is a disk image, and not a CD image or a failed download"
@@ -145,7 +145,7 @@ class Qemu:
             hardware.disks.append(Disk(name="seed", kind="seed", path=str(path), format="raw"))
         if has_uefi:
             # A state is saved in the first disk, and -loadvm looks for it in the flash before any other.
-            hardware.disks.insert(0, await _uefi.new_variables(folder, request.uefi_variables))
+            hardware.disks.insert(0, await uefi.new_variables(folder, request.uefi_variables))
         self._check(machine)
 
     def _use_accelerator(self, machine: Machine) -> None:
@@ -279,7 +279,7 @@ class Qemu:
                 disk.path = str(folder / "disk.qcow2")
                 copies[disk.name] = await self._incoming_disk(disk, machine.request.image)
             elif disk.kind == "nvram":
-                disk.path = str(folder / _uefi.FILE)
+                disk.path = str(folder / uefi.FILE)
                 copies[disk.name] = await disks.again(disk, None, Path(disk.path))
             elif disk.kind == "seed":
                 disk.path = str(folder / "seed.iso")

@@ -7,12 +7,12 @@ from typing import Any
 from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import ABI, NAMES, text
-from kube32.formats.call_rules import budget_ms, interval_ms, size_between
 from kube32.formats.duration import parse_ms
-from kube32.formats.hardware.requests import request_of
-from kube32.formats.objects import Obj, metadata_of, spec_of
-from kube32.formats.releases import release_of
-from kube32.formats.topics import topics_of
+from kube32.model.call_rules import budget_ms, interval_ms, size_between
+from kube32.model.hardware.requests import request_of
+from kube32.model.objects import Obj, metadata_of, spec_of
+from kube32.model.releases import release_of
+from kube32.model.topics import topics_of
 
 _ABI = ABI.limits
 _DIGEST = re.compile(r"[0-9a-f]{64}")

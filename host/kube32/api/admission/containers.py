@@ -10,7 +10,7 @@ from kube32.api.admission.volumes import check_inner_path, check_resource_field
 from kube32.contract import NAMES, text
 from kube32.contract.admission import LISTS
 from kube32.formats import quantity
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _PORT_HIGHEST = 65535
 _STANDARD = LISTS["standard_resources"]

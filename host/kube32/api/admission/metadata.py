@@ -10,8 +10,8 @@ import orjson
 from kube32.api.admission import problems
 from kube32.api.status import Cause, bad_request, conflict, invalid
 from kube32.contract import Resource, text
-from kube32.formats.objects import Obj
 from kube32.formats.times import rfc3339, was_set
+from kube32.model.objects import Obj
 
 _SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
 _SUFFIX_LENGTH = 5

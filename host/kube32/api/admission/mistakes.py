@@ -5,11 +5,11 @@ from collections.abc import Iterator
 
 from kube32.api.admission.problems import Problems
 from kube32.contract import NAMES, Limits, Resource, text
-from kube32.formats import _destinations
-from kube32.formats._sockets import has_sockets, host_ports, http_port, requested
-from kube32.formats.devices import driver_of, variable_name
-from kube32.formats.objects import Obj, annotation, containers, spec_of
-from kube32.formats.policies import NEVER
+from kube32.model import destinations as model_destinations
+from kube32.model.devices import driver_of, variable_name
+from kube32.model.objects import Obj, annotation, containers, spec_of
+from kube32.model.policies import NEVER
+from kube32.model.sockets import has_sockets, host_ports, http_port, requested
 
 POD_ANNOTATIONS = frozenset(
     (
@@ -99,7 +99,9 @@ def _of_annotations(pod: Obj) -> Iterator[str]:
 
 
 def _malformed(destinations: str) -> Iterator[str]:
-    malformed = [entry for entry in _destinations.entries(destinations) if _destinations.parse(entry) is None]
+    malformed = [
+        entry for entry in model_destinations.entries(destinations) if model_destinations.parse(entry) is None
+    ]
     for entry in malformed[:_SHOWN_ENTRIES]:
         start = entry.encode(errors="replace")[:_SHOWN_BYTES]
         yield text.mistakes.bad_entry(entry=re.sub(rb"[^!-~]", b"?", start).decode())

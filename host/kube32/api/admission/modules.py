@@ -12,10 +12,10 @@ from typing import Protocol
 from kube32.api.admission.annotations import annotation_path
 from kube32.api.admission.problems import Problems
 from kube32.contract import NAMES, text
-from kube32.formats.images import digest_in, module_of
-from kube32.formats.objects import Obj
-from kube32.formats.pins import is_pin, pin_of, pins
-from kube32.formats.releases import is_before
+from kube32.model.images import digest_in, module_of
+from kube32.model.objects import Obj
+from kube32.model.pins import is_pin, pin_of, pins
+from kube32.model.releases import is_before
 
 _INLINE = NAMES.ann_wasm_base64
 _KEPT = re.compile(r"sha256:([0-9a-f]{64})")

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable
 
 from kube32.contract import text
-from kube32.formats.names import DNS_1035_LABEL, DNS_LABEL, DNS_SUBDOMAIN, LABEL_CHARS, SUBDOMAIN_CHARS
+from kube32.model.names import DNS_1035_LABEL, DNS_LABEL, DNS_SUBDOMAIN, LABEL_CHARS, SUBDOMAIN_CHARS
 
 _QUALIFIED = re.compile(r"([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]")
 _LABEL_VALUE = re.compile(r"(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?")

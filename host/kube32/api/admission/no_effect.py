@@ -12,11 +12,11 @@ from kube32.api.schema.schemas import Field, Type, dotted, shapes
 from kube32.contract import NAMES, Resource, text
 from kube32.contract.admission import LISTS
 from kube32.contract.devices import BOOT_DRIVEN_PIN
-from kube32.formats._sockets import has_sockets
-from kube32.formats.devices import strapping_warnings
-from kube32.formats.hardware.requests import request_of
-from kube32.formats.objects import Obj
-from kube32.formats.pins import is_pin
+from kube32.model.devices import strapping_warnings
+from kube32.model.hardware.requests import request_of
+from kube32.model.objects import Obj
+from kube32.model.pins import is_pin
+from kube32.model.sockets import has_sockets
 
 _TEMPLATES = ("spec", "template")
 KNOWN_ANNOTATIONS = frozenset(value for key, value in vars(NAMES).items() if key.startswith("ann_"))

@@ -4,7 +4,7 @@ from kube32.api.admission import names
 from kube32.api.admission.problems import Problems
 from kube32.contract import text
 from kube32.contract.admission import LISTS
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 PROBES = LISTS["probes"]
 _HANDLERS = LISTS["probe_handlers"]

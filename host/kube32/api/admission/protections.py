@@ -3,8 +3,8 @@
 from kube32.api.admission.problems import Problems
 from kube32.api.status import forbidden_because
 from kube32.contract import ABI, Limits, Resource, resource_of, text
-from kube32.formats.objects import Obj, containers, is_finished, labels_of, name_of, namespace_of, spec_of
-from kube32.formats.protections import unenforced
+from kube32.model.objects import Obj, containers, is_finished, labels_of, name_of, namespace_of, spec_of
+from kube32.model.protections import unenforced
 from kube32.store import Store
 
 POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce"

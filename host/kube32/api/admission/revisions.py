@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 from kube32.api.admission.modules import ModuleLookup, digest_to_note, template_of
 from kube32.contract import resource_of
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Obj,
     containers,
     controller_of,
@@ -17,7 +17,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 from kube32.store import Store
 
 WORKLOADS = ("Deployment", "DaemonSet", "Job")

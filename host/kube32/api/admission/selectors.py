@@ -4,7 +4,7 @@ from kube32.api.admission import names
 from kube32.api.admission.meta import check_labels
 from kube32.api.admission.problems import Problems
 from kube32.contract import text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _OPERATORS = ("In", "NotIn", "Exists", "DoesNotExist")
 

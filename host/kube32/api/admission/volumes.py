@@ -7,7 +7,7 @@ from kube32.api.admission.problems import Problems
 from kube32.contract import text
 from kube32.contract.admission import LISTS
 from kube32.formats import quantity
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 # Fields that a volume source needs beyond those that its schema requires.
 _NAMED_BY = {"configMap": "name", "secret": "secretName"}

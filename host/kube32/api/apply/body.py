@@ -13,7 +13,7 @@ from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, bad_request, too_large
 from kube32.contract import Limits, text
 from kube32.formats import text_files, yaml_io
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import TooLarge
 
 _YAML = "application/yaml"

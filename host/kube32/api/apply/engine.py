@@ -11,7 +11,7 @@ from kube32.api.apply import field_sets, merge, object_fields, reduced
 from kube32.api.apply.field_sets import FieldSet
 from kube32.api.apply.nodes import Node
 from kube32.api.apply.owners import APPLY, UPDATE, Owner, Owners, capped
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _NEVER = frozenset(("apiVersion", "kind"))
 # Fields that the server sets have no owner.

@@ -16,7 +16,7 @@ from kube32.api.apply.nodes import Node
 from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure
 from kube32.contract import CONSTANTS
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 KUBECTL = "kubectl"
 _ANNOTATION = "kubectl.kubernetes.io/last-applied-configuration"

@@ -17,7 +17,7 @@ from kube32.api.apply.object_fields import NotTyped
 from kube32.api.apply.owners import APPLY, Owners
 from kube32.api.call import Call
 from kube32.contract import NAMES, Limits, Resource, offers
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _FIELD = "managedFields"
 _UNTRACKED = (NAMES.user_node_prefix, NAMES.user_controller_prefix)

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from kube32.api.computed.facts import PodFacts
 from kube32.api.computed.ports import Port, Ports
 from kube32.api.computed.references import derived_uid, hostname, in_order, reference
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _MOST_ADDRESSES = 1000
 _OVER_CAPACITY = {"endpoints.kubernetes.io/over-capacity": "truncated"}

@@ -3,7 +3,7 @@
 import ipaddress
 from dataclasses import dataclass
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _ENDED = ("Succeeded", "Failed")
 

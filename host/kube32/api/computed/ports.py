@@ -1,7 +1,7 @@
 """Resolves the target ports of a Service for a pod. A target port is a number or the name of a container port."""
 
 from kube32.api.computed.facts import PodFacts
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 # (name, protocol, number, appProtocol)
 Port = tuple[str, str, int, str]

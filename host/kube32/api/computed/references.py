@@ -4,7 +4,7 @@ import uuid
 
 from kube32.api.computed.facts import PodFacts
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 def derived_uid(kind: str, uid: str) -> str:

@@ -10,9 +10,9 @@ from collections.abc import Iterable
 from kube32.api.computed.facts import PodFacts
 from kube32.api.computed.references import derived_uid, owned_by
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
-from kube32.formats.template_hash import template_hash
 from kube32.formats.times import unix_seconds
+from kube32.model.objects import Obj
+from kube32.model.template_hash import template_hash
 
 _HASH_LABEL = "pod-template-hash"
 _REVISION = "deployment.kubernetes.io/revision"

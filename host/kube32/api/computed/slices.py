@@ -13,7 +13,7 @@ from kube32.api.computed.facts import PodFacts
 from kube32.api.computed.ports import Port, Ports
 from kube32.api.computed.references import derived_uid, hostname, in_order, owned_by, reference
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _MOST_ENDPOINTS = 100
 _MANAGED_BY = "endpointslice.kubernetes.io/managed-by"

@@ -19,7 +19,7 @@ from kube32.api.computed.replica_sets import replica_sets
 from kube32.api.computed.slices import Placement, fixed_slices, slices
 from kube32.api.computed.store import ComputedStore
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Change, Store
 
 _log = logging.getLogger(__name__)

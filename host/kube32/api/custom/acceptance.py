@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from kube32.api.admission import metadata
 from kube32.api.custom.definitions import APPROVAL, is_protected
 from kube32.contract import text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 FINALIZER = "customresourcecleanup.apiextensions.k8s.io"
 _RESOURCE_NAMES, _KINDS = ("plural", "singular", "shortNames"), ("kind", "listKind")

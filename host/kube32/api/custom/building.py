@@ -7,7 +7,7 @@ from kube32.api.custom.resource import CustomResource, Names, ScalePaths
 from kube32.api.custom.schema import Node, compile_schema
 from kube32.api.schema.catalog import version_order
 from kube32.contract import Subresource, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _STATUS = Subresource("status", ("get", "patch", "update"), persist="controller")
 _SCALE = Subresource("scale", ("get", "patch", "update"), "Scale", "controller", "autoscaling", "v1")

@@ -9,8 +9,8 @@ import orjson
 from kube32.api.custom.jsonpath import JsonPath
 from kube32.api.printers import since
 from kube32.contract import Column
-from kube32.formats.objects import Obj
 from kube32.formats.times import unix_ns
+from kube32.model.objects import Obj
 
 Cell = str | int | float | bool | None
 Printer = Callable[[Obj, float], Cell]

@@ -19,7 +19,7 @@ from kube32.api.custom.resource import CustomResource
 from kube32.api.schema.catalog import Catalog
 from kube32.api.status import ApiFailure
 from kube32.contract import resource_of, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Change, Entry, NotFound, Store, StoreError, WatchHub
 
 _log = logging.getLogger(__name__)

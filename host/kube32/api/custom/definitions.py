@@ -10,8 +10,8 @@ from kube32.api.schema import schemas
 from kube32.api.schema.catalog import Catalog
 from kube32.api.status import invalid
 from kube32.contract import Limits, Resource, text
-from kube32.formats.names import DNS_1035_LABEL, LABEL_CHARS
-from kube32.formats.objects import Obj
+from kube32.model.names import DNS_1035_LABEL, LABEL_CHARS
+from kube32.model.objects import Obj
 
 KIND = "CustomResourceDefinition"
 APPROVAL = "api-approved.kubernetes.io"

@@ -19,7 +19,7 @@ from kube32.api.custom.validation import DUPLICATE, Check, Fault, Path, unchange
 from kube32.api.schema import schemas
 from kube32.api.status import Cause, dump, invalid, too_large
 from kube32.contract import Limits, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 _MODES = ("", "Ignore", "Strict", "Warn")

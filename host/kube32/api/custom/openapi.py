@@ -3,7 +3,7 @@
 from typing import Any
 
 from kube32.api.custom.resource import CustomResource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _META = "#/components/schemas/io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta"
 _FIELDS: dict[str, Obj] = {

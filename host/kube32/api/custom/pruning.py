@@ -6,7 +6,7 @@ from typing import Any
 from kube32.api.custom.schema import NO_DEFAULT, ROOT_FIELDS, Node, copied
 from kube32.api.custom.validation import Path, dotted
 from kube32.api.schema import schemas
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 class TooMuchDefaulted(Exception):

@@ -6,7 +6,7 @@ from typing import Any, cast
 import orjson
 
 from kube32.api.custom.regex import Regex
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 NO_DEFAULT: Any = object()
 ROOT_FIELDS = ("apiVersion", "kind", "metadata")

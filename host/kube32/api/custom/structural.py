@@ -10,7 +10,7 @@ from kube32.api.admission.problems import Problems
 from kube32.api.custom.regex import Regex
 from kube32.api.custom.regex_syntax import PatternError
 from kube32.contract import text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _TYPES = ("array", "boolean", "integer", "number", "object", "string")
 _SCALARS = ("string", "number", "integer", "boolean")

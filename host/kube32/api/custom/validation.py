@@ -16,7 +16,7 @@ from kube32.api.custom.embedded import check_embedded
 from kube32.api.custom.regex import TooMuchWork
 from kube32.api.custom.schema import Node
 from kube32.api.status import Cause
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 Path = tuple["Path | None", str | int]
 _INT_RANGES = {"int32": 2**31, "int64": 2**63}

@@ -10,7 +10,7 @@ from kube32.api.custom.schema import NO_DEFAULT, ROOT_FIELDS, Node, compile_sche
 from kube32.api.custom.structural import check_structural
 from kube32.api.custom.validation import Check
 from kube32.contract import text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _COLUMN_TYPES = ("boolean", "date", "integer", "number", "string")
 _COLUMN_FORMATS = ("", "byte", "date", "date-time", "double", "float", "int32", "int64", "password")

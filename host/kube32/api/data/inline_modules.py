@@ -4,7 +4,7 @@ The bytes go to the ModuleStore, and "sha256:<digest>" stays in their place. So 
 same file again changes nothing. kubectl sends each module twice, the second time quoted inside of
 last-applied-configuration: both are taken out. Long ones never are in memory as a whole.
 
-An uploaded Python program (formats/_programs.py) is stored in the same way. Its prefix identifies it, in any field.
+An uploaded Python program (model/programs.py) is stored in the same way. Its prefix identifies it, in any field.
 """
 
 import binascii

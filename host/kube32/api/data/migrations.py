@@ -15,8 +15,8 @@ from kube32.api.admission.revisions import WORKLOADS
 from kube32.api.data.module_store import ModuleStore, newest
 from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import BUILT_IN_DIGITS, UNLABELED_DIGESTS
-from kube32.formats.migrations import OLD_ANNOTATIONS, current_annotations
-from kube32.formats.objects import Obj, labels_of, metadata_of, name_of, status_of
+from kube32.model.migrations import OLD_ANNOTATIONS, current_annotations
+from kube32.model.objects import Obj, labels_of, metadata_of, name_of, status_of
 from kube32.store import Entry, Store, StoreError
 
 _LOG = logging.getLogger(__name__)

@@ -30,13 +30,13 @@ from kube32.api.status import (
     unprocessable,
 )
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats import releases
-from kube32.formats._programs import REFERENCE
-from kube32.formats.disk import commit_file, is_full, write_atomic
-from kube32.formats.pins import pins
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
+from kube32.model import releases
+from kube32.model.pins import pins
+from kube32.model.programs import REFERENCE
 from kube32.store import Change, Entry, NotFound, StorageFull, Store
 from kube32.system import files, names
+from kube32.system.disk import commit_file, is_full, write_atomic
 
 CONTENT_TYPE = "application/wasm"
 _SUFFIX = ".wasm"

@@ -10,11 +10,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.contract import K32S, Limits, text
-from kube32.formats.disk import atomic_file, is_passing
-from kube32.formats.footprint import ANY_NODE, Footprint, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
-from kube32.formats.migrations import for_stored_snapshots
-from kube32.formats.objects import Obj
+from kube32.model.footprint import ANY_NODE, Footprint, of_snapshot
+from kube32.model.migrations import for_stored_snapshots
+from kube32.model.objects import Obj
+from kube32.system.disk import atomic_file, is_passing
 from kube32.system.files import make_private_folder, read_shared
 from kube32.system.names import child, shown
 

@@ -18,8 +18,8 @@ from typing import Any
 
 from kube32.api.data.snapshot_files import SnapshotDamaged, SnapshotFacts, SnapshotFiles, read_facts
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.checkpoints import awaits, is_kept, is_open, is_periodic, latest_periodic, phase_of
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of
+from kube32.model.checkpoints import awaits, is_kept, is_open, is_periodic, latest_periodic, phase_of
+from kube32.model.objects import Obj, name_of, namespace_of, spec_of
 from kube32.store import Change, Entry, NotFound, StorageFull, Store
 
 _LOG = logging.getLogger(__name__)

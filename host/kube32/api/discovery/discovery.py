@@ -18,7 +18,7 @@ from kube32.api.schema.catalog import Catalog
 from kube32.api.status import not_acceptable
 from kube32.api.tables import YAML, accepted
 from kube32.contract import NAMES, STORED, Resource, Subresource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _DISCOVERY_GROUP = "apidiscovery.k8s.io"
 _DISCOVERY_VERSIONS = ("v2", "v2beta1")

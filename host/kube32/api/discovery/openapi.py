@@ -16,7 +16,7 @@ from kube32.api.http import Request, Response
 from kube32.api.schema.catalog import Catalog
 from kube32.api.status import not_acceptable
 from kube32.api.tables import YAML, accepted
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 # YAML is made of JSON in server.py.
 _JSON = ("application/json", "application/*", "*/*", YAML)

@@ -6,7 +6,7 @@ from kube32.api.discovery import openapi_schemas
 from kube32.api.discovery.openapi_schemas import kind_reference, list_name, reference
 from kube32.api.discovery.openapi_schemas import to_v2 as schema_to_v2
 from kube32.contract import Resource, Subresource, offers
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _METHODS = {"get": "get", "create": "post", "update": "put", "patch": "patch", "delete": "delete"}
 _STRATEGIC = "application/strategic-merge-patch+json"

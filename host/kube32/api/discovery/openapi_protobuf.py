@@ -10,7 +10,7 @@ from typing import Any
 
 import orjson
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 MEDIA_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 MEDIA_TYPES = (MEDIA_TYPE, "application/com.github.proto-openapi.spec.v2@v1.0+protobuf")

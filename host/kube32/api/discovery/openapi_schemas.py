@@ -8,7 +8,7 @@ from kube32.api.custom import openapi
 from kube32.api.custom.resource import CustomResource
 from kube32.api.schema import scalars, schemas
 from kube32.contract import RESOURCES, Resource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _REF = "#/components/schemas/"
 _META = "io.k8s.apimachinery.pkg.apis.meta.v1"

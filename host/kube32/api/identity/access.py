@@ -23,7 +23,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, unauthorized
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.contract.mqtt import WORDS as MQTT
-from kube32.formats.objects import name_of
+from kube32.model.objects import name_of
 from kube32.store import Store
 
 ANONYMOUS = UserInfo(NAMES.user_anonymous, (NAMES.group_unauthenticated,))

@@ -9,7 +9,7 @@ import logging
 
 from kube32.api.identity.accounts import Account, Accounts, Bound
 from kube32.contract import Limits, resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Change, NotFound, Store, StoreError
 
 _log = logging.getLogger(__name__)

@@ -28,7 +28,7 @@ from kube32.api.identity.users import Users
 from kube32.api.nodes.names import node_server_name
 from kube32.api.rbac.authorizer import node_of
 from kube32.contract import JOIN, NAMES, Limits
-from kube32.formats.join_secrets import NO_END, expiry_of, joins
+from kube32.model.join_secrets import NO_END, expiry_of, joins
 
 TOKENS_FILE = "tokens.json"
 NODES_FILE = "nodes.json"

@@ -9,7 +9,7 @@ from jwt import InvalidAlgorithmError, InvalidSignatureError, InvalidTokenError,
 from jwt.algorithms import ECAlgorithm
 from jwt.utils import base64url_encode
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _ALGORITHM = "ES256"
 _JWS = PyJWS(algorithms=[_ALGORITHM])

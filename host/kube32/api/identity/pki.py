@@ -19,8 +19,8 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.api.nodes.names import node_server_name
 from kube32.contract import NAMES, Limits, text
-from kube32.formats.disk import write_atomic
 from kube32.system.clocks import utc
+from kube32.system.disk import write_atomic
 from kube32.system.files import make_private_folder, restrict_folder
 
 CA_FILE = "ca.pem"

@@ -7,7 +7,7 @@ from kube32.api.admission.selectors import check_selector
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
 from kube32.contract.rbac import GROUP as RBAC
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _SUBJECTS = ("User", "Group", "ServiceAccount")
 

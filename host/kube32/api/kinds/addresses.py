@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from kube32.api.status import Cause, internal, invalid
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Store
 
 T = TypeVar("T")

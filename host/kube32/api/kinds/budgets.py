@@ -7,7 +7,7 @@ from kube32.api.admission.shares import check_share
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
 from kube32.contract.admission import DEFAULTS
-from kube32.formats.objects import Obj, spec_of
+from kube32.model.objects import Obj, spec_of
 
 _SHARES = ("minAvailable", "maxUnavailable")
 

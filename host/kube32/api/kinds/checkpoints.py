@@ -9,8 +9,8 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import conflict
 from kube32.contract import NAMES, Resource, resource_of, text
 from kube32.contract.admission import CHECKPOINT_STEPS
-from kube32.formats.checkpoints import awaits, has_data, is_over, may_wait, phase_of
-from kube32.formats.objects import Obj, annotation, metadata_of, name_of, namespace_of, spec_of
+from kube32.model.checkpoints import awaits, has_data, is_over, may_wait, phase_of
+from kube32.model.objects import Obj, annotation, metadata_of, name_of, namespace_of, spec_of
 
 _TRUTHS = ("true", "false")
 

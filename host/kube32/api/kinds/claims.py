@@ -8,7 +8,7 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.contract import NAMES, Resource, resource_of, text
 from kube32.contract.admission import LISTS
 from kube32.formats import quantity
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _MODES = LISTS["access_modes"]
 _VOLUME_MODES = ("Block", "Filesystem")

@@ -5,7 +5,7 @@ from kube32.api.custom.resource import CustomResource
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import ApiFailure
 from kube32.contract import Resource, resource_of, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 

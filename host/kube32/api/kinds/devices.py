@@ -12,8 +12,8 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.contract import ABI, NAMES, Resource, text
 from kube32.contract.devices import CALIBRATION, DRIVERS, PIN_COUNT, RANGES
 from kube32.formats import quantity
-from kube32.formats.devices import FIRST_MUX_ADDRESS, built_in_of, i2c_of
-from kube32.formats.objects import Obj, name_of, spec_of
+from kube32.model.devices import FIRST_MUX_ADDRESS, built_in_of, i2c_of
+from kube32.model.objects import Obj, name_of, spec_of
 
 _ADDRESS = re.compile(r"0x[0-9a-fA-F]{2}")
 _READING = re.compile(rf"[A-Za-z0-9_]{{1,{CALIBRATION['name_bytes']}}}")

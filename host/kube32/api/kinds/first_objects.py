@@ -11,7 +11,7 @@ from kube32.api.kinds.network import DEFAULT_CLASS
 from kube32.api.status import ApiFailure
 from kube32.contract import NAMES, resource_of
 from kube32.contract.admission import API_SERVICE
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import AlreadyExists, Change, StorageFull, Store
 
 _log = logging.getLogger(__name__)

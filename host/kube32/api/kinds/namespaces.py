@@ -3,7 +3,7 @@
 from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because, not_found
 from kube32.contract import NAMES, Resource, resource_of, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Store
 
 _IMMORTAL = ("default", "kube-system", "kube-public", NAMES.lease_namespace)

@@ -10,7 +10,7 @@ from kube32.api.kinds import addresses
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, resource_of, text
 from kube32.contract.admission import DEFAULTS, LISTS
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Store
 
 _EXTERNAL = ("NodePort", "LoadBalancer")

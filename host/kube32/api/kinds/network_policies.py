@@ -9,7 +9,7 @@ from kube32.api.admission.selectors import check_selector
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
 from kube32.egress.policy import covers, network_of
-from kube32.formats.objects import Obj, spec_of
+from kube32.model.objects import Obj, spec_of
 
 _TYPES = ("Ingress", "Egress")
 

@@ -10,8 +10,8 @@ from kube32.api.admission.problems import Problems
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Resource, text
 from kube32.contract.admission import SECRET_KEYS
-from kube32.formats import events
-from kube32.formats.objects import Obj
+from kube32.model import events
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 _BASIC_AUTH, _BASIC_AUTH_KEYS = "kubernetes.io/basic-auth", ("username", "password")

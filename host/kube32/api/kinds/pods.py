@@ -22,8 +22,8 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.api.status import forbidden_because
 from kube32.contract import NAMES, Limits, Resource, resource_of, text
 from kube32.contract.admission import DEFAULTS, LISTS
-from kube32.formats.checkpoints import awaits, is_open
-from kube32.formats.objects import Obj, annotation, namespace_of
+from kube32.model.checkpoints import awaits, is_open
+from kube32.model.objects import Obj, annotation, namespace_of
 
 _EVICTING_TAINTS = (NAMES.taint_not_ready, NAMES.taint_unreachable)
 _FILE_VOLUMES = LISTS["file_volumes"]

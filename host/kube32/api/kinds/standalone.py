@@ -11,7 +11,7 @@ from kube32.api.kinds.strategy import Strategy
 from kube32.api.kinds.workloads import generate_selector
 from kube32.api.schema.catalog import Catalog
 from kube32.contract import Limits, Resource, limits_for
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Store
 
 __all__ = ["default", "generate_selector", "qos_class", "validate_create", "validate_update"]

@@ -12,7 +12,7 @@ from kube32.api.admission.modules import ModuleLookup
 from kube32.api.admission.problems import Problems, check_schema
 from kube32.api.schema.catalog import Catalog
 from kube32.contract import Limits, Resource
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry, Store
 
 _WITH_PODS = ("Pod", "Deployment", "DaemonSet", "Job")

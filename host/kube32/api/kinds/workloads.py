@@ -10,8 +10,8 @@ from kube32.api.kinds.pods import check_template, default_template, rewrite_volu
 from kube32.api.kinds.strategy import Strategy
 from kube32.contract import Limits, Resource, text
 from kube32.contract.admission import DEFAULTS, LISTS
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj
+from kube32.model.label_selectors import selects
+from kube32.model.objects import Obj
 
 _UNLIMITED = 2**31 - 1
 _POLICIES = ("Always",)

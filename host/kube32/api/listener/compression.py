@@ -5,7 +5,7 @@ import gzip
 
 from kube32.api.http import Response
 from kube32.contract import Limits, offers
-from kube32.formats.headers import takes_gzip
+from kube32.net.headers import takes_gzip
 
 _LEVEL = 1
 

@@ -18,8 +18,8 @@ from kube32.api.listener.plain import SERVER, Date, Plain
 from kube32.api.listener.upgrade import upgraded
 from kube32.api.schema.bodies import JSON
 from kube32.contract import Limits
-from kube32.formats._http_errors import cause_of
-from kube32.formats.abandoned_requests import was_reset
+from kube32.net.abandoned_requests import was_reset
+from kube32.net.http_errors import cause_of
 from kube32.system.sockets import check_no_overlap
 
 _CONTINUE = b"HTTP/1.1 100 Continue\r\n\r\n"

@@ -11,8 +11,8 @@ from kube32.api.http import BodyCut, Request, Response
 from kube32.api.status import ApiFailure, method_not_allowed
 from kube32.contract import NAMES, resource_of, text
 from kube32.contract.devices import REPORTS
-from kube32.formats.devices import parse_report, readings_of
-from kube32.formats.objects import (
+from kube32.model.devices import parse_report, readings_of
+from kube32.model.objects import (
     Obj,
     is_deleting,
     is_true,

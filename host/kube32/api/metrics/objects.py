@@ -9,9 +9,10 @@ from kube32.api.cluster import Cluster
 from kube32.api.metrics.families import Row, family, number
 from kube32.api.nodes.samples import Sample
 from kube32.contract import NAMES, resource_of
-from kube32.formats.checkpoints import is_open, is_stored, phase_of
 from kube32.formats.duration import duration_ms
-from kube32.formats.objects import (
+from kube32.formats.times import unix_seconds
+from kube32.model.checkpoints import is_open, is_stored, phase_of
+from kube32.model.objects import (
     Obj,
     annotation,
     is_true,
@@ -23,7 +24,6 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.times import unix_seconds
 
 
 def objects_of(cluster: Cluster, kind: str) -> list[Obj]:

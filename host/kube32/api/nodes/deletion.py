@@ -1,8 +1,8 @@
 """Warns whoever deletes a Node or a Checkpoint of the pods whose state this puts at risk."""
 
 from kube32.contract import Limits, resource_of, text
-from kube32.formats.checkpoints import awaits, has_data, is_open, latest_periodic
-from kube32.formats.objects import (
+from kube32.model.checkpoints import awaits, has_data, is_open, latest_periodic
+from kube32.model.objects import (
     Obj,
     controller_of,
     has_started,

@@ -6,8 +6,8 @@ A drain does not see the pods that are in transit, so the server marks their Che
 from contextlib import suppress
 
 from kube32.contract import NAMES, resource_of
-from kube32.formats.checkpoints import is_eviction, is_open
-from kube32.formats.objects import Obj, spec_of, status_of
+from kube32.model.checkpoints import is_eviction, is_open
+from kube32.model.objects import Obj, spec_of, status_of
 from kube32.store import JournalFailed, NotFound, StorageFull, Store
 
 

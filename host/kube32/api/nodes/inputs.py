@@ -1,4 +1,4 @@
-"""Finds the objects whose absence would keep a pod from starting on another node (formats/inputs.py)."""
+"""Finds the objects whose absence would keep a pod from starting on another node (model/inputs.py)."""
 
 from contextlib import aclosing, suppress
 
@@ -8,8 +8,8 @@ from kube32.api.http import BodyCut
 from kube32.api.nodes.kubelets import KubeletConnector
 from kube32.api.status import ApiFailure
 from kube32.contract import KUBELET, resource_of
-from kube32.formats.inputs import inputs_of
-from kube32.formats.objects import Obj, containers, key_of, namespace_of, node_of
+from kube32.model.inputs import inputs_of
+from kube32.model.objects import Obj, containers, key_of, namespace_of, node_of
 from kube32.store import Store
 
 _ANSWER_MS = 3000

@@ -25,10 +25,10 @@ from kube32.api.nodes.names import node_server_name
 from kube32.api.nodes.small_records import offer_small_records
 from kube32.api.status import ApiFailure, not_found
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats._http_errors import cause_of
-from kube32.formats.abandoned_requests import ResettingResponse
-from kube32.formats.generation import Attempt, Receiver, Sender
-from kube32.formats.urls import exact_url
+from kube32.net.abandoned_requests import ResettingResponse
+from kube32.net.generation import Attempt, Receiver, Sender
+from kube32.net.http_errors import cause_of
+from kube32.net.urls import exact_url
 from kube32.store import Store
 
 _CHUNK = 65536

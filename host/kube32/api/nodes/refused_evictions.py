@@ -7,7 +7,7 @@ node meanwhile from there, too.
 import time
 from collections.abc import Callable
 
-from kube32.formats.objects import Key, Obj, key_of, node_of, uid_of
+from kube32.model.objects import Key, Obj, key_of, node_of, uid_of
 
 _REMEMBERED_S = 60.0
 _MOST = 1000

@@ -7,7 +7,7 @@ must handle any structure and print missing values like Kubernetes.
 from kube32.api.printers import network, nodes, objects, pods, workloads
 from kube32.api.printers.base import Cell, Printer, age, since
 from kube32.api.printers.workloads import selector_text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 __all__ = ["PRINTERS", "Cell", "Printer", "age", "row_conditions", "selector_text", "since"]
 

@@ -4,8 +4,8 @@ from collections.abc import Callable
 from typing import Any
 
 from kube32.formats import duration
-from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds, was_set
+from kube32.model.objects import Obj
 
 Cell = str | int
 Printer = Callable[[Obj, float], Cell]

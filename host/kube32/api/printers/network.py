@@ -12,7 +12,7 @@ from kube32.api.printers.base import (
     with_more,
 )
 from kube32.api.printers.workloads import labels, selector_text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _MOST = 3
 _PENDING = "<pending>"

@@ -13,8 +13,8 @@ from kube32.api.printers.base import (
     since,
     string,
 )
-from kube32.formats.events import to_core
-from kube32.formats.objects import Obj
+from kube32.model.events import to_core
+from kube32.model.objects import Obj
 
 _ROLE_PREFIX = "node-role.kubernetes.io/"
 _ROLE_LABEL = "kubernetes.io/role"

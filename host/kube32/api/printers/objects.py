@@ -6,10 +6,10 @@ from kube32.api.printers.base import NONE, Cell, Printer, mapping, maps, number,
 from kube32.contract import NAMES, text
 from kube32.contract.devices import DRIVERS
 from kube32.formats import quantity
-from kube32.formats.devices import FIRST_MUX_ADDRESS
 from kube32.formats.duration import human
-from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds
+from kube32.model.devices import FIRST_MUX_ADDRESS
+from kube32.model.objects import Obj
 
 _DIGEST_SHOWN = 12
 _MODES = (

@@ -14,8 +14,8 @@ from kube32.api.printers.base import (
 )
 from kube32.contract import text
 from kube32.formats import duration
-from kube32.formats.objects import Obj
 from kube32.formats.times import was_set
+from kube32.model.objects import Obj
 
 _INITIALIZING = ("", "PodInitializing")
 

@@ -16,8 +16,8 @@ from kube32.api.printers.base import (
     strings,
 )
 from kube32.formats import duration
-from kube32.formats.objects import Obj
 from kube32.formats.times import was_set
+from kube32.model.objects import Obj
 
 _JOB_STATES = (("Complete", "Complete"), ("Failed", "Failed"))
 _JOB_WAITS = ("Suspended", "FailureTarget", "SuccessCriteriaMet")

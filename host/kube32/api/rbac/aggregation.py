@@ -8,7 +8,7 @@ from typing import Any
 
 import orjson
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 def is_aggregated(role: Obj) -> bool:

@@ -16,9 +16,9 @@ from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, forbidden, forbidden_because, forbidden_path
 from kube32.contract import NAMES, RESOURCES, Resource, resource_of, text
-from kube32.formats.needs import config_names
-from kube32.formats.objects import controller_of, metadata_of, status_of
-from kube32.formats.pins import is_pin, pins
+from kube32.model.needs import config_names
+from kube32.model.objects import controller_of, metadata_of, status_of
+from kube32.model.pins import is_pin, pins
 from kube32.store import Store
 
 _CHANGES = ("get", "update", "patch")

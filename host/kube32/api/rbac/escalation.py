@@ -16,8 +16,8 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import forbidden_because, not_found
 from kube32.contract import Resource, resource_of, text
 from kube32.contract.rbac import GROUP
-from kube32.formats.checkpoints import is_eviction
-from kube32.formats.objects import Obj, spec_of
+from kube32.model.checkpoints import is_eviction
+from kube32.model.objects import Obj, spec_of
 
 _EVERYTHING = [
     {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]},

@@ -13,7 +13,7 @@ from kube32.api.http import UserInfo
 from kube32.api.rbac.rules import Attributes, Rule, compile_rules
 from kube32.contract import resource_of
 from kube32.contract.rbac import GROUP
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 Subject = tuple[str, str]
 ACCOUNT_PREFIX = "system:serviceaccount:"

@@ -18,7 +18,7 @@ from kube32.api.rbac.index import Decision, Index
 from kube32.api.rbac.rules import Attributes, compile_rules, missing
 from kube32.contract import Limits, resource_of
 from kube32.contract.rbac import AUTOUPDATE, builtin_bindings, builtin_roles
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Change, NotFound, StorageFull, Store, StoreError
 
 _log = logging.getLogger(__name__)

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 ALL = "*"
 _FIELDS = ("verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs")

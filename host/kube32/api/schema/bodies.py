@@ -11,7 +11,7 @@ from kube32.api.schema import protobuf
 from kube32.api.status import ApiFailure, Cause, bad_request, invalid, unsupported_media
 from kube32.contract import RESOURCES, Limits, Resource, text
 from kube32.formats import text_files, yaml_io
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 JSON = "application/json"
 _SUMMARY_BYTES = 30

@@ -15,8 +15,8 @@ import orjson
 from kube32.api.schema import schemas
 from kube32.contract import text
 from kube32.contract.data import load
-from kube32.formats import events
 from kube32.formats.times import rfc3339, rfc3339_micro
+from kube32.model import events
 
 MEDIA_TYPE = "application/vnd.kubernetes.protobuf"
 _MAGIC = b"k8s\x00"

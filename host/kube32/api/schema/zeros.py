@@ -11,7 +11,7 @@ from typing import Any
 
 from kube32.api.schema.protobuf import fields_of
 from kube32.api.schema.schemas import Type
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _APART = ("metadata", "status")
 

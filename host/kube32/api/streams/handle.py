@@ -12,7 +12,7 @@ from kube32.api.streams.portforward import Forward, serve_channels
 from kube32.api.streams.refusal import refuse_on_spdy, refuse_on_websocket
 from kube32.api.subresources import proxy
 from kube32.contract import offers, resource_of, text
-from kube32.formats.urls import path_fault
+from kube32.net.urls import path_fault
 
 _SPDY = "SPDY/3.1"
 _FORWARD = "portforward.k8s.io"

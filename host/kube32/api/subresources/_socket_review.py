@@ -5,12 +5,12 @@ import socket
 
 from kube32.api.cluster import Cluster
 from kube32.contract import ABI, resource_of, text
-from kube32.egress._reserved import Reserved
 from kube32.egress.dialer import _is_own, is_protected
 from kube32.egress.mocks import _mocked_peer
 from kube32.egress.policy import Destination, allows
-from kube32.formats._destinations import Target, is_granted
-from kube32.formats.objects import Obj, key_of, namespace_of
+from kube32.egress.reserved import Reserved
+from kube32.model.destinations import Target, is_granted
+from kube32.model.objects import Obj, key_of, namespace_of
 
 
 async def review(cluster: Cluster, pod: Obj, target: Target) -> Obj:

@@ -15,10 +15,10 @@ from kube32.api.schema import bodies
 from kube32.api.status import ApiFailure, Cause, bad_request, conflict, dump, invalid, success
 from kube32.api.verbs import writes
 from kube32.contract import NAMES, resource_of, text
-from kube32.formats._homes import DISPLACED
-from kube32.formats.checkpoints import is_over, phase_of, was_drained
-from kube32.formats.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
-from kube32.formats.rule_sets import awaits_restart
+from kube32.model.checkpoints import is_over, phase_of, was_drained
+from kube32.model.homes import DISPLACED
+from kube32.model.objects import Obj, annotation, container_id, former_uids, key_of, node_of, spec_of
+from kube32.model.rule_sets import awaits_restart
 from kube32.store import Entry
 
 _REPLACEMENT_FIELDS = ("apiVersion", "kind", "metadata", "preconditions", "nodeName", "annotations")

@@ -35,11 +35,11 @@ from kube32.api.status import (
 )
 from kube32.api.subresources.proxy import passed_on
 from kube32.contract import K32S, KUBELET, Limits, resource_of, text
-from kube32.formats.checkpoints import awaits, is_import, is_kept, is_open
-from kube32.formats.disk import is_full
-from kube32.formats.footprint import ANY_NODE, of_snapshot
 from kube32.formats.k32s import Reader, SnapshotRefused
-from kube32.formats.objects import (
+from kube32.formats.times import rfc3339
+from kube32.model.checkpoints import awaits, is_import, is_kept, is_open
+from kube32.model.footprint import ANY_NODE, of_snapshot
+from kube32.model.objects import (
     Obj,
     containers,
     name_of,
@@ -49,8 +49,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.times import rfc3339
 from kube32.store import Entry, NotFound
+from kube32.system.disk import is_full
 
 _LOG = logging.getLogger(__name__)
 

@@ -6,7 +6,7 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import method_not_allowed, not_found, unavailable
 from kube32.api.subresources import proxy
 from kube32.contract import resource_of, text
-from kube32.formats.objects import status_of
+from kube32.model.objects import status_of
 
 
 async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:

@@ -17,12 +17,12 @@ from kube32.api.status import bad_request, dump, forbidden_because, method_not_a
 from kube32.api.subresources import _socket_review
 from kube32.contract import ABI, NAMES, resource_of, text
 from kube32.egress.policy import Destination, allows, is_isolated, port_number
-from kube32.formats import _destinations
-from kube32.formats.devices import _service_spec
-from kube32.formats.grants import grants_of
-from kube32.formats.label_selectors import selects
-from kube32.formats.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
-from kube32.formats.service_call import ServiceCall
+from kube32.model import destinations
+from kube32.model.devices import _service_spec
+from kube32.model.grants import grants_of
+from kube32.model.label_selectors import selects
+from kube32.model.objects import Obj, labels_of, name_of, namespace_of, spec_of, status_of
+from kube32.net.service_call import ServiceCall
 
 _MESSAGE = re.compile(
     rb"([A-Z]+) (https?://[A-Za-z0-9.-]+(?::([0-9]{1,5}))?(?:[/?][!-~]*)?) HTTP/1\.1\r\n((?:[^\r\n]+\r\n)*)\r\n(.*)",
@@ -123,7 +123,7 @@ async def _for_socket(cluster: Cluster, request: Request) -> Response:
         return Response(200, cluster.dialer._roots.encode(), {}, "text/plain")
     protocol = request.q("protocol")
     suffix = "/udp" if protocol == "UDP" else ""
-    target = _destinations.parse(f"{request.q('host')}:{_number(request, 'port', _LAST_PORT)}{suffix}")
+    target = destinations.parse(f"{request.q('host')}:{_number(request, 'port', _LAST_PORT)}{suffix}")
     if target is None or target.has_wildcard or protocol not in ("TCP", "UDP"):
         raise bad_request(text.egress.malformed())
     return Response(200, dump(await _socket_review.review(cluster, caller.pod, target)))

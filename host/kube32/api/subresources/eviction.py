@@ -23,12 +23,13 @@ from kube32.api.subresources.binding import unbind
 from kube32.api.verbs import delete, delete_options, writes
 from kube32.api.verbs.delete_options import Options
 from kube32.contract import NAMES, Resource, resource_of, text
-from kube32.formats import budgets
-from kube32.formats._homes import home_of
-from kube32.formats.blockers import NEVER, blockers_of, facts_of, pinned_digest
-from kube32.formats.checkpoints import EVICTION, awaits, has_data, is_open, is_stored, may_wait
-from kube32.formats.images import module_of
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model import budgets
+from kube32.model.blockers import NEVER, blockers_of, facts_of, pinned_digest
+from kube32.model.checkpoints import EVICTION, awaits, has_data, is_open, is_stored, may_wait
+from kube32.model.homes import home_of
+from kube32.model.images import module_of
+from kube32.model.objects import (
     Obj,
     annotation,
     condition,
@@ -45,8 +46,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.rule_sets import is_rules_pod
-from kube32.formats.times import now_rfc3339
+from kube32.model.rule_sets import is_rules_pod
 
 _KIND, _VERSION = "Eviction", "policy/v1"
 _NAME_CHARS = 50

@@ -29,8 +29,8 @@ from kube32.api.status import (
     unsupported_media,
 )
 from kube32.contract import NAMES, VERSIONS, Limits, resource_of, text
-from kube32.formats.join_secrets import ca_fingerprint, expiry_of, join_secret
-from kube32.formats.names import is_dns_subdomain
+from kube32.model.join_secrets import ca_fingerprint, expiry_of, join_secret
+from kube32.model.names import is_dns_subdomain
 
 API_VERSION = "kube32.io/v1"
 _INVITATION_S = 24 * 3600

@@ -6,9 +6,9 @@ from kube32.api.http import Response
 from kube32.api.nodes.samples import Sample, Used
 from kube32.api.status import dump, not_found
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj
 from kube32.formats.quantity import parse
 from kube32.formats.times import rfc3339, unix_seconds
+from kube32.model.objects import Obj
 
 _MI = 1 << 20
 _LARGE_NODE = 64 * _MI

@@ -21,10 +21,10 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, too_large, unavailable
 from kube32.api.subresources import node_firmware
 from kube32.contract import KUBELET, NAMES, Limits, resource_of, text
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.headers import HOP_BY_HOP
-from kube32.formats.objects import node_of as bound_to
-from kube32.formats.waiting import RoomFull, Try
+from kube32.model.checkpoints import is_held_up
+from kube32.model.objects import node_of as bound_to
+from kube32.net.headers import HOP_BY_HOP
+from kube32.net.waiting import RoomFull, Try
 
 _COOKIE, _SET_COOKIE = "cookie", "set-cookie"
 _KEPT_BACK = frozenset(("authorization", "proxy-authorization", _COOKIE, "host", "expect", "content-length"))

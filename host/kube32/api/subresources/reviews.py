@@ -17,7 +17,7 @@ from kube32.api.rbac.rules import Attributes
 from kube32.api.routes import RequestInfo
 from kube32.api.status import Cause, bad_request, invalid, method_not_allowed, no_such_path
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _EVERYTHING: list[Obj] = [
     {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]},

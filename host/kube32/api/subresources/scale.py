@@ -19,7 +19,7 @@ from kube32.api.status import Cause, dump, internal, invalid, unprocessable, uns
 from kube32.api.verbs import apply as apply_handle
 from kube32.api.verbs import patch, writes
 from kube32.contract import Resource, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 KIND, API_VERSION = "Scale", "autoscaling/v1"

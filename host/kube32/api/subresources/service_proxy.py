@@ -12,9 +12,9 @@ from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, unavailable
 from kube32.api.subresources import proxy
 from kube32.contract import resource_of, text
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.objects import Obj
-from kube32.formats.waiting import RoomFull, Try
+from kube32.model.checkpoints import is_held_up
+from kube32.model.objects import Obj
+from kube32.net.waiting import RoomFull, Try
 
 
 async def handle(cluster: Cluster, request: Request, info: RequestInfo) -> Response:

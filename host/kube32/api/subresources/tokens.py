@@ -23,7 +23,7 @@ from kube32.api.status import (
     not_found,
 )
 from kube32.contract import NAMES, Resource, resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _KIND, _API_VERSION = "TokenRequest", "authentication.k8s.io/v1"
 

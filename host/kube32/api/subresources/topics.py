@@ -17,8 +17,8 @@ from kube32.api.rbac.authorizer import node_of
 from kube32.api.routes import RequestInfo
 from kube32.api.status import ApiFailure, bad_request, not_found, timeout, too_large
 from kube32.contract import K32S, NAMES, Limits, resource_of, text
-from kube32.formats.objects import name_of
-from kube32.formats.topics import topics_of
+from kube32.model.objects import name_of
+from kube32.model.topics import topics_of
 from kube32.store import Store
 
 _ANSWER_BYTES = 4096

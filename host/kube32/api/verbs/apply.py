@@ -28,7 +28,7 @@ from kube32.api.http import Response
 from kube32.api.status import ApiFailure, bad_request, conflict, not_found
 from kube32.api.verbs import writes
 from kube32.contract import text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 

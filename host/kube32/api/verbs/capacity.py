@@ -9,8 +9,8 @@ import orjson
 from kube32.api.call import Call, is_dry_run
 from kube32.api.status import forbidden_because
 from kube32.contract import NAMES, STORED, text
-from kube32.formats.checkpoints import is_periodic
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_periodic
+from kube32.model.objects import (
     Obj,
     annotation,
     controller_of,

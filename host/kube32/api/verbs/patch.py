@@ -15,7 +15,7 @@ from kube32.api.status import ApiFailure, bad_request, unsupported_media
 from kube32.api.verbs import apply as apply_handle
 from kube32.api.verbs import patch_json, patch_strategic, writes
 from kube32.contract import Resource, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import Entry
 
 JSON_PATCH = "application/json-patch+json"

@@ -5,7 +5,7 @@ from typing import Any
 from kube32.api.schema import schemas
 from kube32.api.verbs.patch_json import PatchError
 from kube32.contract import Resource, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _PATCH = "$patch"
 _RETAIN = "$retainKeys"

@@ -22,7 +22,7 @@ from kube32.api.status import (
 )
 from kube32.api.verbs import capacity
 from kube32.contract import Resource, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 from kube32.store import (
     AlreadyExists,
     Conflict,

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.side import Node, Side
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, spec_of, status_of
+from kube32.model.objects import annotation, spec_of, status_of
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from kube32.formats.objects import Obj, node_of, status_of
+from kube32.model.objects import Obj, node_of, status_of
 
 
 def nodes_in(body: Any) -> set[str]:

@@ -10,7 +10,7 @@ from typing import Any
 from kube32.conformance.errors import CannotRun, Unmet
 from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Side
-from kube32.formats.objects import Obj, uid_of
+from kube32.model.objects import Obj, uid_of
 
 _CRASHES = ("panic", "watchdog")
 _CRASH_EVENT_S = 15  # a node writes the Event in the background, once it has joined again

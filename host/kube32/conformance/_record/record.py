@@ -16,7 +16,7 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import ClusterAccess
 from kube32.contract import resource_of
-from kube32.formats.objects import Obj, is_deleting, uid_of
+from kube32.model.objects import Obj, is_deleting, uid_of
 
 NAMESPACE = "kube-system"
 RECORD_LABEL = "kube32.io/conformance-record"

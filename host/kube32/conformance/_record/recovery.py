@@ -16,7 +16,7 @@ from kube32.conformance.errors import Unmet
 from kube32.conformance.session import Session, Settings
 from kube32.conformance.side import Side
 from kube32.contract import NAMES, RESOURCES, resource_of
-from kube32.formats.objects import Obj, containers, is_true, name_of, node_of, spec_of
+from kube32.model.objects import Obj, containers, is_true, name_of, node_of, spec_of
 from kube32.system import files
 
 FOLDER_PREFIX = "kube32-conformance-"

@@ -8,7 +8,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.calls import _knows
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _FOR_DEVICE = f"{NAMES.header_device}: 1"
 _LAMP = "http://lamp/"

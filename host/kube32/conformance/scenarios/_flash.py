@@ -14,7 +14,7 @@ from kube32.conformance.scenarios.firmware import _tested_only
 from kube32.conformance.scenarios.placement import _CLAIM
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import Obj, annotation
+from kube32.model.objects import Obj, annotation
 
 _BLOCK, _CAPACITY = CONSTANTS.flash_storage_block_bytes, CONSTANTS.flash_storage_bytes
 _VOLUMES = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]

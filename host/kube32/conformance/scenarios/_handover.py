@@ -9,10 +9,10 @@ from kube32.conformance.scenarios.recovery import _waiting
 from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats import state_records
-from kube32.formats.objects import annotation, is_deleting, name_of, node_of, uid_of
-from kube32.formats.state_records import StateRecord
-from kube32.formats.workloads import Workload
+from kube32.model import state_records
+from kube32.model.objects import annotation, is_deleting, name_of, node_of, uid_of
+from kube32.model.state_records import StateRecord
+from kube32.model.workloads import Workload
 
 
 async def _store(

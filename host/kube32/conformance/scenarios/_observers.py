@@ -9,8 +9,8 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.tables import observe_table
-from kube32.formats.objects import Obj
 from kube32.formats.times import unix_seconds, was_set
+from kube32.model.objects import Obj
 
 
 def _days_ago(days: int, fraction: str = "") -> str:

@@ -10,8 +10,8 @@ from kube32.conformance.scenarios.placement import _CLAIM, _create, _place
 from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
 from kube32.conformance.session import Session
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import Obj, annotation, name_of, node_of
-from kube32.formats.releases import node_version, release_of
+from kube32.model.objects import Obj, annotation, name_of, node_of
+from kube32.model.releases import node_version, release_of
 
 _PVC = "PersistentVolumeClaim"
 

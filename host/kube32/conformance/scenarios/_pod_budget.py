@@ -14,8 +14,8 @@ from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.scenarios.store import _power_cycle
 from kube32.conformance.session import Response, Session, manifest
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import Obj, annotation, is_true, name_of
 from kube32.formats.quantity import parse
+from kube32.model.objects import Obj, annotation, is_true, name_of
 
 _DEFAULT_FLOOR = str(CONSTANTS.cluster_own_memory_bytes)
 _FILLER = {"data": {"a": "x" * 8000}}

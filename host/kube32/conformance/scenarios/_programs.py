@@ -10,9 +10,10 @@ from kube32.conformance.scenarios.drain import _eviction
 from kube32.conformance.scenarios.saved_state import _pod_of, _state
 from kube32.conformance.session import Session
 from kube32.contract import NAMES, text
-from kube32.formats import k32s, python_pods
-from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import Obj, annotation, name_of, node_of, uid_of
+from kube32.formats import k32s
+from kube32.model import python_pods
+from kube32.model.footprint import ANY_NODE
+from kube32.model.objects import Obj, annotation, name_of, node_of, uid_of
 
 _COUNTER = """
 import time

@@ -12,7 +12,7 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.helpers import request
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats._programs import as_upload
+from kube32.model.programs import as_upload
 from kube32.python import program, runtime
 from kube32.sdk.errors import SdkError
 

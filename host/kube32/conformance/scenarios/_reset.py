@@ -8,7 +8,7 @@ from kube32.conformance.scenarios import files, saved_state
 from kube32.conformance.session import OCTETS, Session, manifest
 from kube32.conformance.side import Side
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation
+from kube32.model.objects import annotation
 
 
 def _can_reset(side: Side) -> bool:

@@ -10,7 +10,7 @@ from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn
 from kube32.contract import K32S, NAMES, limits_for, text
-from kube32.formats.objects import Obj, node_of
+from kube32.model.objects import Obj, node_of
 
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions
 _SMALL, _LARGE = limits_for("board"), limits_for("board-psram")

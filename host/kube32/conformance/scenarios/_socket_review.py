@@ -10,7 +10,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.egress import _SETTINGS
 from kube32.conformance.session import Response, Session
 from kube32.contract import CONSTANTS, NAMES, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 # These addresses are reserved for documentation.
 _NODE, _OUTSIDE = "198.51.100.7", "203.0.113.9"

@@ -25,7 +25,7 @@ from kube32.conformance.scenarios._sockets import (
     _with_peers,
 )
 from kube32.conformance.session import Session
-from kube32.formats.certificates import Certificate, public_roots
+from kube32.net.certificates import Certificate, public_roots
 
 _UNKNOWN = "no known root has signed it"
 _PAST, _FUTURE = (-700, -2), (700, 702)

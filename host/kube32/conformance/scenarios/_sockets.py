@@ -15,7 +15,7 @@ from kube32.conformance.scenarios.egress import _needs_this_computer, _node_that
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _CONNECT, _ACCEPT, _STATUS, _TLS = "k32_net_connect", "k32_net_accept", "k32_net_status", "k32_net_tls"
 _SEND, _RECV, _CLOSE = "k32_net_send", "k32_net_recv", "k32_net_close"

@@ -15,10 +15,10 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.firmware import _tested_only
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import NodeProcess
-from kube32.formats import _local_kubelets
-from kube32.formats._link_frames import DEFAULT_PORTS, LINK_LIMITS, NAMES, TYPE, VERSION, Frame
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import annotation, is_true
+from kube32.formats.link_frames import DEFAULT_PORTS, LINK_LIMITS, NAMES, TYPE, VERSION, Frame
+from kube32.model.objects import annotation, is_true
+from kube32.net import local_kubelets
+from kube32.net.hosts import is_loopback
 
 _API, _INGRESS = DEFAULT_PORTS["api"], DEFAULT_PORTS["ingress"]
 _REQUEST = b"GET / HTTP/1.1\r\nHost: a\r\nX-Padding: so that a few requests earn credit\r\n\r\n"
@@ -176,7 +176,7 @@ async def _linked_worker(s: Session, cable: _cable.Cable) -> workers.Worker:
     await workers._invite(s, worker)
     kubelet = _free_port()
     link = f"{NAMES.kind}:{kubelet}:{_API}:{_INGRESS}"
-    s.cleanup.enter_context(_local_kubelets.registered(server, kubelet))
+    s.cleanup.enter_context(local_kubelets.registered(server, kubelet))
     await cable.start_link(server)
     options = ("--profile", s.side.limits.profile)
     await _cable.boot(s, worker.process, *options, link=link, api=server, token=worker.token)

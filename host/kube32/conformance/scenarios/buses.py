@@ -4,7 +4,7 @@ from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.remote_calls import BUFFER, FUNCTIONS, HEAD, MEMORY
 from kube32.conformance.session import OCTETS
 from kube32.contract import ABI
-from kube32.formats.hardware.parts import from_option
+from kube32.model.hardware.parts import from_option
 
 _PERM, _INVAL, _BADF, _BUSY, _FAULT = (
     ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "INVAL", "BADF", "BUSY", "FAULT")

@@ -7,8 +7,8 @@ from kube32.conformance import agent, containers, pods
 from kube32.conformance.agent import Errors, Out
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj, condition
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.model.objects import Obj, condition
 
 
 async def _create_sources(s: Session) -> None:

@@ -6,7 +6,7 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import annotation, is_true, name_of
+from kube32.model.objects import annotation, is_true, name_of
 
 _BACKEND = {"service": {"name": "web", "port": {"number": 80}}}
 _WITH_LISTENER = Needs(

@@ -10,7 +10,7 @@ from kube32.conformance.kubectl import kubectl, started, timeout_flag
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, is_deleting, name_of, node_of
+from kube32.model.objects import Obj, annotation, is_deleting, name_of, node_of
 from kube32.system import processes
 
 _NEVER = {NAMES.ann_migration: "Never"}

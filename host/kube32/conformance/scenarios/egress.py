@@ -10,8 +10,8 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.simulator import SIMULATOR
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
+from kube32.net.hosts import is_loopback
 
 _SETTINGS = "/api/v1/namespaces/kube-system/configmaps"
 _WEB = {"podSelector": {"matchLabels": {"app": "web"}}}

@@ -12,7 +12,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, STRATEGIC, Session, manifest
 from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation
+from kube32.model.objects import annotation
 
 _PROTOBUF = {"Content-Type": "application/vnd.kubernetes.protobuf"}
 _IN_2001 = 981_173_106

@@ -23,7 +23,7 @@ from kube32.conformance.fault_matrix import (
 )
 from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import OCTETS, Session
-from kube32.formats.objects import Obj, is_true, name_of, status_of
+from kube32.model.objects import Obj, is_true, name_of, status_of
 
 _KILLED = 137
 _DRIVER = "chip-temp"  # it drives no pin, so it is safe on any board

@@ -11,8 +11,8 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Node, Side
 from kube32.contract import NAMES
-from kube32.formats import _programs, python_pods
-from kube32.formats.objects import Obj, annotation
+from kube32.model import programs, python_pods
+from kube32.model.objects import Obj, annotation
 
 _READ, _WRITE, _BOTH, _CREATE, _EXCLUSIVE, _TRUNCATE, _APPEND = 0, 1, 2, 0x40, 0x80, 0x200, 0x400
 _OPEN, _CLOSE, _LIST, _REMOVE = "k32_fs_open", "k32_fs_close", "k32_fs_list", "k32_fs_remove"
@@ -329,8 +329,8 @@ async def stored_program(s: Session) -> None:
     spec: Obj = {}
     container: Obj = {}
     python_pods.mount_program(spec, container)
-    pod = await agent.start(s, "agent", container, {key: _programs.as_upload(first)}, **spec)
-    reference = _programs.as_reference(first)
+    pod = await agent.start(s, "agent", container, {key: programs.as_upload(first)}, **spec)
+    reference = programs.as_reference(first)
     s.expect("the annotation", annotation(await s.get("Pod", "agent"), key), reference)
 
     async def read() -> tuple[int, bytes]:
@@ -342,12 +342,12 @@ async def stored_program(s: Session) -> None:
     await s.create("Checkpoint", "saved", spec={"podName": "agent"})
     saved = await pods.in_phase(s, "Checkpoint", "saved", "Saved", "Failed")
     s.expect("the Checkpoint's program", saved["status"].get("program"), reference)
-    for code, sent in ((second, _programs.as_upload(second)), ("plain", "plain"), (first, reference)):
+    for code, sent in ((second, programs.as_upload(second)), ("plain", "plain"), (first, reference)):
         await s.patch("Pod", "agent", metadata={"annotations": {key: sent}})
         await s.until("the next program", read, (len(code), code[:4].encode()).__eq__)
-    path = s.path("Module", NAMES.program_module, "data") + f"?digest={_programs.as_reference(second)[-64:]}"
+    path = s.path("Module", NAMES.program_module, "data") + f"?digest={programs.as_reference(second)[-64:]}"
     await s.until(
         "the unused program to be deleted", lambda: s.send("GET", path), lambda got: got.code == 404
     )
-    patch = {"metadata": {"annotations": {key: _programs.as_reference(second)}}}
+    patch = {"metadata": {"annotations": {key: programs.as_reference(second)}}}
     await s.compare("a reference to it", 422, "PATCH", s.path("Pod", "agent"), patch)

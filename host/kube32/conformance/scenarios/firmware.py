@@ -24,8 +24,8 @@ from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.side import Node
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import NAMES, limits_for
-from kube32.formats.hosts import is_loopback
-from kube32.formats.objects import annotation, condition
+from kube32.model.objects import annotation, condition
+from kube32.net.hosts import is_loopback
 from kube32.system.loop import open_unix_connection
 
 _STAYS = {NAMES.ann_migration: "Never"}

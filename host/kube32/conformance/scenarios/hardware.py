@@ -14,7 +14,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import ABI
 from kube32.contract.hardware import HARDWARE_LIMITS, KEY_CODES
-from kube32.formats.hardware.parts import from_option, normalized
+from kube32.model.hardware.parts import from_option, normalized
 
 PERM, AGAIN, FAULT, NODEV, INVAL, TIMEOUT = (
     ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "AGAIN", "FAULT", "NODEV", "INVAL", "TIMEOUT")

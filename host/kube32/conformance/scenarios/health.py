@@ -9,8 +9,8 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.scenarios.mqtt_errors import _driver
 from kube32.conformance.session import Session
 from kube32.contract import NAMES, resource_of
-from kube32.formats import devices
-from kube32.formats.hardware.parts import from_option
+from kube32.model import devices
+from kube32.model.hardware.parts import from_option
 
 # A busy control plane renews its own Lease late too, so this limit of about 30 s does not depend on load.
 _MOST_RENEWALS = 6

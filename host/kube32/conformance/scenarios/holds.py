@@ -11,8 +11,8 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
 from kube32.formats import k32s
-from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import Obj, is_true, uid_of
+from kube32.model.footprint import ANY_NODE
+from kube32.model.objects import Obj, is_true, uid_of
 
 
 async def _hold(s: Session, pod: str, node: str) -> str:

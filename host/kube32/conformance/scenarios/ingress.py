@@ -9,7 +9,7 @@ from kube32.conformance.errors import Skipped
 from kube32.conformance.listeners import NO_RESPONSE, Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 async def _backend(s: Session, name: str, status: int = 200, **options: Any) -> agent.Agent:

@@ -17,7 +17,7 @@ from kube32.conformance.scenario import Scenario
 from kube32.conformance.session import DATA, Session, manifest
 from kube32.contract import NAMES, RESOURCES, STORED, Resource
 from kube32.formats import yaml_io
-from kube32.formats.objects import Obj, is_deleting, labels_of, name_of, uid_of, version_of
+from kube32.model.objects import Obj, is_deleting, labels_of, name_of, uid_of, version_of
 
 _DATA = yaml_io.load((DATA / "invariants.yaml").read_text(encoding="utf-8"))
 _RELEASE = {"metadata": {"finalizers": None}}

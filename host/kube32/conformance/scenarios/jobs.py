@@ -7,7 +7,7 @@ from kube32.conformance import stand_ins
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import active_pods, set_exited
-from kube32.formats.objects import Obj, annotation, condition, is_true, name_of
+from kube32.model.objects import Obj, annotation, condition, is_true, name_of
 
 _INDEX = "batch.kubernetes.io/job-completion-index"
 _DISRUPTED = [{"type": "DisruptionTarget", "status": "True"}]

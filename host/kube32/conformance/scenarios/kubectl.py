@@ -17,7 +17,7 @@ from kube32.conformance.scenario import Scenario, scenario
 from kube32.conformance.session import DATA, Session
 from kube32.contract import NAMES, offers
 from kube32.formats import yaml_io
-from kube32.formats.objects import Obj, is_true, name_of
+from kube32.model.objects import Obj, is_true, name_of
 from kube32.system import shell
 
 AREAS: list[Obj] = yaml_io.load((DATA / "commands.yaml").read_text(encoding="utf-8"))

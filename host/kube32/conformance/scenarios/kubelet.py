@@ -6,7 +6,7 @@ from kube32.conformance import containers, pods
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation
+from kube32.model.objects import annotation
 
 
 def _path(s: Session, endpoint: str) -> str:

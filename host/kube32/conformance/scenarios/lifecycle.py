@@ -14,7 +14,7 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, STRATEGIC, Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, condition, is_true
+from kube32.model.objects import Obj, condition, is_true
 
 _NESTED = """(module (memory 1) (func $inner unreachable) (func $outer (call $inner))
   (func $start (export "_start") (call $outer)))"""

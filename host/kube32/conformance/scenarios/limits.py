@@ -11,7 +11,7 @@ from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import SAMPLES
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session, manifest
-from kube32.formats.objects import Obj, condition
+from kube32.model.objects import Obj, condition
 
 
 async def _fill(s: Session, kind: str, fields: Obj, most: int) -> Obj:

@@ -12,7 +12,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import DATA, OCTETS, Session
 from kube32.conformance.side import Side
 from kube32.contract import NAMES
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Obj,
     annotation,
     is_deleting,

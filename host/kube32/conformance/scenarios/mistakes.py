@@ -6,7 +6,7 @@ from kube32.conformance import stand_ins
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import CONSTANTS, NAMES, text
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _CONNECT, _HTTP = NAMES.ann_connect, NAMES.ann_http_socket
 _SOCKETS, _SESSIONS = NAMES.resource_sockets, NAMES.resource_tls_sessions

@@ -10,7 +10,7 @@ from kube32.conformance.helpers import migrate
 from kube32.conformance.mqtt_site import _SECRET, CLUSTER, STATUS, Site, with_broker
 from kube32.contract import NAMES, resource_of
 from kube32.contract.mqtt import BOUNDS
-from kube32.formats.objects import annotation, is_true
+from kube32.model.objects import annotation, is_true
 from kube32.system import processes
 
 

@@ -14,8 +14,8 @@ from kube32.conformance.side import Node, Side
 from kube32.conformance.tables import observe_table
 from kube32.contract import K32S, NAMES
 from kube32.formats import k32s
-from kube32.formats.footprint import ANY_NODE
-from kube32.formats.objects import annotation, condition, is_true, spec_of
+from kube32.model.footprint import ANY_NODE
+from kube32.model.objects import annotation, condition, is_true, spec_of
 
 _MARGIN_BYTES = 2048
 _TICK_MS = 100

@@ -8,7 +8,7 @@ from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import MERGE, STRATEGIC, Session, manifest
 from kube32.contract import NAMES, resource_of
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _LEASES = resource_of("Lease").collection_path(NAMES.lease_namespace)
 _OWNER = {"apiVersion": "v1", "kind": "Namespace", "name": "gone", "uid": "0"}

@@ -9,7 +9,7 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scripted_kubelet import ScriptedKubelet, with_kubelets
 from kube32.conformance.session import OCTETS, TABLE, Session
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, is_deleting, uid_of
+from kube32.model.objects import Obj, is_deleting, uid_of
 
 
 async def _running(

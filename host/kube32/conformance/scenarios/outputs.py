@@ -10,7 +10,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import ABI, NAMES
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.objects import is_true, uid_of
+from kube32.model.objects import is_true, uid_of
 
 _HOUR_MS = 3_600_000
 

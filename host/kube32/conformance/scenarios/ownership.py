@@ -7,7 +7,7 @@ from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, is_deleting, name_of, uid_of
+from kube32.model.objects import Obj, is_deleting, name_of, uid_of
 
 _NEVER = {"annotations": {NAMES.ann_migration: "Never"}}
 

@@ -8,8 +8,8 @@ from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.remote_calls import BUFFER, MEMORY
 from kube32.contract import ABI
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.objects import Obj
+from kube32.model.hardware.parts import from_option
+from kube32.model.objects import Obj
 
 PERM, IO, FAULT, BUSY, INVAL = (
     ABI.errors[f"K32_ERR_{name}"] for name in ("PERM", "IO", "FAULT", "BUSY", "INVAL")

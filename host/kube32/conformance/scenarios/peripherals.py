@@ -14,8 +14,8 @@ from kube32.conformance.side import Node
 from kube32.conformance.simulator import SIMULATOR
 from kube32.contract import ABI
 from kube32.contract.hardware import NAMES
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.objects import Obj, labels_of
+from kube32.model.hardware.parts import from_option
+from kube32.model.objects import Obj, labels_of
 from kube32.system.loop import open_unix_connection
 
 PERM, AGAIN, FAULT, INVAL, NOENT, BUSY = (

@@ -8,7 +8,7 @@ from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn, has_condition
 from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, condition, is_deleting, is_true, name_of, node_of, spec_of
+from kube32.model.objects import Obj, condition, is_deleting, is_true, name_of, node_of, spec_of
 
 _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 _PREFERRED = "preferredDuringSchedulingIgnoredDuringExecution"

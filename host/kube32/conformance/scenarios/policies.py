@@ -10,7 +10,7 @@ from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, condition, is_true, labels_of, name_of, node_of
+from kube32.model.objects import annotation, condition, is_true, labels_of, name_of, node_of
 
 _AUTO = {NAMES.ann_migration: "Auto"}
 _FASTEST = {**_AUTO, NAMES.ann_placement: "fastest"}

@@ -10,7 +10,7 @@ from typing import Any
 from kube32.conformance import agent, containers, pods
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj, condition, is_true
+from kube32.model.objects import Obj, condition, is_true
 
 _KILLED = "[kube32] exit code 137: terminated because its liveness or startup probe failed"
 

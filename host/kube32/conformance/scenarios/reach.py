@@ -16,7 +16,7 @@ from kube32.conformance.scenarios.egress import _needs_this_computer
 from kube32.conformance.scenarios.ingress import _expose as _add_ingress
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, is_deleting, node_of, uid_of
+from kube32.model.objects import Obj, is_deleting, node_of, uid_of
 
 _ON = b'{"action":"set","on":true}'
 _RULES = {NAMES.label_rules: "home", NAMES.label_component: NAMES.component_rules}

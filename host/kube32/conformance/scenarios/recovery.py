@@ -8,7 +8,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import StandIn
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, annotation, is_true, name_of, node_of, uid_of
+from kube32.model.objects import Obj, annotation, is_true, name_of, node_of, uid_of
 
 
 def _waiting(reason: str, message: str = "a message", cause: str = "") -> Obj:

@@ -7,7 +7,7 @@ from kube32.conformance import pods, stand_ins
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.conformance.stand_ins import active_pods, has_condition, set_exited, set_ready, with_label
-from kube32.formats.objects import Obj, labels_of, name_of, uid_of
+from kube32.model.objects import Obj, labels_of, name_of, uid_of
 
 _COST = "controller.kubernetes.io/pod-deletion-cost"
 

@@ -8,7 +8,7 @@ from kube32.conformance._conditions import Needs
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session, manifest
 from kube32.contract import NAMES, offers
-from kube32.formats.objects import former_uids, is_true, name_of, node_of, uid_of
+from kube32.model.objects import former_uids, is_true, name_of, node_of, uid_of
 
 
 @scenario(on_node=True, pods=1)

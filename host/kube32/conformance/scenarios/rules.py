@@ -7,7 +7,7 @@ from typing import Any
 from kube32.conformance import fault_steps
 from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj, is_true, name_of, uid_of
+from kube32.model.objects import Obj, is_true, name_of, uid_of
 from kube32.rules import compile_text
 
 _RULES = """

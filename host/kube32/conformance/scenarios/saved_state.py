@@ -13,9 +13,9 @@ from kube32.conformance.helpers import migrate
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
 from kube32.contract import ABI, KUBELET, NAMES
-from kube32.formats.objects import is_deleting, is_true, name_of
-from kube32.formats.state_records import StateRecord
-from kube32.formats.workloads import Workload
+from kube32.model.objects import is_deleting, is_true, name_of
+from kube32.model.state_records import StateRecord
+from kube32.model.workloads import Workload
 
 _NO_STATE = (ABI.errors["K32_ERR_NOENT"], 0)
 

@@ -11,7 +11,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.contract import NAMES
 from kube32.formats import k32s
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _CREATE = 0x41
 _FILE, _FOLDER, _CONFIG_FILE = 1, 2, 3

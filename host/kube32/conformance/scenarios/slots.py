@@ -4,7 +4,7 @@ from kube32.conformance import pods
 from kube32.conformance.errors import Skipped
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.objects import Obj, is_finished, is_true, node_of, status_of
+from kube32.model.objects import Obj, is_finished, is_true, node_of, status_of
 
 _MOST_PODS = 8
 

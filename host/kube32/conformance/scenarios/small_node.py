@@ -9,7 +9,7 @@ from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Response, Session
 from kube32.contract import NAMES, limits_for
-from kube32.formats.objects import Obj, condition, is_true
+from kube32.model.objects import Obj, condition, is_true
 
 _LIMITS = limits_for("board")
 _LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{NAMES.lease_namespace}/leases"

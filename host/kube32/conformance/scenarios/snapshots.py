@@ -14,7 +14,7 @@ from kube32.conformance.session import DATA, OCTETS, Session, manifest
 from kube32.conformance.tables import observe_table
 from kube32.contract import K32S, NAMES
 from kube32.formats import k32s
-from kube32.formats.footprint import ANY_NODE
+from kube32.model.footprint import ANY_NODE
 
 _GOLDEN = DATA / "snapshots"
 

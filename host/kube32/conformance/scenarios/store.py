@@ -13,7 +13,7 @@ from kube32.conformance.samples import sample
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import TABLE, Session, manifest
 from kube32.contract import NAMES
-from kube32.formats.objects import is_true, name_of, node_of, version_of
+from kube32.model.objects import is_true, name_of, node_of, version_of
 
 
 @scenario()

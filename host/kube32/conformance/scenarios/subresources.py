@@ -10,8 +10,8 @@ from kube32.conformance.normalize import without
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, STRATEGIC, TABLE, Session, manifest
 from kube32.contract import NAMES
-from kube32.formats.objects import is_deleting, node_of
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.model.objects import is_deleting, node_of
 
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _PREAMBLE = b"\0asm\1\0\0\0"

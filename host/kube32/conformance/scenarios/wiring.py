@@ -9,8 +9,8 @@ from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.mqtt_site import Site, with_broker
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Session
-from kube32.formats.hardware.parts import from_option
-from kube32.formats.objects import Obj
+from kube32.model.hardware.parts import from_option
+from kube32.model.objects import Obj
 
 
 async def _create(s: Session, name: str, driver: str, node: str, **spec: Any) -> None:

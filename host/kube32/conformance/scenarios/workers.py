@@ -14,7 +14,7 @@ from kube32.conformance.listeners import Listener
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import Response, Session
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, is_true, node_of, uid_of
+from kube32.model.objects import Obj, annotation, is_true, node_of, uid_of
 
 _STAYS = {NAMES.ann_migration: "Never"}
 _SETTINGS = {"envFrom": [{"secretRef": {"name": "settings"}}]}

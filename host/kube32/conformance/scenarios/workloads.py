@@ -8,7 +8,7 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session
 from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, condition, is_true, name_of, node_of, uid_of
+from kube32.model.objects import Obj, condition, is_true, name_of, node_of, uid_of
 
 
 def _settled(obj: Obj) -> Any:

@@ -11,7 +11,7 @@ from kube32.controllers.checkpoint.preparation import Plan, Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord, persevere
 from kube32.controllers.placer import Placer
 from kube32.controllers.scheduling import about_node, reasons_against
-from kube32.formats.objects import Obj, containers, is_true, name_of, node_of, spec_of
+from kube32.model.objects import Obj, containers, is_true, name_of, node_of, spec_of
 
 _ANSWER_S = 5.0
 

@@ -24,8 +24,8 @@ from kube32.controllers.checkpoint.save import Saves
 from kube32.controllers.checkpoint.snapshot import Snapshots
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.placer import Placer
-from kube32.formats.checkpoints import awaits, is_import, phase_of
-from kube32.formats.objects import Obj, is_deleting, key_of, metadata_of, name_of, uid_of
+from kube32.model.checkpoints import awaits, is_import, phase_of
+from kube32.model.objects import Obj, is_deleting, key_of, metadata_of, name_of, uid_of
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 1.0

@@ -17,8 +17,8 @@ from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import memory_missing, restore_error, without_state
 from kube32.controllers.scheduling import is_cordoned
-from kube32.formats.checkpoints import is_eviction, is_open, is_stored, was_drained
-from kube32.formats.objects import Obj, annotation, is_finished, is_true, node_of, spec_of, status_of, uid_of
+from kube32.model.checkpoints import is_eviction, is_open, is_stored, was_drained
+from kube32.model.objects import Obj, annotation, is_finished, is_true, node_of, spec_of, status_of, uid_of
 
 # The longest time between two looks, for what no watch tells.
 _LOOK_S = 5.0

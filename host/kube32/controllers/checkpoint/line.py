@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
 from kube32.controllers.checkpoint.record import CheckpointRecord
-from kube32.formats.objects import Key, Obj, condition
+from kube32.model.objects import Key, Obj, condition
 
 
 class Line:

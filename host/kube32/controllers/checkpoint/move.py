@@ -18,11 +18,11 @@ from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.tools import Tools
 from kube32.controllers.checkpoint.whereabouts import Whereabouts, memory_missing, whereabouts
 from kube32.controllers.placer import saved_footprint
-from kube32.formats._homes import is_away
-from kube32.formats.checkpoints import has_data, is_eviction, is_open, is_stored, phase_of
 from kube32.formats.duration import human
-from kube32.formats.objects import Obj, condition, containers, labels_of, name_of, node_of, uid_of
 from kube32.formats.times import now_rfc3339, seconds_since
+from kube32.model.checkpoints import has_data, is_eviction, is_open, is_stored, phase_of
+from kube32.model.homes import is_away
+from kube32.model.objects import Obj, condition, containers, labels_of, name_of, node_of, uid_of
 
 _TRIES = 3
 _AGAIN_S = 0.05

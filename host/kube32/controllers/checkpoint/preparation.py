@@ -12,18 +12,18 @@ from kube32.controllers.checkpoint.snapshot import PodPlace
 from kube32.controllers.checkpoint.target import check_source, pick_target
 from kube32.controllers.placer import Placer
 from kube32.controllers.scheduling import Placement
-from kube32.formats.blockers import (
+from kube32.model.blockers import (
     ModuleFacts,
     blockers_of,
     facts_of,
     pinned_digest,
 )
-from kube32.formats.checkpoints import may_wait
-from kube32.formats.footprint import Footprint
-from kube32.formats.images import module_of
-from kube32.formats.inputs import inputs_of
-from kube32.formats.needs import runs_firmware
-from kube32.formats.objects import (
+from kube32.model.checkpoints import may_wait
+from kube32.model.footprint import Footprint
+from kube32.model.images import module_of
+from kube32.model.inputs import inputs_of
+from kube32.model.needs import runs_firmware
+from kube32.model.objects import (
     Obj,
     containers,
     is_deleting,

@@ -9,7 +9,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
 from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.failure import CheckpointGone, StepFailed
-from kube32.formats.objects import Key, Obj, is_deleting, key_of, spec_of, status_of, uid_of, version_of
+from kube32.model.objects import Key, Obj, is_deleting, key_of, spec_of, status_of, uid_of, version_of
 
 T = TypeVar("T")
 FINAL = ("Saved", "Completed", "Failed")

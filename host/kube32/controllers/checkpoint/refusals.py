@@ -5,8 +5,8 @@ Nodes report both as RestoreError, with a cause.
 
 from kube32.contract import text
 from kube32.controllers.placer import Placer
-from kube32.formats.footprint import memory_limit
-from kube32.formats.objects import Obj, condition, containers, status_of
+from kube32.model.footprint import memory_limit
+from kube32.model.objects import Obj, condition, containers, status_of
 
 
 async def may_restore_elsewhere(pod: Obj, placer: Placer) -> bool:

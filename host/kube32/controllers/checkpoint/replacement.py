@@ -4,8 +4,8 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, resource_of, text
 from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.record import persevere
-from kube32.formats._homes import MOVED
-from kube32.formats.objects import Obj, container_id, node_of, uid_of
+from kube32.model.homes import MOVED
+from kube32.model.objects import Obj, container_id, node_of, uid_of
 
 
 class Replacements:

@@ -15,9 +15,10 @@ from kube32.controllers.checkpoint.refusals import may_restore_elsewhere
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.checkpoint.whereabouts import restore_error, without_state
 from kube32.controllers.placer import Placer
-from kube32.formats.checkpoints import has_data, is_open, is_periodic, phase_of
 from kube32.formats.duration import human
-from kube32.formats.objects import (
+from kube32.formats.times import seconds_since
+from kube32.model.checkpoints import has_data, is_open, is_periodic, phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -31,7 +32,6 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.times import seconds_since
 
 _WORKERS = 4
 _RETRY_MAX_S = 10.0

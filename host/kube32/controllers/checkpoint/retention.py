@@ -16,8 +16,9 @@ from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, Limits
 from kube32.controllers.checkpoint.record import FINAL
 from kube32.controllers.deadlines import Deadlines
-from kube32.formats.checkpoints import has_failed_eviction, is_backup, is_import, is_kept, phase_of
-from kube32.formats.objects import (
+from kube32.formats.times import clock_is_set, rfc3339, unix_seconds
+from kube32.model.checkpoints import has_failed_eviction, is_backup, is_import, is_kept, phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -29,7 +30,6 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.times import clock_is_set, rfc3339, unix_seconds
 
 _HELD_RECHECK_S = 60.0
 _INEXACT_S = 90.0

@@ -1,7 +1,7 @@
 """Room for a moving pod: it counts at its source, where a copy is kept, and at its target until the move is over."""
 
 from kube32.controllers.bookings import Bookings
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 
 class Rooms:

@@ -9,9 +9,9 @@ from kube32.controllers.checkpoint.preparation import Preparation
 from kube32.controllers.checkpoint.record import CheckpointRecord
 from kube32.controllers.checkpoint.retention import Retention
 from kube32.controllers.checkpoint.snapshot import Snapshots
-from kube32.formats._programs import reference_of
-from kube32.formats.objects import node_of, version_of
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import node_of, version_of
+from kube32.model.programs import reference_of
 
 
 class Saves:

@@ -24,11 +24,11 @@ from kube32.controllers.checkpoint.failure import (
     blocked,
 )
 from kube32.controllers.checkpoint.record import CheckpointRecord
-from kube32.formats._programs import reference_of
-from kube32.formats.blockers import pinned_digest
-from kube32.formats.checkpoints import is_periodic
-from kube32.formats.footprint import memory_limit
-from kube32.formats.objects import Obj, containers, node_of, uid_of
+from kube32.model.blockers import pinned_digest
+from kube32.model.checkpoints import is_periodic
+from kube32.model.footprint import memory_limit
+from kube32.model.objects import Obj, containers, node_of, uid_of
+from kube32.model.programs import reference_of
 
 _LOG = logging.getLogger(__name__)
 _THAW_TIMEOUT_S = 10

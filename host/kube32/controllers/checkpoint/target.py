@@ -9,7 +9,7 @@ from kube32.contract import text
 from kube32.controllers.checkpoint.failure import NoRoom, StepFailed
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import Unfit, about_node, choose, is_cordoned, reasons_against
-from kube32.formats.objects import Obj, is_true, name_of, node_of
+from kube32.model.objects import Obj, is_true, name_of, node_of
 
 
 def check_source(pod: Obj, nodes: Sequence[Obj]) -> None:

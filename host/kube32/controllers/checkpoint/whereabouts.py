@@ -4,8 +4,8 @@ from enum import Enum
 
 from kube32.client.informer import Informer
 from kube32.contract import NAMES, text
-from kube32.formats.checkpoints import awaits, is_open, latest_periodic, phase_of
-from kube32.formats.objects import (
+from kube32.model.checkpoints import awaits, is_open, latest_periodic, phase_of
+from kube32.model.objects import (
     Obj,
     annotation,
     has_started,

@@ -14,7 +14,7 @@ from kube32.controllers.claims.facts import (
     owned_by,
     volume_name,
 )
-from kube32.formats.objects import Obj, is_deleting, key_of, name_of, namespace_of, spec_of
+from kube32.model.objects import Obj, is_deleting, key_of, name_of, namespace_of, spec_of
 
 _KIND = "PersistentVolumeClaim"
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation, is_finished, name_of, node_of, spec_of, status_of, uid_of
+from kube32.model.objects import Obj, annotation, is_finished, name_of, node_of, spec_of, status_of, uid_of
 
 # Nothing measures it: a claim may use what its node has.
 _MADE_SIZE = "1Gi"

@@ -11,7 +11,7 @@ from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, resource_of
 from kube32.controllers.claims.binding import ClaimBinding
 from kube32.controllers.claims.facts import _made_for, claims_of, class_of, holder_of, is_bound, uses
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     is_deleting,

@@ -19,8 +19,8 @@ from kube32.contract.devices import (
 )
 from kube32.controllers.devices.health import HealthChecks
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of, service_of, state_of
-from kube32.formats.devices import driver_of
-from kube32.formats.objects import (
+from kube32.model.devices import driver_of
+from kube32.model.objects import (
     Key,
     Obj,
     controller_of,

@@ -10,8 +10,8 @@ from kube32.client.queue import WorkQueue
 from kube32.client.tasks import Tasks
 from kube32.contract import resource_of
 from kube32.contract.devices import NO_READING, REPORTS
-from kube32.formats.devices import invalid_report, parse_report, problem_of, report_text
-from kube32.formats.objects import Key, Obj, key_of, node_of, status_of, uid_of
+from kube32.model.devices import invalid_report, parse_report, problem_of, report_text
+from kube32.model.objects import Key, Obj, key_of, node_of, status_of, uid_of
 
 # asyncio runs a timer early by up to the resolution of its clock.
 _EARLY_S = 0.05

@@ -3,8 +3,8 @@
 import orjson
 
 from kube32.contract import NAMES, text
-from kube32.formats.devices import _service_spec, driver_of, i2c_of, pin_resources, variable_name
-from kube32.formats.objects import (
+from kube32.model.devices import _service_spec, driver_of, i2c_of, pin_resources, variable_name
+from kube32.model.objects import (
     Obj,
     condition,
     is_deleting,
@@ -17,7 +17,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.python_pods import TICK, mount_program
+from kube32.model.python_pods import TICK, mount_program
 
 GENERATION_LABEL = "pod-template-generation"
 _POD_PORT = 7000

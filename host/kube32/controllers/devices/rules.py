@@ -9,7 +9,7 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES
 from kube32.controllers.checkpoint.replacement import Replacements
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -20,7 +20,7 @@ from kube32.formats.objects import (
     name_of,
     uid_of,
 )
-from kube32.formats.rule_sets import LABEL, awaits_restart, is_rules_pod
+from kube32.model.rule_sets import LABEL, awaits_restart, is_rules_pod
 
 
 class RulesController:

@@ -15,7 +15,7 @@ from kube32.controllers.garbage.graph import Graph, Node, Owner, owners_of
 from kube32.controllers.garbage.owners import Found, Owners, named
 from kube32.controllers.garbage.watches import KindKey, Watches
 from kube32.controllers.served import ServedKinds
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _LOG = logging.getLogger(__name__)
 _WORKERS = 4

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, former_uids
+from kube32.model.objects import Obj, former_uids
 
 
 @dataclass(frozen=True, slots=True)

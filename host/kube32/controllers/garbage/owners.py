@@ -9,7 +9,7 @@ from kube32.client.queue import NotYet
 from kube32.contract import NAMES
 from kube32.controllers.garbage.graph import Owner
 from kube32.controllers.served import ServedKinds
-from kube32.formats.objects import former_uids
+from kube32.model.objects import former_uids
 
 _REMEMBERED = 1000
 

@@ -12,7 +12,7 @@ from kube32.client.informer import Informer
 from kube32.client.tasks import Tasks
 from kube32.contract import Resource, resource_of
 from kube32.controllers.served import ServedKinds
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 KindKey = tuple[str, str]
 OnObject = Callable[[KindKey, str, Obj, Obj | None], None]

@@ -18,7 +18,7 @@ from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.checkpoint.whereabouts import memory_missing
 from kube32.controllers.scheduling import choose
 from kube32.controllers.workloads.deployments.status import HASH_LABEL
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,

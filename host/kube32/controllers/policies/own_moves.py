@@ -10,9 +10,9 @@ from kube32.client.api import ApiClient
 from kube32.client.informer import Informer
 from kube32.contract import NAMES, Limits, resource_of
 from kube32.controllers.checkpoint.record import FINAL
-from kube32.formats.blockers import blockers_of
-from kube32.formats.checkpoints import is_import, is_open, phase_of
-from kube32.formats.objects import (
+from kube32.model.blockers import blockers_of
+from kube32.model.checkpoints import is_import, is_open, phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -26,7 +26,7 @@ from kube32.formats.objects import (
     node_of,
     spec_of,
 )
-from kube32.formats.policies import moves_by_itself
+from kube32.model.policies import moves_by_itself
 
 _NAME_CHARS = 50
 

@@ -13,8 +13,8 @@ from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.record import FINAL
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.policies.own_moves import is_busy, request
-from kube32.formats.checkpoints import PERIODIC, is_periodic, phase_of
-from kube32.formats.objects import (
+from kube32.model.checkpoints import PERIODIC, is_periodic, phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -29,7 +29,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.policies import saved_every_s
+from kube32.model.policies import saved_every_s
 
 _BUSY_S = 1.0
 

@@ -13,8 +13,8 @@ from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.record import FINAL
-from kube32.formats.checkpoints import is_kept, is_periodic, latest_periodic, phase_of
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_kept, is_periodic, latest_periodic, phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -27,7 +27,7 @@ from kube32.formats.objects import (
     uid_of,
     version_of,
 )
-from kube32.formats.policies import saved_every_s
+from kube32.model.policies import saved_every_s
 
 
 class PeriodicRetention:

@@ -9,7 +9,7 @@ from kube32.contract import Limits
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.placer import Placer
 from kube32.controllers.policies.own_moves import OwnMoves
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     is_finished,
@@ -20,7 +20,7 @@ from kube32.formats.objects import (
     spec_of,
     status_of,
 )
-from kube32.formats.policies import mops_of, moves_by_itself, wants_fastest
+from kube32.model.policies import mops_of, moves_by_itself, wants_fastest
 
 _TRIGGER = "placement"
 # What changes together is looked at together: a node that joins writes its object several times.

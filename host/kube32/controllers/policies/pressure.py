@@ -11,7 +11,7 @@ from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.placer import Placer
 from kube32.controllers.policies.own_moves import OwnMoves
 from kube32.controllers.resources import requests
-from kube32.formats.objects import Obj, is_true, key_of, name_of, node_of
+from kube32.model.objects import Obj, is_true, key_of, name_of, node_of
 
 _TRIGGER = "memory-pressure"
 

@@ -20,8 +20,8 @@ from kube32.controllers.checkpoint.failure import StepFailed
 from kube32.controllers.checkpoint.replacement import Replacements
 from kube32.controllers.lost_pods import is_lost
 from kube32.controllers.placer import Placer, saved_footprint
-from kube32.formats.checkpoints import has_failed_eviction, is_open, latest_periodic
-from kube32.formats.objects import (
+from kube32.model.checkpoints import has_failed_eviction, is_open, latest_periodic
+from kube32.model.objects import (
     Key,
     Obj,
     containers,
@@ -37,8 +37,8 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.policies import saved_every_s
-from kube32.formats.rule_sets import is_rules_pod
+from kube32.model.policies import saved_every_s
+from kube32.model.rule_sets import is_rules_pod
 
 _RETRY_MAX_S = 10.0
 

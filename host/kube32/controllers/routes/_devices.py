@@ -3,9 +3,9 @@
 from collections.abc import Iterable, Iterator, Mapping
 
 from kube32.contract import NAMES
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.devices import _service_spec
-from kube32.formats.objects import (
+from kube32.model.checkpoints import is_held_up
+from kube32.model.devices import _service_spec
+from kube32.model.objects import (
     Key,
     Obj,
     controller_of,

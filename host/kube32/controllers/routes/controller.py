@@ -19,7 +19,8 @@ from kube32.controllers.routes.held_up import HeldUp
 from kube32.controllers.routes.node_ports import NodePorts
 from kube32.controllers.routes.table import Cluster, class_of, make, make_closed, served
 from kube32.egress.policy import has_unprotected_ports, is_isolated
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -34,8 +35,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.protections import unenforced
-from kube32.formats.times import now_rfc3339
+from kube32.model.protections import unenforced
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 1.0

@@ -6,8 +6,8 @@ is about to get one, or has just lost it because it moves: in both cases the oth
 
 from collections.abc import Iterable, Iterator
 
-from kube32.formats.checkpoints import is_held_up
-from kube32.formats.objects import Key, Obj, is_deleting, is_true, key_of, uid_of
+from kube32.model.checkpoints import is_held_up
+from kube32.model.objects import Key, Obj, is_deleting, is_true, key_of, uid_of
 
 
 class HeldUp:

@@ -11,8 +11,8 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.queue import WorkQueue
 from kube32.contract import text
-from kube32.formats.objects import Key, Obj, condition, is_true, key_of, spec_of, status_of, uid_of
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Key, Obj, condition, is_true, key_of, spec_of, status_of, uid_of
 
 _CONDITION = "NodePortsOpen"
 # NodePort and address.

@@ -9,8 +9,8 @@ import orjson
 from kube32.contract import NAMES, limits_for
 from kube32.controllers.routes._devices import device_routes
 from kube32.egress.policy import is_isolated, restricts_egress, restricts_ingress
-from kube32.formats.devices import _service_spec
-from kube32.formats.objects import (
+from kube32.model.devices import _service_spec
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -21,7 +21,7 @@ from kube32.formats.objects import (
     namespace_of,
     spec_of,
 )
-from kube32.formats.protections import unenforced
+from kube32.model.protections import unenforced
 
 _SERVICE_LABEL = "kubernetes.io/service-name"
 _CLASS_ANNOTATION = "kubernetes.io/ingress.class"

@@ -3,8 +3,8 @@
 from collections.abc import Mapping
 
 from kube32.contract.messages import WORKLOAD_CONDITIONS
-from kube32.formats.objects import Obj
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Obj
 
 
 class Conditions:

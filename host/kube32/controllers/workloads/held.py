@@ -5,8 +5,8 @@ from collections.abc import Callable
 from kube32.client.informer import Informer
 from kube32.contract import NAMES, text
 from kube32.controllers.checkpoint.whereabouts import restore_error
-from kube32.formats.checkpoints import phase_of
-from kube32.formats.objects import (
+from kube32.model.checkpoints import phase_of
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Callable, Iterable
 
-from kube32.formats.objects import Key
+from kube32.model.objects import Key
 
 
 class Later:

@@ -4,8 +4,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from kube32.formats.objects import Obj, annotation, condition, name_of, node_of, status_of
 from kube32.formats.times import unix_seconds
+from kube32.model.objects import Obj, annotation, condition, name_of, node_of, status_of
 
 _DELETION_COST = "controller.kubernetes.io/pod-deletion-cost"
 _PHASES = {"Pending": 0, "Unknown": 1}

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 
 from kube32.client.informer import Informer
 from kube32.contract import resource_of
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     controller_of,

@@ -11,7 +11,7 @@ from kube32.client.events import EventRecorder
 from kube32.contract import Limits, resource_of
 from kube32.controllers.workloads.owned import OwnedPods
 from kube32.controllers.workloads.selectors import matches
-from kube32.formats.objects import Key, Obj, is_deleting, labels_of, name_of, node_of, spec_of, uid_of
+from kube32.model.objects import Key, Obj, is_deleting, labels_of, name_of, node_of, spec_of, uid_of
 
 # For names like those that the API server generates.
 _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"

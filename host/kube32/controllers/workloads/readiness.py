@@ -3,8 +3,8 @@
 import asyncio
 
 from kube32.controllers.workloads.held import Held
-from kube32.formats.objects import Obj, condition, is_true, uid_of
 from kube32.formats.times import seconds_since
+from kube32.model.objects import Obj, condition, is_true, uid_of
 
 
 class Readiness:

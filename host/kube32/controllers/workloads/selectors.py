@@ -1,7 +1,7 @@
 """The label selectors of workloads: matchLabels and matchExpressions."""
 
-from kube32.formats import label_selectors
-from kube32.formats.objects import Obj, namespace_of, spec_of
+from kube32.model import label_selectors
+from kube32.model.objects import Obj, namespace_of, spec_of
 
 
 def selects(owner: Obj, pod: Obj) -> bool:

@@ -3,9 +3,9 @@
 from typing import ClassVar
 
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.objects import Obj
 from kube32.hardware.errors import IO
 from kube32.hardware.sensors.sensor import I2cSensor
+from kube32.model.objects import Obj
 
 _PAGES, _ROWS = 8, 64
 _IS_SINGLE, _IS_DATA = 0x80, 0x40  # the bits of a control byte

@@ -5,8 +5,8 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable
 from typing import ClassVar
 
-from kube32.formats.objects import Obj
 from kube32.hardware.errors import NODEV
+from kube32.model.objects import Obj
 
 
 def counts(value: float, most: int) -> int:

@@ -9,13 +9,13 @@ from functools import partial
 from typing import Protocol
 
 from kube32.contract import ABI, text
-from kube32.formats._sockets import HostPort
-from kube32.formats.objects import Obj
-from kube32.formats.outside_tls import NoUsableRoot, OutsideContext, Refusal, client_context
 from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.datagrams import Exchange
 from kube32.kubelet._sockets.stream import Stream
-from kube32.wasm._sockets import TlsRequest
+from kube32.model.objects import Obj
+from kube32.model.sockets import HostPort
+from kube32.net.outside_tls import NoUsableRoot, OutsideContext, Refusal, client_context
+from kube32.wasm.sockets import TlsRequest
 
 _ERRORS, _MOST = ABI.errors, ABI.limits
 

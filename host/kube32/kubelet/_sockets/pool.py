@@ -6,16 +6,16 @@ from collections.abc import Callable
 from functools import partial
 
 from kube32.contract import NAMES, Limits, text
-from kube32.formats._sockets import HostPort, host_ports, http_port, requested
-from kube32.formats.call_rules import rules_of
-from kube32.formats.footprint import pool_overhead
-from kube32.formats.objects import Obj, key_of
-from kube32.formats.protections import is_limited_to_address
 from kube32.kubelet._sockets.host_ports import Admits, TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Gateway, Reviews
 from kube32.kubelet._sockets.requests import RequestPort
 from kube32.kubelet._sockets.table import Allowance, SocketTable
 from kube32.kubelet.inputs.downward import ConfigError
+from kube32.model.call_rules import rules_of
+from kube32.model.footprint import pool_overhead
+from kube32.model.objects import Obj, key_of
+from kube32.model.protections import is_limited_to_address
+from kube32.model.sockets import HostPort, host_ports, http_port, requested
 from kube32.wasm import Heap, NoMemory
 
 _IPV4_FOR = {"::": "0.0.0.0", "::1": "127.0.0.1"}

@@ -6,11 +6,11 @@ from collections.abc import Callable
 from http import HTTPStatus
 
 from kube32.contract import ABI, Limits, text
-from kube32.formats.headers import FOR_PODS
 from kube32.kubelet._sockets.connection import AGAIN, RESET, Connection, take
 from kube32.kubelet._sockets.response import BadResponse, ResponseParser
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.queues import Waiting
+from kube32.net.headers import FOR_PODS
 from kube32.wasm import HttpCall
 from kube32.wasm.abi.pod import _answer
 

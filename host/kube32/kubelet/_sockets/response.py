@@ -5,8 +5,8 @@ from collections.abc import Callable
 from http import HTTPStatus
 
 from kube32.contract import ABI
-from kube32.formats.headers import FRAMING, NO_BODY
 from kube32.kubelet._sockets.connection import take
+from kube32.net.headers import FRAMING, NO_BODY
 from kube32.wasm import HttpCall
 
 _MOST = ABI.limits

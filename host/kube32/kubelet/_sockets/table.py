@@ -7,7 +7,6 @@ from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 
 from kube32.contract import ABI, Limits, text
-from kube32.formats.outside_tls import is_board
 from kube32.kubelet._sockets import tls_report
 from kube32.kubelet._sockets.connection import AGAIN, READABLE, RESET, Address, Connection
 from kube32.kubelet._sockets.datagrams import Exchange
@@ -15,7 +14,8 @@ from kube32.kubelet._sockets.host_ports import TcpPort, UdpPort
 from kube32.kubelet._sockets.outgoing import Outgoing, Reviews, Target
 from kube32.kubelet._sockets.requests import Request, RequestPort
 from kube32.kubelet._sockets.stream import Stream
-from kube32.wasm._sockets import TlsRequest
+from kube32.net.outside_tls import is_board
+from kube32.wasm.sockets import TlsRequest
 
 _ERRORS = ABI.errors
 _EXIST, _MFILE, _PERM = _ERRORS["K32_ERR_EXIST"], _ERRORS["K32_ERR_MFILE"], _ERRORS["K32_ERR_PERM"]
@@ -33,7 +33,7 @@ class Allowance:
 
 
 class SocketTable:
-    """Implements kube32.wasm._sockets.Sockets. `on_ready` is called when the pod should get an early tick."""
+    """Implements kube32.wasm.sockets.Sockets. `on_ready` is called when the pod should get an early tick."""
 
     def __init__(
         self, allowance: Allowance, reviews: Reviews, limits: Limits, log: Callable[[str], None]

@@ -6,7 +6,7 @@ import struct
 from dataclasses import dataclass
 from functools import cache
 
-from kube32.formats.outside_tls import Refusal, client_context
+from kube32.net.outside_tls import Refusal, client_context
 
 _INVALID_RECORD, _CONN_EOF, _FATAL_ALERT, _VERIFY_FAILED = -0x7200, -0x7280, -0x7780, -0x2700
 _RECORD_REASONS = ("WRONG_VERSION_NUMBER", "PACKET_LENGTH_TOO_LONG", "RECORD_LAYER_FAILURE")

@@ -14,9 +14,9 @@ from dataclasses import dataclass
 from itertools import islice
 
 from kube32.contract import Limits, text
-from kube32.formats.luggage import LogLine
 from kube32.formats.times import rfc3339_nano
 from kube32.kubelet.calls.buckets import TokenBucket
+from kube32.model.luggage import LogLine
 
 LINE_OVERHEAD = 32
 """Bytes that a stored line counts beside its text, so that empty lines fill the ring too."""

@@ -6,9 +6,9 @@ from aiohttp import web
 
 from kube32.client.api import ApiError
 from kube32.contract import text
-from kube32.formats.images import module_of
 from kube32.kubelet.endpoints.answers import bad_request, json_answer, not_found
 from kube32.kubelet.inputs.images import ImageError, Images
+from kube32.model.images import module_of
 
 
 async def answer_preload(images: Images, request: web.BaseRequest, segments: list[str]) -> web.StreamResponse:

@@ -8,13 +8,13 @@ from aiohttp import web
 
 from kube32.contract import Limits
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.footprint import Footprint, ceilings, pool_overhead
-from kube32.formats.objects import Obj
 from kube32.kubelet.endpoints.answers import json_answer
 from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
+from kube32.model.footprint import Footprint, ceilings, pool_overhead
+from kube32.model.objects import Obj
 from kube32.system.names import shown
 from kube32.wasm import Heap, Instance
 

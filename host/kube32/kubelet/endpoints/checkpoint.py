@@ -12,7 +12,6 @@ from aiohttp import web
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import K32S, Limits, text
 from kube32.formats.k32s import SnapshotRefused
-from kube32.formats.objects import spec_of, uid_of
 from kube32.kubelet.endpoints.answers import (
     Refusal,
     bad_request,
@@ -35,6 +34,7 @@ from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.stored import remove_spec
 from kube32.kubelet.pods.worker import Hold, PodWorker
+from kube32.model.objects import spec_of, uid_of
 
 _LOG = logging.getLogger(__name__)
 _LEAVE = ("running", "frozen")

@@ -10,7 +10,6 @@ from aiohttp import web
 
 from kube32.contract import text
 from kube32.contract.hardware import HARDWARE_LIMITS
-from kube32.formats.objects import Obj, status_of
 from kube32.hardware import inputs, state, status_screen
 from kube32.hardware.board import Board
 from kube32.hardware.errors import InputError, bad_input, no_input
@@ -18,6 +17,7 @@ from kube32.kubelet.endpoints.answers import Refusal, json_answer, not_found
 from kube32.kubelet.endpoints.proxy import read_body
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.state.node_services import NodeServices
+from kube32.model.objects import Obj, status_of
 
 
 class HardwareEndpoint:

@@ -3,12 +3,12 @@
 from http import HTTPStatus
 
 from kube32.contract import Limits, text
-from kube32.formats.headers import NO_BODY
-from kube32.formats.pod_failures import failure_in_words
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.streams import RunningBody, answer_of
 from kube32.kubelet.endpoints.proxy import acceptable, hold
 from kube32.kubelet.pods.registry import Registry
+from kube32.net.headers import NO_BODY
+from kube32.net.pod_failures import failure_in_words
 from kube32.wasm import HttpCall
 
 

@@ -5,7 +5,7 @@ import secrets
 import time
 from collections import deque
 
-from kube32.formats.objects import Obj
+from kube32.model.objects import Obj
 
 _LINES = 500
 _LINE_CHARS = 1000

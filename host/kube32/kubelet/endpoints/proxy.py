@@ -10,9 +10,6 @@ from aiohttp import web
 
 from kube32.client.transport import TransportError
 from kube32.contract import NAMES, Limits, text
-from kube32.formats.generation import Receiver
-from kube32.formats.headers import FRAMING, NO_BODY
-from kube32.formats.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.streams import RunningBody, answer_of
 from kube32.kubelet.endpoints.answers import (
@@ -22,6 +19,9 @@ from kube32.kubelet.endpoints.answers import (
 )
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.net.generation import Receiver
+from kube32.net.headers import FRAMING, NO_BODY
+from kube32.net.pod_failures import failure_in_words, is_known, pod_failure
 from kube32.wasm import HttpCall
 
 _NOT_FOR_PODS = FRAMING | {NAMES.header_generation.lower()}

@@ -5,10 +5,10 @@ import asyncio
 from aiohttp import web
 
 from kube32.contract import Limits, text
-from kube32.formats import state_records
 from kube32.kubelet.endpoints.answers import Refusal, bad_request, json_answer
 from kube32.kubelet.endpoints.proxy import read_body
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.model import state_records
 
 
 async def answer_states(

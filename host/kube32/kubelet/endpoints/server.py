@@ -14,9 +14,6 @@ from urllib.parse import unquote
 from aiohttp import web
 
 from kube32.contract import KUBELET, NAMES, Limits, text
-from kube32.formats.abandoned_requests import was_reset
-from kube32.formats.generation import Receiver
-from kube32.formats.objects import Obj
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.endpoints._preload import answer_preload
 from kube32.kubelet.endpoints.answers import (
@@ -38,6 +35,9 @@ from kube32.kubelet.endpoints.storage import StorageEndpoint
 from kube32.kubelet.inputs.images import Images
 from kube32.kubelet.pods.registry import NotHere, Registry
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.model.objects import Obj
+from kube32.net.abandoned_requests import was_reset
+from kube32.net.generation import Receiver
 from kube32.system.files import open_fd
 
 _LOG = logging.getLogger(__name__)

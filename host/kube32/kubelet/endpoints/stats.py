@@ -3,9 +3,9 @@
 import time
 from collections.abc import Callable
 
-from kube32.formats.objects import Obj
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.pods.registry import Registry
+from kube32.model.objects import Obj
 
 # Requests of the node's listeners: how many wait for pods now, and how many have waited.
 CountHeld = Callable[[], tuple[int, int]]

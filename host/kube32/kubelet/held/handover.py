@@ -8,9 +8,9 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
-from kube32.formats.objects import metadata_of
 from kube32.kubelet.pods.worker import PodWorker
 from kube32.kubelet.state.publisher import post_event
+from kube32.model.objects import metadata_of
 
 _TRIES = 20
 _RETRY_FIRST_S = 0.02

@@ -11,9 +11,9 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
-from kube32.formats.checkpoints import frees_copies
-from kube32.formats.objects import Obj, annotation, has_started, node_of, uid_of
 from kube32.kubelet.pods.worker import Hold
+from kube32.model.checkpoints import frees_copies
+from kube32.model.objects import Obj, annotation, has_started, node_of, uid_of
 
 # For a node: gone, or none of its business any more.
 _NOT_HERE = (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND)

@@ -8,9 +8,9 @@ import json
 from contextlib import suppress
 from pathlib import Path
 
-from kube32.formats.disk import write_atomic
-from kube32.formats.objects import Obj, metadata_of, uid_of
 from kube32.kubelet.pods.worker import Hold
+from kube32.model.objects import Obj, metadata_of, uid_of
+from kube32.system.disk import write_atomic
 
 _FILE = "held.json"
 

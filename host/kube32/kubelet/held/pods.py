@@ -10,11 +10,11 @@ from collections.abc import Callable
 from kube32.client.api import ApiClient
 from kube32.client.tasks import Tasks
 from kube32.contract import Limits
-from kube32.formats.objects import uid_of
 from kube32.kubelet.held import notes
 from kube32.kubelet.held.look import Facts, Verdict, judge, read_facts
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import Hold, PodWorker
+from kube32.model.objects import uid_of
 
 
 class HeldPods:

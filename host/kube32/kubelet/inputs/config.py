@@ -13,8 +13,6 @@ from typing import Any
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, text
-from kube32.formats.luggage import Config, Files
-from kube32.formats.objects import Obj, metadata_of, spec_of
 from kube32.kubelet.inputs.downward import (
     ConfigError,
     InputMissing,
@@ -22,6 +20,8 @@ from kube32.kubelet.inputs.downward import (
     field_value,
     resource_value,
 )
+from kube32.model.luggage import Config, Files
+from kube32.model.objects import Obj, metadata_of, spec_of
 
 _API_PORT = 443
 _KEY_REFS = {"configMapKeyRef": "ConfigMap", "secretKeyRef": "Secret"}

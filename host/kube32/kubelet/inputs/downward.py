@@ -7,9 +7,9 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from kube32.contract import text
-from kube32.formats.objects import Obj, key_of, metadata_of, spec_of, uid_of
-from kube32.formats.pod_address import pod_address
 from kube32.formats.quantity import parse as parse_quantity
+from kube32.model.objects import Obj, key_of, metadata_of, spec_of, uid_of
+from kube32.model.pod_address import pod_address
 
 _SUBSCRIPT = re.compile(r"metadata\.(labels|annotations)\['([^']+)'\]")
 

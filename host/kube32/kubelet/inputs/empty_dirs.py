@@ -12,14 +12,14 @@ from itertools import accumulate
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import K32S, NAMES, Limits, text
-from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import SnapshotRefused
 from kube32.formats.k32s.own_sections import Entry, pack, unpack
 from kube32.formats.k32s.records import Buffer
-from kube32.formats.luggage import split_path
-from kube32.formats.objects import Obj, annotation, spec_of
 from kube32.formats.quantity import whole_quantity
 from kube32.kubelet.inputs.blocker import Blocker
+from kube32.model.footprint import Footprint
+from kube32.model.luggage import split_path
+from kube32.model.objects import Obj, annotation, spec_of
 from kube32.system import confined, names
 from kube32.system.files import open_fd, remove_tree
 from kube32.wasm.mounts import Quota, VolumeQuotas

@@ -15,13 +15,13 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.disk import write_atomic
-from kube32.formats.images import module_of
-from kube32.formats.objects import Obj, annotation, key_of
-from kube32.formats.pins import pin_of
 from kube32.formats.wasm_module import ModuleRefused
 from kube32.kubelet.calls.threads import NodeThreads
 from kube32.kubelet.inputs.storage import NodeStorage, stored_name
+from kube32.model.images import module_of
+from kube32.model.objects import Obj, annotation, key_of
+from kube32.model.pins import pin_of
+from kube32.system.disk import write_atomic
 from kube32.wasm import Engine, LoadedModule
 from kube32.wasm.plan import plan_memory
 

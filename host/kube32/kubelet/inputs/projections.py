@@ -10,12 +10,12 @@ from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
 from kube32.contract import CONSTANTS, text
-from kube32.formats._programs import reference_of
-from kube32.formats.luggage import Files
-from kube32.formats.objects import Obj
 from kube32.kubelet.inputs.config import ConfigSource
 from kube32.kubelet.inputs.downward import ConfigError, InputMissing, NodeFacts, field_value, resource_value
 from kube32.kubelet.inputs.tokens import AccountTokens
+from kube32.model.luggage import Files
+from kube32.model.objects import Obj
+from kube32.model.programs import reference_of
 from kube32.system.files import open_fd, remove_tree
 from kube32.system.names import join
 from kube32.wasm import Mount

@@ -10,8 +10,8 @@ import secrets
 from pathlib import Path
 
 from kube32.contract import ABI, NAMES
-from kube32.formats.disk import commit_file
 from kube32.system import files
+from kube32.system.disk import commit_file
 from kube32.system.names import child, join, long_path, shown
 
 _PART = re.compile(r"[A-Za-z0-9._-]+")

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from kube32.client.api import ApiClient
 from kube32.contract import CONSTANTS, NAMES
-from kube32.formats.objects import Obj, key_of, spec_of, uid_of
+from kube32.model.objects import Obj, key_of, spec_of, uid_of
 
 # As the kubelet renews tokens: after this part of their life, and after a day at the latest.
 _LIFE_USED = 0.8

@@ -7,7 +7,6 @@ from pathlib import Path, PurePosixPath
 
 from kube32.client.api import ApiError
 from kube32.contract import ABI, NAMES, Limits, text
-from kube32.formats.objects import Obj, metadata_of, spec_of, uid_of
 from kube32.kubelet.inputs.config import ConfigSource, expand
 from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.empty_dirs import place_of, quota_of
@@ -19,6 +18,7 @@ from kube32.kubelet.inputs.projections import (
     write,
 )
 from kube32.kubelet.inputs.storage import NodeStorage
+from kube32.model.objects import Obj, metadata_of, spec_of, uid_of
 from kube32.system.files import follow_alias, is_alias, make_alias, remove_tree
 from kube32.system.names import child, join
 from kube32.wasm import Mount

@@ -4,10 +4,10 @@ import asyncio
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import NAMES
-from kube32.formats.objects import annotation, controller_of, spec_of
 from kube32.kubelet.node.status import NodeStatus
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.model.objects import annotation, controller_of, spec_of
 
 _LOOK_S = 0.1
 _AGAIN_S = 1.0

@@ -10,9 +10,6 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 
 from kube32.contract import Limits, text
-from kube32.formats.disk import is_full
-from kube32.formats.objects import controller_of
-from kube32.formats.policies import saved_every_s
 from kube32.kubelet.held import notes
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.freezer import Freezer, FreezeTimeout, FrozenState, NotMovable
@@ -20,6 +17,9 @@ from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.pods.luggage import Luggage
 from kube32.kubelet.pods.registry import Registry
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.model.objects import controller_of
+from kube32.model.policies import saved_every_s
+from kube32.system.disk import is_full
 
 _LOG = logging.getLogger(__name__)
 _RESTORE_LOOK_S = 0.05

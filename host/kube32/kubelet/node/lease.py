@@ -17,9 +17,9 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Tasks
 from kube32.client.transport import Transport, is_untrusted
 from kube32.contract import NAMES, Limits, resource_of, text
-from kube32.formats.objects import Obj
 from kube32.formats.times import rfc3339_micro
 from kube32.kubelet.calls.threads import NodeThreads
+from kube32.model.objects import Obj
 from kube32.system.clocks import boot_seconds
 from kube32.system.loop import run
 

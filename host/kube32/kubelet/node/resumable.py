@@ -11,12 +11,12 @@ from pathlib import Path
 
 import orjson
 
-from kube32.formats.disk import write_atomic
-from kube32.formats.objects import Obj, key_of, spec_of, uid_of
 from kube32.formats.text_files import read_bounded
 from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.pods.stored import MAX_BYTES, SPEC_FILE
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.model.objects import Obj, key_of, spec_of, uid_of
+from kube32.system.disk import write_atomic
 from kube32.system.files import follow_alias
 from kube32.system.names import child
 

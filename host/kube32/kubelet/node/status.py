@@ -13,13 +13,13 @@ from kube32 import __version__
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff
 from kube32.contract import ABI, NAMES, Limits, hardware, text
-from kube32.formats.footprint import allocatable_bytes
-from kube32.formats.objects import Obj, annotation, condition, metadata_of, status_of
 from kube32.formats.times import now_rfc3339
 from kube32.hardware.board import Board
 from kube32.hardware.discovery import Discovery
 from kube32.kubelet._sockets.pool import offered
 from kube32.kubelet.node.info import node_info
+from kube32.model.footprint import allocatable_bytes
+from kube32.model.objects import Obj, annotation, condition, metadata_of, status_of
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 0.25

@@ -4,7 +4,7 @@ import stat
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.formats._flash_storage import bytes_needed
+from kube32.boards.flash_storage import bytes_needed
 from kube32.system import confined
 from kube32.wasm import Mount
 

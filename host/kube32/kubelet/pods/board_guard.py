@@ -7,16 +7,16 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from kube32.boards.capacity import resources
 from kube32.contract import CONSTANTS, NAMES, Limits
-from kube32.formats import _fat_names
-from kube32.formats._capacity import resources
+from kube32.formats import fat_names
 from kube32.kubelet.calls.buckets import TokenBucket
 from kube32.kubelet.pods._flash_model import FlashModel
 from kube32.system import confined
 from kube32.wasm import Mount
 
 if TYPE_CHECKING:
-    from kube32.formats._board_limits import BoardLimits  # slow to import
+    from kube32.boards.limits import BoardLimits  # slow to import
 
 
 def with_empty_dirs_of(board: "BoardLimits", limits: Limits) -> Limits:
@@ -41,7 +41,7 @@ class BoardGuard:
         has_memory_limit: bool,
         storage: Path | None,
     ) -> None:
-        from kube32.formats._capacity.offers import offers  # slow to import
+        from kube32.boards.capacity.offers import offers  # slow to import
 
         self._offers = offers(board)
         self._flash = FlashModel(storage, self._offers.get(resources.STORAGE, 0))
@@ -120,12 +120,12 @@ class BoardGuard:
         with suppress(OSError):
             confined.status(root, (*folder, name))
             return name
-        if not _fat_names.is_valid(name):
-            self._report("keeps files on a FAT card", f"refuses the name {name!r}; {_fat_names.ADVICE}")
+        if not fat_names.is_valid(name):
+            self._report("keeps files on a FAT card", f"refuses the name {name!r}; {fat_names.ADVICE}")
             raise OSError(errno.EINVAL, "not a name of FAT")
         with suppress(OSError):
             for other, _ in confined.entries(root, folder):
-                if _fat_names.folded(other) == _fat_names.folded(name):
+                if fat_names.folded(other) == fat_names.folded(name):
                     self._report(
                         "ignores the case of file names, and dots and spaces at their end",
                         f"takes {name!r} and {other!r} for one file; use one spelling",

@@ -10,9 +10,6 @@ import logging
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, text
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.luggage import Config
-from kube32.formats.objects import Obj, annotation, spec_of
-from kube32.formats.policies import saved_every_s
 from kube32.kubelet._sockets.table import SocketTable
 from kube32.kubelet.calls.calls import Exit, Exits
 from kube32.kubelet.calls.logs import ContainerLog
@@ -33,6 +30,9 @@ from kube32.kubelet.pods.troubles import StartTroubles
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import POLICY_DEFAULT, ContainerRecord, id_of_run
+from kube32.model.luggage import Config
+from kube32.model.objects import Obj, annotation, spec_of
+from kube32.model.policies import saved_every_s
 from kube32.wasm import Trap
 
 _LOG = logging.getLogger(__name__)

@@ -3,11 +3,11 @@
 from dataclasses import dataclass
 
 from kube32.contract import Limits, text
-from kube32.formats.objects import Obj, status_of
 from kube32.kubelet.calls.calls import Exits
 from kube32.kubelet.pods.kept import KeptState
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.pod_status import ContainerRecord
+from kube32.model.objects import Obj, status_of
 
 
 @dataclass(frozen=True, slots=True)

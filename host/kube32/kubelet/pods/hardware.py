@@ -6,13 +6,13 @@ import asyncio
 from contextlib import suppress
 
 from kube32.contract.hardware import HARDWARE_LIMITS, NAMES
-from kube32.formats.disk import write_atomic
-from kube32.formats.hardware.allocation import Refused
-from kube32.formats.hardware.requests import request_of
-from kube32.formats.objects import controller_of
-from kube32.hardware._buses import Buses
+from kube32.hardware.buses import Buses
 from kube32.hardware.saved_outputs import SavedOutputs
 from kube32.kubelet.state.context import PodContext
+from kube32.model.hardware.allocation import Refused
+from kube32.model.hardware.requests import request_of
+from kube32.model.objects import controller_of
+from kube32.system.disk import write_atomic
 
 
 def needs_hardware(context: PodContext) -> bool:

@@ -6,13 +6,13 @@ from typing import Any
 
 from kube32.client.tasks import Tasks
 from kube32.contract import text
-from kube32.formats.objects import Obj, spec_of
 from kube32.kubelet.calls.calls import Exit, Exits
 from kube32.kubelet.calls.pod_thread import PodThread
 from kube32.kubelet.pods.hooks import HookFailed, run_hook
 from kube32.kubelet.pods.probes import Hooks, Prober
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.pod_status import ContainerRecord
+from kube32.model.objects import Obj, spec_of
 
 
 class Health:

@@ -3,13 +3,13 @@
 import asyncio
 
 from kube32.contract import ABI, text
-from kube32.formats.objects import Obj
-from kube32.formats.pod_address import pod_address
-from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.pod_thread import PodThread
 from kube32.kubelet.pods.probes import http_call, port_of
 from kube32.kubelet.state.context import PodContext
+from kube32.model.objects import Obj
+from kube32.model.pod_address import pod_address
+from kube32.net.service_call import Caller, ServiceCall
 
 _HERE = ("", "localhost", "127.0.0.1", "::1")
 _LONGEST_S = ABI.limits["call_timeout_max_ms"] / 1000

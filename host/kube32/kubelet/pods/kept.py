@@ -12,11 +12,11 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from kube32.contract import K32S, Limits
-from kube32.formats.disk import atomic_file, is_passing, sync_directory
 from kube32.formats.duration import human
 from kube32.formats.k32s import Encoder, Snapshot, SnapshotRefused, decode
 from kube32.kubelet.pods.freezer import FrozenState, StoredSnapshot, snapshot_headers
 from kube32.kubelet.pods.restore import RestoreFailed
+from kube32.system.disk import atomic_file, is_passing, sync_directory
 from kube32.system.files import follow_alias
 from kube32.system.names import child, shown
 from kube32.wasm import Instance

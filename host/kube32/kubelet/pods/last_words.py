@@ -5,9 +5,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from kube32.contract import Limits, text
-from kube32.formats.objects import Obj
 from kube32.kubelet.calls.calls import Exit
 from kube32.kubelet.calls.logs import ContainerLog
+from kube32.model.objects import Obj
 
 _FALLBACK = "FallbackToLogsOnError"
 

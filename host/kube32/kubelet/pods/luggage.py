@@ -9,16 +9,16 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from kube32.contract import text
-from kube32.formats import saved_pod
-from kube32.formats.footprint import Footprint
 from kube32.formats.k32s import Snapshot, SnapshotRefused
-from kube32.formats.luggage import Config, SavedLog, read_config, read_log, write_config, write_log
-from kube32.formats.objects import Obj
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
 from kube32.kubelet.pods.restore import RestoreFailed
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.pod_status import ContainerRecord
+from kube32.model import saved_pod
+from kube32.model.footprint import Footprint
+from kube32.model.luggage import Config, SavedLog, read_config, read_log, write_config, write_log
+from kube32.model.objects import Obj
 
 
 class Owner(Protocol):

@@ -16,9 +16,9 @@ from urllib.parse import quote
 
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.pod_thread import PodThread
+from kube32.model.objects import Obj
 from kube32.wasm import HttpCall
 
 _WORDS = {"startupProbe": "Startup", "livenessProbe": "Liveness", "readinessProbe": "Readiness"}

@@ -13,11 +13,11 @@ from contextlib import suppress
 from kube32.client.api import ApiError
 from kube32.client.tasks import Tasks
 from kube32.contract import Limits
-from kube32.formats.luggage import Config
 from kube32.kubelet.inputs.config import ConfigSource, Keys
 from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.projections import Projected, Projections, write
 from kube32.kubelet.state.context import PodContext
+from kube32.model.luggage import Config
 from kube32.system.files import remove_tree
 
 _LOG = logging.getLogger(__name__)

@@ -4,9 +4,9 @@ from collections.abc import Callable, Collection
 
 from kube32.contract import text
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.objects import Obj
 from kube32.kubelet.pods.container import Container
 from kube32.kubelet.pods.worker import PodWorker
+from kube32.model.objects import Obj
 
 
 class NotHere(LookupError):

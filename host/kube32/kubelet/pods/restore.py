@@ -11,7 +11,7 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.transport import ClientResponse
 from kube32.contract import Limits, resource_of, text
 from kube32.formats.k32s import Snapshot, SnapshotRefused
-from kube32.formats.objects import Obj, spec_of
+from kube32.model.objects import Obj, spec_of
 from kube32.wasm import Instance
 
 

@@ -6,8 +6,8 @@ The firmware's kubelet/pod_slot.cpp is the same.
 import asyncio
 
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, annotation, is_true, status_of
 from kube32.kubelet.state.context import PodContext
+from kube32.model.objects import Obj, annotation, is_true, status_of
 
 
 def is_admitted(pod: Obj) -> bool:

@@ -8,20 +8,14 @@ from functools import partial
 from pathlib import Path
 
 from kube32.contract import NAMES, hardware, text
-from kube32.formats.blockers import blockers_of
-from kube32.formats.call_rules import interval_ms, rules_of
-from kube32.formats.grants import grants_of
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.luggage import Config, SavedLog
-from kube32.formats.objects import Obj, annotation, labels_of
 from kube32.formats.quantity import whole_quantity
-from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.calls.calls import RunSettings
 from kube32.kubelet.calls.logs import ContainerLog
-from kube32.kubelet.inputs._programs import load_program
 from kube32.kubelet.inputs.config import ConfigSource, SavedSource, arguments, environment
 from kube32.kubelet.inputs.downward import ConfigError
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs
+from kube32.kubelet.inputs.programs import load_program
 from kube32.kubelet.inputs.projections import Projections
 from kube32.kubelet.inputs.volumes import MountFailed
 from kube32.kubelet.pods._flash_model import FlashModel
@@ -32,6 +26,12 @@ from kube32.kubelet.pods.restore import StateSource
 from kube32.kubelet.pods.stored import load_claims, load_config, store_claims, store_config
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
+from kube32.model.blockers import blockers_of
+from kube32.model.call_rules import interval_ms, rules_of
+from kube32.model.grants import grants_of
+from kube32.model.luggage import Config, SavedLog
+from kube32.model.objects import Obj, annotation, labels_of
+from kube32.net.service_call import Caller, ServiceCall
 from kube32.wasm import FileTable, HostServices, Instance, LoadedModule, Mount, PodClock
 
 

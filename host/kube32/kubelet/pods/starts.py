@@ -15,7 +15,6 @@ from typing import Any
 
 from kube32.client.tasks import Backoff
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, annotation
 from kube32.kubelet.calls.logs import ContainerLog
 from kube32.kubelet.pods.former_life import former_life
 from kube32.kubelet.pods.kept import KeptState
@@ -30,6 +29,7 @@ from kube32.kubelet.pods.starter import Prepared, Starter
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import ContainerRecord
+from kube32.model.objects import Obj, annotation
 from kube32.wasm import NoMemory, Trap
 
 _LOG = logging.getLogger(__name__)

@@ -10,14 +10,14 @@ from pathlib import Path
 
 import orjson
 
-from kube32.formats.disk import sync_directory, write_atomic
-from kube32.formats.hardware.requests import request_of
 from kube32.formats.k32s import SnapshotRefused
-from kube32.formats.luggage import Config, read_config, write_config
-from kube32.formats.objects import Obj, metadata_of, spec_of, status_of
 from kube32.formats.text_files import read_bounded
-from kube32.formats.workloads import is_tied_to_node
 from kube32.kubelet.state.context import PodContext
+from kube32.model.hardware.requests import request_of
+from kube32.model.luggage import Config, read_config, write_config
+from kube32.model.objects import Obj, metadata_of, spec_of, status_of
+from kube32.model.workloads import is_tied_to_node
+from kube32.system.disk import sync_directory, write_atomic
 from kube32.system.names import child, shown
 
 SPEC_FILE = "spec.json"

@@ -9,12 +9,8 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.tasks import Backoff, Tasks
 from kube32.contract import ABI, NAMES, text
-from kube32.formats.callers import is_foreign
 from kube32.formats.k32s import HeldEvent
-from kube32.formats.objects import Obj, annotation, labels_of, metadata_of, spec_of, status_of, version_of
-from kube32.formats.pins import pins
 from kube32.formats.times import seconds_since
-from kube32.formats.topics import topics_of
 from kube32.kubelet.calls.calls import NotDelivered
 from kube32.kubelet.calls.pod_thread import PodThread
 from kube32.kubelet.pods.container import Container
@@ -25,6 +21,10 @@ from kube32.kubelet.pods.stored import store_spec
 from kube32.kubelet.state.context import PodContext
 from kube32.kubelet.state.node_services import NodeServices
 from kube32.kubelet.state.pod_status import gates_of
+from kube32.model.objects import Obj, annotation, labels_of, metadata_of, spec_of, status_of, version_of
+from kube32.model.pins import pins
+from kube32.model.topics import topics_of
+from kube32.net.callers import is_foreign
 from kube32.wasm import HttpCall
 
 _TERMINAL = ("Succeeded", "Failed")

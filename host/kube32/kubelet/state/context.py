@@ -7,8 +7,14 @@ from pathlib import Path
 
 from kube32.client.tasks import Tasks
 from kube32.contract import NAMES, EventName
-from kube32.formats.disk import write_atomic
-from kube32.formats.objects import (
+from kube32.formats.times import now_rfc3339
+from kube32.hardware.board import Claim
+from kube32.kubelet.inputs.tokens import AccountTokens
+from kube32.kubelet.state.node_services import NodeServices
+from kube32.kubelet.state.pod_status import POLICY_DEFAULT, PodRecord, build, essentials, gates_of, phase
+from kube32.kubelet.state.publisher import PodPublisher
+from kube32.kubelet.state.status_writer import StatusWriter
+from kube32.model.objects import (
     Obj,
     annotation,
     key_of,
@@ -18,14 +24,8 @@ from kube32.formats.objects import (
     uid_of,
     version_of,
 )
-from kube32.formats.policies import saved_every_s
-from kube32.formats.times import now_rfc3339
-from kube32.hardware.board import Claim
-from kube32.kubelet.inputs.tokens import AccountTokens
-from kube32.kubelet.state.node_services import NodeServices
-from kube32.kubelet.state.pod_status import POLICY_DEFAULT, PodRecord, build, essentials, gates_of, phase
-from kube32.kubelet.state.publisher import PodPublisher
-from kube32.kubelet.state.status_writer import StatusWriter
+from kube32.model.policies import saved_every_s
+from kube32.system.disk import write_atomic
 from kube32.wasm import LoadedModule
 
 # A pod that runs sooner is reported once, as Running.

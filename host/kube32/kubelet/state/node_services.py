@@ -7,7 +7,6 @@ from typing import Any
 from kube32.client.api import ApiClient
 from kube32.client.events import EventRecorder
 from kube32.contract import Limits
-from kube32.formats.service_call import Caller, ServiceCall
 from kube32.hardware.board import Board
 from kube32.kubelet._sockets.pool import SocketPool
 from kube32.kubelet.calls.threads import NodeThreads
@@ -17,6 +16,7 @@ from kube32.kubelet.inputs.storage import NodeStorage
 from kube32.kubelet.inputs.volumes import Volumes
 from kube32.kubelet.state.publisher import DeliverLocally
 from kube32.kubelet.state.saved_states import SavedStates
+from kube32.net.service_call import Caller, ServiceCall
 from kube32.wasm import ChannelHub, Heap
 
 CallService = Callable[[Caller, ServiceCall], Coroutine[Any, Any, tuple[int, bytes]]]

@@ -4,10 +4,10 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from kube32.contract import NAMES, text
-from kube32.formats.objects import Obj, spec_of, status_of
-from kube32.formats.pod_address import pod_address
 from kube32.formats.times import now_rfc3339, rfc3339
 from kube32.kubelet.calls.calls import Exit
+from kube32.model.objects import Obj, spec_of, status_of
+from kube32.model.pod_address import pod_address
 
 POLICY_DEFAULT = "Always"
 

@@ -16,14 +16,14 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import ABI, K32S, NAMES, Limits, text
-from kube32.formats import state_records
-from kube32.formats.disk import sync_directory, write_atomic
 from kube32.formats.k32s.own_sections import pack, unpack
 from kube32.formats.k32s.records import Buffer, SnapshotRefused
-from kube32.formats.objects import Obj
-from kube32.formats.state_records import MAX_GENERATION, VALUE_BYTES, StateRecord
 from kube32.formats.text_files import read_bounded
-from kube32.formats.workloads import KINDS, NO_UID, Workload, workload_of
+from kube32.model import state_records
+from kube32.model.objects import Obj
+from kube32.model.state_records import MAX_GENERATION, VALUE_BYTES, StateRecord
+from kube32.model.workloads import KINDS, NO_UID, Workload, workload_of
+from kube32.system.disk import sync_directory, write_atomic
 
 _LOG = logging.getLogger(__name__)
 _ERRORS = ABI.errors

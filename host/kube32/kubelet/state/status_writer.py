@@ -8,7 +8,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.tasks import Backoff, Tasks
-from kube32.formats.objects import Obj, key_of, uid_of
+from kube32.model.objects import Obj, key_of, uid_of
 
 _LOG = logging.getLogger(__name__)
 _RETRY_FIRST_S = 0.2

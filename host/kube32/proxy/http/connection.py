@@ -11,9 +11,9 @@ from typing import cast
 
 from kube32.client.transport import TransportError
 from kube32.contract import Limits
-from kube32.formats.abandoned_requests import was_reset
-from kube32.formats.headers import NO_BODY
-from kube32.formats.pod_failures import failure_in_words
+from kube32.net.abandoned_requests import was_reset
+from kube32.net.headers import NO_BODY
+from kube32.net.pod_failures import failure_in_words
 from kube32.proxy.http.messages import Request, head
 from kube32.proxy.http.reader import BodyRoom, RequestReader
 from kube32.proxy.http.shortcut import CAN_SHORTCUT, Framed, Shortcut

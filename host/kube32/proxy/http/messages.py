@@ -7,8 +7,8 @@ from functools import lru_cache
 from http import HTTPStatus
 
 from kube32.contract import NAMES
-from kube32.formats.headers import FRAMING, NO_BODY, is_header_value
-from kube32.formats.pod_failures import PodFailure
+from kube32.net.headers import FRAMING, NO_BODY, is_header_value
+from kube32.net.pod_failures import PodFailure
 
 _OWN_PREFIX = NAMES.header_prefix.lower()
 

@@ -10,7 +10,7 @@ from http import HTTPStatus
 from httptools import HttpParserError, HttpParserUpgrade, HttpRequestParser
 
 from kube32.contract import Limits, text
-from kube32.formats.pod_failures import PodFailure, failure_in_words, pod_failure
+from kube32.net.pod_failures import PodFailure, failure_in_words, pod_failure
 from kube32.proxy.http.messages import Request
 
 _ONCE = frozenset(("host", "content-type", "content-length", "transfer-encoding"))

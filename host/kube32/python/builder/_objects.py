@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
-from kube32.formats.disk import write_atomic
+from kube32.system.disk import write_atomic
 
 _KEPT_FILES = 600  # about four builds
 # MicroPython's archive is pinned, and its files include only these of ours.

@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
 import requests
-from kube32.formats.disk import write_atomic
-from kube32.sdk import _https
+from kube32.sdk import https
 from kube32.sdk.errors import SdkError
+from kube32.system.disk import write_atomic
 
 VERSION = "1.25.0"
 NAME = f"micropython_{VERSION}+ds.orig.tar.xz"
@@ -50,10 +50,10 @@ def _download() -> bytes:
     causes = []
     for url in URLS:
         try:
-            with _https.session() as session:
+            with https.session() as session:
                 response = session.get(url, timeout=_TIMEOUT_S)
         except requests.RequestException as error:
-            causes.append(_https.root_cause(error))
+            causes.append(https.root_cause(error))
             continue
         if _is_pinned(response.content):
             return response.content

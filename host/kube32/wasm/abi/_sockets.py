@@ -8,10 +8,10 @@ from ipaddress import IPv4Address
 from typing import TypeVar
 
 from kube32.contract import ABI, Limits
-from kube32.wasm._sockets import Sockets, TlsRequest
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.host import HostServices
 from kube32.wasm.memory import PodMemory
+from kube32.wasm.sockets import Sockets, TlsRequest
 
 _ERRORS, _MOST = ABI.errors, ABI.limits
 _FAULT, _INVAL = _ERRORS["K32_ERR_FAULT"], _ERRORS["K32_ERR_INVAL"]

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import IO
 
 from kube32.contract import ABI
-from kube32.formats.headers import takes_gzip
+from kube32.net.headers import takes_gzip
 from kube32.system import files, names
 from kube32.wasm.host import HttpCall
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from urllib.parse import urlsplit
 
 from kube32.contract import ABI, text
-from kube32.formats.service_call import ServiceCall
+from kube32.net.service_call import ServiceCall
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.abi.state import Interrupted, signed
 from kube32.wasm.host import HostServices

@@ -4,8 +4,8 @@ from collections.abc import Callable
 from functools import partial
 
 from kube32.contract import ABI, NAMES, AbiFunction
-from kube32.formats.grants import grant_named
 from kube32.hardware.calls import Calls
+from kube32.model.grants import grant_named
 from kube32.wasm.abi.grants import DENIED, Firewall
 from kube32.wasm.abi.state import Interrupted
 from kube32.wasm.host import HostServices

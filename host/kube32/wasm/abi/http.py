@@ -6,7 +6,7 @@ from http import HTTPStatus
 from typing import IO
 
 from kube32.contract import ABI, NAMES, Limits
-from kube32.formats.headers import is_header_value
+from kube32.net.headers import is_header_value
 from kube32.wasm.abi.assets import Assets
 from kube32.wasm.abi.state import Interrupted, signed, utf8
 from kube32.wasm.host import BodySink, HttpCall

@@ -8,9 +8,9 @@ from http import HTTPStatus
 from typing import Protocol
 
 from kube32.contract import ABI, Limits, text
-from kube32.formats.call_rules import CallRules
 from kube32.formats.k32s import HeldEvent
 from kube32.formats.wasm_module import ModuleInfo
+from kube32.model.call_rules import CallRules
 from kube32.wasm.abi._sockets import SocketFunctions
 from kube32.wasm.abi.assets import Assets
 from kube32.wasm.abi.blobs import BlobFunctions

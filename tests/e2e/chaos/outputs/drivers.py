@@ -1,7 +1,7 @@
 """Python drivers that stand in for `switch`."""
 
 from kube32.python import runtime
-from tests.python.rig import packed
+from tests.unit.python.rig import packed
 
 ON_PIN = """
     from kube32 import driver

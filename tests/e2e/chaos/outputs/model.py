@@ -8,7 +8,7 @@ import time
 from dataclasses import dataclass, field
 
 from kube32.contract.mqtt import STATUS_PATH
-from kube32.formats.objects import is_true, name_of, status_of, uid_of
+from kube32.model.objects import is_true, name_of, status_of, uid_of
 from tests.e2e.chaos.outputs import drivers
 from tests.e2e.chaos.outputs.house import BOARD, CONTROL, LAPTOP
 from tests.e2e.support.desk import CORE, DEVICES

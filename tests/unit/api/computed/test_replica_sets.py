@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 from tests.unit.api.computed.conftest import CREATED, Cluster
 
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 Obj = dict[str, Any]
 SETS = "/apis/apps/v1/namespaces/default/replicasets"

@@ -20,7 +20,7 @@ from kube32.api.identity.credentials import (
 )
 from kube32.api.status import ApiFailure
 from kube32.contract import LIMITS
-from kube32.formats.join_secrets import NO_END, join_secret
+from kube32.model.join_secrets import NO_END, join_secret
 from kube32.store import Store
 
 

@@ -18,7 +18,7 @@ from kube32.api.nodes.liveness import NodeLiveness
 from kube32.api.status import ApiFailure
 from kube32.api.subresources import join
 from kube32.contract import JOIN, LIMITS, VERSIONS, Limits
-from kube32.formats.join_secrets import joins
+from kube32.model.join_secrets import joins
 from kube32.store import Store
 
 PATH = "/apis/kube32.io/v1/join"

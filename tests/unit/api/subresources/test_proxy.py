@@ -11,7 +11,7 @@ from tests.support.waiting import completed_calls, until
 from tests.unit.api.server import read
 from tests.unit.api.world import World
 
-import kube32.formats.waiting
+import kube32.net.waiting
 from kube32.api.status import ApiFailure
 from kube32.api.subresources.proxy import node_proxy, pod_proxy
 from kube32.contract import LIMITS, Limits
@@ -211,7 +211,7 @@ async def test_a_request_follows_a_pod_that_moves(world: World, monkeypatch) -> 
     restoring = {"kube32.io/restore-from": "move"}
     world.pod("echo", "target", phase="Pending", annotations=restoring)
     await until(lambda: world.cluster.room.waiting)
-    attempts = completed_calls(monkeypatch, kube32.formats.waiting, "_go")
+    attempts = completed_calls(monkeypatch, kube32.net.waiting, "_go")
     await until(lambda: attempts)
     assert not waiting.done()
     world.pod("echo", "target", annotations=restoring)

@@ -10,7 +10,7 @@ from tests.support.waiting import completed_calls, until
 from tests.unit.api.server import read
 from tests.unit.api.world import World
 
-import kube32.formats.waiting
+import kube32.net.waiting
 from kube32.api.status import ApiFailure
 from kube32.api.subresources import service_proxy
 from kube32.contract import LIMITS, Limits
@@ -211,7 +211,7 @@ async def test_a_request_waits_for_a_frozen_pod_and_reaches_its_replacement(
         spec={"nodeName": "devkit"},
         status={"phase": "Pending"},
     )
-    attempts = completed_calls(monkeypatch, kube32.formats.waiting, "_go")
+    attempts = completed_calls(monkeypatch, kube32.net.waiting, "_go")
     await until(lambda: attempts)
     assert not waiting.done() and service.kubelet.asked == []
     service.pod("a")

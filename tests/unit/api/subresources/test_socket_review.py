@@ -9,8 +9,8 @@ from kube32.api.status import ApiFailure
 from kube32.api.subresources import egress
 from kube32.contract import NAMES, text
 from kube32.egress.dialer import Dialer
-from kube32.formats import _mock_log
-from kube32.proxy._socket_gateway import SocketGateway
+from kube32.net import mock_log
+from kube32.proxy.socket_gateway import SocketGateway
 from kube32.proxy.table import RouteTable
 
 NODE = "198.51.100.7"
@@ -96,7 +96,7 @@ async def test_a_node_refuses_the_ports_of_kube32_at_its_other_addresses(ask, mo
     review = SocketGateway(ControlPlane(), Dialer(["0.0.0.0/0"]), RouteTable).review_socket
     approval = {"address": OUTSIDE, "port": port, "node": False, "kube32Port": True}
     assert await review("default/p", OUTSIDE, port, protocol) == approval
-    monkeypatch.setattr("kube32.proxy._socket_gateway._is_own", lambda address: address == OUTSIDE)
+    monkeypatch.setattr("kube32.proxy.socket_gateway._is_own", lambda address: address == OUTSIDE)
     assert await review("default/p", OUTSIDE, port, protocol) == {
         "error": -1,
         "cause": text.sockets.reserved(),
@@ -146,8 +146,8 @@ async def test_roots(ask, world):
 async def test_a_peer_of_a_test_replaces_only_its_granted_address(ask, lookups, tmp_path, monkeypatch):
     mocks = tmp_path / "mocks.json"
     monkeypatch.setenv("KUBE32_MOCKS", str(mocks))
-    _mock_log.add_peer(mocks, "db.example:1", 4000)
-    _mock_log.forbid_unmocked(mocks)
+    mock_log.add_peer(mocks, "db.example:1", 4000)
+    mock_log.forbid_unmocked(mocks)
     assert await ask(to("db.example", 1)) == {
         "address": "127.0.0.1",
         "port": 4000,
@@ -156,4 +156,4 @@ async def test_a_peer_of_a_test_replaces_only_its_granted_address(ask, lookups, 
     }
     assert await ask(to("db.example", 1), "") == NOT_GRANTED
     assert (await ask(to("db.example", 1, "UDP")))["error"] == -1
-    assert (_mock_log.unmocked_hosts(mocks), lookups) == (["db.example:1/udp"], [])
+    assert (mock_log.unmocked_hosts(mocks), lookups) == (["db.example:1/udp"], [])

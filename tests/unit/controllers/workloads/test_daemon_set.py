@@ -8,7 +8,7 @@ from tests.unit.controllers.peers import Obj, running
 from tests.unit.controllers.workloads.world import World, daemon_set, template
 
 from kube32.contract import LIMITS
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 
 def image_of(pod: Obj) -> str:

@@ -10,7 +10,7 @@ from tests.unit.controllers.workloads.world import World, deployment, job, templ
 
 from kube32.client.api import ApiError
 from kube32.contract import LIMITS
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 
 def image_of(pod: Obj) -> str:

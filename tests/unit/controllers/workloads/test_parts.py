@@ -14,7 +14,7 @@ from kube32.controllers.workloads.jobs.indexes import parse_spans, spans
 from kube32.controllers.workloads.order import in_deletion_order
 from kube32.controllers.workloads.pods import in_batches
 from kube32.controllers.workloads.selectors import matches
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 
 def pod(

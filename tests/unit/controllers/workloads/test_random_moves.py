@@ -10,7 +10,7 @@ from tests.unit.controllers.peers import Obj, eventually, running
 from tests.unit.controllers.workloads.world import LABELS, World, deployment
 
 from kube32.client.informer import Informer
-from kube32.formats.pod_address import pod_address
+from kube32.model.pod_address import pod_address
 
 
 def endpoints(obj: Obj | None) -> list[tuple[str, str]]:

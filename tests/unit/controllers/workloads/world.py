@@ -10,7 +10,7 @@ from tests.unit.controllers.peers import Cell, Obj
 from kube32.client.api import ApiError
 from kube32.client.informer import Informer
 from kube32.contract import LIMITS, Limits
-from kube32.formats.objects import Key, key_of, version_of
+from kube32.model.objects import Key, key_of, version_of
 
 KINDS = ("Deployment", "DaemonSet", "Job", "Checkpoint", "Event")
 LABELS = {"app": "echo"}

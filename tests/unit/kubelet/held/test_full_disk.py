@@ -8,7 +8,7 @@ from tests.unit.kubelet import tools
 from tests.unit.kubelet.conftest import Bench
 from tests.unit.kubelet.held.holding import RESTORE_FROM, checkpoint, freeze, held, worker_of
 
-from kube32.formats import disk
+from kube32.system import disk
 
 
 @pytest.fixture

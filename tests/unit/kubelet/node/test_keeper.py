@@ -141,7 +141,7 @@ async def test_a_pod_that_does_not_fit_on_the_disk_takes_no_room_from_others(
     await bench.running("echo")
     disk = SmallDisk(tmp_path, 300_000, large["metadata"]["uid"])
     monkeypatch.setattr(
-        "kube32.formats.disk._create",
+        "kube32.system.disk._create",
         lambda path: File(disk, path) if path.parent.name == "kept" else path.open("wb"),
     )
     saved, reasons = await save(node)

@@ -2,8 +2,8 @@
 
 import pytest
 
+from kube32.boards import limits as boards_limits
 from kube32.contract import ABI, limits_for
-from kube32.formats import _board_limits
 from kube32.kubelet.inputs.empty_dirs import EmptyDirs, place_of
 from kube32.kubelet.pods.board_guard import BoardGuard, with_empty_dirs_of
 from kube32.wasm import FileTable, Mount
@@ -13,7 +13,7 @@ CREATE = ABI.file_flags["K32_FS_O_WRONLY"] | ABI.file_flags["K32_FS_O_CREAT"]
 
 
 def guarded(name, storage=None):
-    board, log = _board_limits.named(name, is_worker=True), []
+    board, log = boards_limits.named(name, is_worker=True), []
     return board, BoardGuard(board, log.append, has_memory_limit=False, storage=storage), log
 
 

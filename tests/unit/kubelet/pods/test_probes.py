@@ -8,8 +8,8 @@ from tests.unit.kubelet.conftest import Bench
 from tests.wat import SERVES
 
 from kube32.contract import ABI, LIMITS, Limits
-from kube32.formats.service_call import Caller, ServiceCall
 from kube32.kubelet.pods.probes import http_call, port_of
+from kube32.net.service_call import Caller, ServiceCall
 
 # Answers 200, or 500 once /set5 was asked; /set2 takes it back.
 SWITCH = f"""(module {SERVES}

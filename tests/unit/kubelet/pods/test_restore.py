@@ -11,7 +11,7 @@ from tests.unit.kubelet.samples import RESTORE_FROM, moved
 from kube32.client.transport import TransportError
 from kube32.contract import LIMITS
 from kube32.formats.k32s import decode
-from kube32.formats.objects import condition
+from kube32.model.objects import condition
 
 TRAPS_WHEN_RESTORED = """(module (memory 1) (func (export "k32_handle") (param i32 i32))
   (func (export "k32_restored") unreachable))"""

@@ -5,7 +5,7 @@ import asyncio
 from tests.unit.kubelet import tools
 from tests.unit.kubelet.conftest import Bench
 
-from kube32.formats.service_call import Caller, ServiceCall
+from kube32.net.service_call import Caller, ServiceCall
 
 GRANT = {"securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}}}
 # Answers whether its call gave 200 (1) or "no answer in time" (2).

@@ -14,7 +14,7 @@ namespace kube32::hardware::models {
 class Parts {
   public:
     explicit Parts(Bits free_pins) : free_pins_(free_pins) {}
-    // A definition (formats/hardware/parts.py) adds or replaces a part; other objects set its state and
+    // A definition (model/hardware/parts.py) adds or replaces a part; other objects set its state and
     // values.
     Error put(std::string_view name, std::string_view json);
     Error remove(std::string_view name);

@@ -1,4 +1,4 @@
-// Models of SPI parts, LED strips and sources of timed edges. As in hardware/_signals.py.
+// Models of SPI parts, LED strips and sources of timed edges. As in hardware/signals.py.
 #pragma once
 
 #include "outputs.hpp"

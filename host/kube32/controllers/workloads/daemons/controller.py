@@ -19,7 +19,7 @@ from kube32.controllers.workloads.owned import OwnedPods
 from kube32.controllers.workloads.pods import PodControl, in_batches, is_closing
 from kube32.controllers.workloads.readiness import Readiness
 from kube32.controllers.workloads.selectors import selects
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     is_deleting,
@@ -31,7 +31,7 @@ from kube32.formats.objects import (
     status_of,
     uid_of,
 )
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 _KIND = "DaemonSet"
 _GENERATION_LABEL = "pod-template-generation"

@@ -4,7 +4,7 @@ import copy
 
 from kube32.contract import NAMES
 from kube32.controllers.node_match import matches_required_affinity, matches_selector, tolerated
-from kube32.formats.objects import Obj, name_of, node_of, spec_of
+from kube32.model.objects import Obj, name_of, node_of, spec_of
 
 _NODE_NAME = "metadata.name"
 _HARD = ("NoSchedule", "NoExecute")

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 
 from kube32.controllers.workloads.order import created_at
-from kube32.formats.objects import Obj, labels_of, spec_of
-from kube32.formats.shares import resolve
+from kube32.model.objects import Obj, labels_of, spec_of
+from kube32.model.shares import resolve
 
 HASH_LABEL = "controller-revision-hash"
 

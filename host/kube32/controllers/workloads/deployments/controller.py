@@ -28,7 +28,7 @@ from kube32.controllers.workloads.owned import OwnedPods
 from kube32.controllers.workloads.pods import PodControl, in_batches, is_closing, room_ahead
 from kube32.controllers.workloads.readiness import Readiness
 from kube32.controllers.workloads.selectors import selects
-from kube32.formats.objects import (
+from kube32.model.objects import (
     Key,
     Obj,
     annotation,
@@ -44,7 +44,7 @@ from kube32.formats.objects import (
     uid_of,
     version_of,
 )
-from kube32.formats.template_hash import template_hash
+from kube32.model.template_hash import template_hash
 
 _KIND = "Deployment"
 

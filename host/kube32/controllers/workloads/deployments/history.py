@@ -8,8 +8,8 @@ from dataclasses import dataclass
 import orjson
 
 from kube32.contract import Limits
-from kube32.formats.objects import Obj, annotation, spec_of, status_of
 from kube32.formats.times import now_rfc3339
+from kube32.model.objects import Obj, annotation, spec_of, status_of
 
 REVISION = "deployment.kubernetes.io/revision"
 _CAUSE = "kubernetes.io/change-cause"

@@ -6,8 +6,8 @@ The functions change `replicas` of the revisions in place.
 from collections.abc import Mapping
 
 from kube32.controllers.workloads.deployments.history import Revision
-from kube32.formats.objects import Obj, spec_of
-from kube32.formats.shares import resolve
+from kube32.model.objects import Obj, spec_of
+from kube32.model.shares import resolve
 
 _DEFAULT = "25%"
 

@@ -8,7 +8,7 @@ from kube32.contract.messages import WORKLOAD_CONDITIONS
 from kube32.controllers.workloads.conditions import Conditions
 from kube32.controllers.workloads.deployments.history import History
 from kube32.controllers.workloads.deployments.rollout import bounds, replicas_of
-from kube32.formats.objects import Obj, is_true, name_of, spec_of, status_of
+from kube32.model.objects import Obj, is_true, name_of, spec_of, status_of
 
 HASH_LABEL = "pod-template-hash"
 _NO_DEADLINE = (1 << 31) - 1

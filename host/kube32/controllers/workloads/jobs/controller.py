@@ -33,8 +33,8 @@ from kube32.controllers.workloads.order import in_deletion_order
 from kube32.controllers.workloads.owned import OwnedPods
 from kube32.controllers.workloads.pods import PodControl, in_batches, is_closing, room_ahead
 from kube32.controllers.workloads.selectors import selects
-from kube32.formats.objects import Key, Obj, is_deleting, key_of, name_of, spec_of, status_of, uid_of
 from kube32.formats.times import clock_is_set, now_rfc3339, seconds_since
+from kube32.model.objects import Key, Obj, is_deleting, key_of, name_of, spec_of, status_of, uid_of
 
 _KIND = "Job"
 _MANAGER = "kubernetes.io/job-controller"

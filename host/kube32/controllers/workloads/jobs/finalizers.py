@@ -9,7 +9,7 @@ from kube32.contract import NAMES
 from kube32.controllers.workloads.jobs.tally import has_finalizer
 from kube32.controllers.workloads.owned import OwnedPods
 from kube32.controllers.workloads.selectors import selects
-from kube32.formats.objects import Key, Obj, controller_of, key_of, uid_of
+from kube32.model.objects import Key, Obj, controller_of, key_of, uid_of
 
 _KIND = "Job"
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from kube32.contract import NAMES
 from kube32.controllers.workloads.jobs.indexes import index_of
 from kube32.controllers.workloads.jobs.policy import judge
-from kube32.formats.objects import Obj, annotation, spec_of, uid_of
+from kube32.model.objects import Obj, annotation, spec_of, uid_of
 
 
 def limit_of(job: Obj) -> int | None:

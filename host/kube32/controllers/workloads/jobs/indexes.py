@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 
 from kube32.contract import NAMES
-from kube32.formats.objects import Obj, annotation
+from kube32.model.objects import Obj, annotation
 
 
 def spans(indexes: Iterable[int]) -> str:

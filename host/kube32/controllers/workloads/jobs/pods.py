@@ -7,7 +7,7 @@ from kube32.controllers.workloads.jobs.index_failures import limit_of
 from kube32.controllers.workloads.jobs.indexes import index_of
 from kube32.controllers.workloads.jobs.tally import Tally, is_indexed
 from kube32.controllers.workloads.order import created_at
-from kube32.formats.objects import Obj, name_of, spec_of, uid_of
+from kube32.model.objects import Obj, name_of, spec_of, uid_of
 
 _OLD_LABELS = ("job-name", "controller-uid")
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kube32.controllers.workloads.jobs.indexes import parse_spans
-from kube32.formats.objects import Obj, name_of, namespace_of, spec_of, status_of
+from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
 
 
 @dataclass(frozen=True, slots=True)

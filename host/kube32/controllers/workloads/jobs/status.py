@@ -7,7 +7,7 @@ from kube32.controllers.workloads.jobs.indexes import spans
 from kube32.controllers.workloads.jobs.policy import success_rule
 from kube32.controllers.workloads.jobs.tally import Tally
 from kube32.controllers.workloads.order import restarts
-from kube32.formats.objects import Obj, spec_of, status_of
+from kube32.model.objects import Obj, spec_of, status_of
 
 _FINISHED = ("Complete", "Failed")
 _UNBOUNDED = 1 << 31

@@ -7,8 +7,8 @@ from kube32.client.api import ApiClient, ApiError
 from kube32.client.informer import Informer
 from kube32.controllers.deadlines import Deadlines
 from kube32.controllers.workloads.jobs.status import is_finished
-from kube32.formats.objects import Key, Obj, condition, is_deleting, key_of, spec_of, status_of, uid_of
 from kube32.formats.times import seconds_since
+from kube32.model.objects import Key, Obj, condition, is_deleting, key_of, spec_of, status_of, uid_of
 
 _KIND = "Job"
 _Ticket = tuple[str, str, str]

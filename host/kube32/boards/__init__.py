@@ -1,0 +1,1 @@
+"""Board files, partition tables, and what fits on a board."""

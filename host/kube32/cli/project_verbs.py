@@ -1,0 +1,81 @@
+"""The commands `kube32-cli remove` and `kube32-cli projects`."""
+
+import sys
+
+import click
+
+from kube32.cli.output import output_option, wants_json
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import CliError
+from kube32.formats.user_files import read_once
+
+
+@click.command()
+@click.argument("project", metavar="DIR|NAME")
+@click.option("-y", "--yes", is_flag=True, help="Do not ask for confirmation.")
+@click.option("--plan", is_flag=True, help="Print what would be deleted, and change nothing.")
+@click.option("--force", is_flag=True, help="Also delete Devices that the rules of other projects use.")
+@click.pass_context
+def remove(context: click.Context, project: str, yes: bool, plan: bool, force: bool) -> None:
+    """Turn a project's outputs off, and delete it from the cluster.
+
+    Its setpoints, totals and saved state are lost. The folder is not changed.
+    """
+    from kube32.deploy import lock, lookup, removal
+
+    async def verb(cluster: Cluster) -> int:
+        cluster, name, _ = lookup.project_for(cluster, project)
+        if plan or not yes:
+            found = await removal.find(cluster, project, force=force)
+            actions = await removal._actions_for(cluster, found)
+            actions.print_warnings()
+            for action in actions.changes:
+                print(action.describe(is_done=False), flush=True)
+            if plan:
+                return 0
+            if not sys.stdin.isatty():
+                raise CliError(
+                    f"nothing was removed; to remove project {found.project} without a terminal, add --yes"
+                )
+            if not click.confirm(f"Remove project {found.project}?"):
+                return 1
+        async with lock.held(cluster, f"project {name}"):
+            await removal.carry_out(cluster, await removal.find(cluster, project, force=force))
+        return 0
+
+    with read_once():
+        run_in_cluster(context.obj, verb)
+
+
+@click.command()
+@output_option
+@click.pass_context
+def projects(context: click.Context, output: str) -> None:
+    """List the projects, with their status and exceptions."""
+    from kube32.deploy import listing
+
+    async def verb(cluster: Cluster) -> int:
+        await listing.show(cluster, as_json=wants_json(output))
+        return 0
+
+    run_in_cluster(context.obj, verb)
+
+
+@click.command()
+@click.argument("project", metavar="[DIR|NAME]", default=".")
+@click.option(
+    "-f", "--follow", is_flag=True, help="Keep printing new lines, also after a restart or migration."
+)
+@click.pass_context
+def logs(context: click.Context, project: str, follow: bool) -> None:
+    """Print the logs of a project's program, drivers and rules.
+
+    The lines have the project's time zone, or else this computer's. DIR defaults to the current directory.
+    """
+    from kube32.deploy import logs as deploy_logs
+
+    async def verb(cluster: Cluster) -> int:
+        await deploy_logs.show(cluster, project, follows=follow)
+        return 0
+
+    run_in_cluster(context.obj, verb)

@@ -1,0 +1,39 @@
+"""The subcommand `stubs`."""
+
+import sys
+from pathlib import Path
+
+import click
+
+from kube32.cli.output import PATH
+from kube32.client.cluster import run_verb
+from kube32.console.errors import CliError
+from kube32.sdk.errors import SdkError
+
+
+@click.command()
+@click.argument("folder", type=PATH, metavar="[DIR]", default=Path())
+@click.option("--force", is_flag=True, help="Also replace the stubs that this command did not write.")
+def stubs(folder: Path, *, force: bool) -> None:
+    """Write Python stubs and YAML schemas for editors.
+
+    They go to the project's folder `typings`. The settings of VS Code and Pyright are created if they are missing.
+    A new project already has all of these; run this command again after an upgrade.
+    """
+    from kube32.project import editors
+    from kube32.project.files import files_of
+
+    def verb() -> int:
+        if not folder.is_dir():
+            raise CliError(f"{folder} is not a directory: give a project's folder")
+        has_python = not files_of(folder).language or bool(files_of(folder).python_drivers)
+        try:
+            warnings = editors.update(folder, has_python=has_python, force=force)
+        except SdkError as error:
+            raise CliError(str(error), error.code) from None
+        for warning in warnings:
+            print(f"kube32-cli: warning: {warning}", file=sys.stderr)
+        print(f"{folder / 'typings'}: wrote {'the stubs and schemas' if has_python else 'the schemas'}")
+        return 0
+
+    run_verb(verb)

@@ -1,1 +1,0 @@
-"""The parts of `steps.Steps`: one module for each kind of step."""

@@ -1,0 +1,1 @@
+"""What commands show to their user: errors, findings, escaped text and help."""

@@ -1,0 +1,64 @@
+"""The ordered actions of `deploy` and `remove`. With --plan the list is printed, and otherwise it is run."""
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field, replace
+
+from kube32.operations.objects import warn
+
+Report = Callable[[str], None]
+Work = Callable[[], Awaitable[str | None]]
+"""It returns the true detail if the result differs from the plan."""
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    """`subject` is an object, as in device/fan, and `detail` starts with the change in one word.
+
+    An action without a subject only prepares or waits. One that `is_quiet` is not reported after it has run.
+    """
+
+    run: Work
+    subject: str = ""
+    detail: str = ""
+    is_quiet: bool = False
+
+    @property
+    def change(self) -> str:
+        """As in "created"."""
+        return self.detail.partition(" ")[0].rstrip(":,;")
+
+    def describe(self, *, is_done: bool) -> str:
+        """Its line in the output."""
+        if is_done or self.change == "unchanged":
+            return f"{self.subject} {self.detail}"
+        return f"{self.subject} would be {self.detail}"
+
+
+@dataclass(slots=True)
+class Actions:
+    """The `warnings` are printed before anything changes."""
+
+    items: list[Action] = field(default_factory=list)
+    warnings: list[str] = field(default_factory=list)
+
+    def add(self, run: Work, subject: str = "", detail: str = "", *, is_quiet: bool = False) -> None:
+        """Appends an action."""
+        self.items.append(Action(run, subject, detail, is_quiet))
+
+    @property
+    def changes(self) -> list[Action]:
+        """The actions that a plan shows."""
+        return [action for action in self.items if action.subject]
+
+    def print_warnings(self) -> None:
+        """Prints each one once."""
+        for warning in dict.fromkeys(self.warnings):
+            warn(warning)
+
+    async def run(self, report: Report) -> None:
+        """Stops at the first failure. Raises CliError, ApiError."""
+        self.print_warnings()
+        for action in self.items:
+            done = replace(action, detail=await action.run() or action.detail)
+            if action.subject and not action.is_quiet:
+                report(done.describe(is_done=True))

@@ -1,0 +1,50 @@
+"""Names the environment variables that a project's Python code reads, and that nothing sets."""
+
+import difflib
+import re
+from collections.abc import Collection, Iterator
+
+from kube32.controllers.devices.objects import pod_of
+from kube32.model.objects import Obj, name_of
+from kube32.project import manifests, secrets
+from kube32.project.wanted import Wanted
+
+_FROM_THE_NODE = re.compile(r"HOSTNAME|.*_SERVICE_(HOST|PORT).*")
+
+
+def warnings(wanted: Wanted, stored: Collection[Obj]) -> Iterator[str]:
+    """`stored` has the valid objects as the cluster will have them, with the known Secrets and ConfigMaps."""
+    objects = {(obj["kind"], name_of(obj)): obj for obj in stored}
+    read = {each.name for _, program in wanted.python_programs for each in program.variable_reads}
+    unread = sorted((wanted.secrets or {}).keys() - read)
+    has_file = wanted.secrets or wanted.secrets_file != secrets.FILE
+    remedy = f"add it to {wanted.secrets_file}" if has_file else f"create {secrets.FILE} with it"
+    for manifest, program in wanted.python_programs:
+        obj = objects.get((manifest["kind"], name_of(manifest)))
+        if not (obj and program.variable_reads) or (given := _variables_of(obj, objects)) is None:
+            continue
+        given.update(wanted.secrets or ())
+        for each in program.variable_reads:
+            if each.name in given or _FROM_THE_NODE.fullmatch(each.name):
+                continue
+            problem = f"{each.place}: nothing sets the variable {each.name!r}"
+            if close := difflib.get_close_matches(each.name.upper(), unread, 1, 0.8):
+                yield f"{problem}; did you mean {close[0]!r} of {wanted.secrets_file}?"
+            elif not each.is_optional:
+                yield f"{problem}, so its value is None; {remedy}, or give the call a default"
+
+
+def _variables_of(obj: Obj, objects: dict[tuple[str, str], Obj]) -> set[str] | None:
+    """None if they depend on an unknown object."""
+    if obj["kind"] == "Device":
+        pod = pod_of(obj | {"metadata": {"name": name_of(obj), "generation": 1}}, {})
+    else:
+        pod = manifests.pod_of(obj) or {}
+    names = set(manifests.env_names(pod, name_of(obj)))
+    for entry in manifests.container_of(pod, name_of(obj)).get("envFrom", ()):
+        kind, field = ("Secret", "secretRef") if "secretRef" in entry else ("ConfigMap", "configMapRef")
+        if (source := objects.get((kind, entry.get(field, {}).get("name")))) is None:
+            return None
+        keys = [*source.get("data", ()), *source.get("stringData", ())]
+        names.update(entry.get("prefix", "") + key for key in keys)
+    return names

@@ -1,0 +1,133 @@
+"""Refuses changes to what another project owns or uses. The functions raise CliError.
+
+What would not change is shared.
+Objects without an owner, as 0.3.0 made them, are adopted, unless they evidently belong to other files.
+"""
+
+import hashlib
+import os
+from pathlib import Path
+
+from kube32.console.errors import CliError
+from kube32.deploy.inventory import Inventory, names_in, project_of, rules_of
+from kube32.deploy.plan import Options, Plan
+from kube32.model.objects import Obj, annotation, name_of
+from kube32.model.projects import owners_of
+from kube32.model.rule_sets import SUMMARY_KEY
+from kube32.operations.objects import annotate
+from kube32.project import device_file
+from kube32.project.files import DEVICES, RULES
+from kube32.project.ownership import other_owners
+
+_FORCE = "or add --force to take it over"
+_ORIGIN = "kube32.io/rules-file"
+
+
+def is_unrelated(summary: Obj, devices: set[str]) -> bool:
+    """Whether rules operate none of these Devices."""
+    operated = names_in(summary, "outputs") or names_in(summary, "devices")
+    return bool(operated and devices) and operated.isdisjoint(devices)
+
+
+def _is_first_deployment(plan: Plan) -> bool:
+    has_objects = any(project_of(step.before) == plan.project for step in plan.steps)
+    return not has_objects and not all(step.before for step in plan.steps)
+
+
+def check_devices(plan: Plan, rules: str, options: Options) -> None:
+    """For the Devices of devices.yaml and pod.yaml."""
+    listed = {step.name for step in plan.steps}
+    for step in [] if options.force else plan.steps:
+        owner, other_rules = project_of(step.before), rules_of(step.before)
+        users = [each for each in plan.inventory.rules_using(step.name) if is_unrelated(each, listed)]
+        if (others := other_owners(step.before, plan.project)) and (step.restarts or other_rules):
+            cause = f"belongs to project {others[0]}"
+        elif step.may_wait:
+            continue
+        elif not owner and other_rules not in ("", rules):
+            cause = f"is a number of rules/{other_rules}"
+        elif not owner and step.before and step.restarts and users and _is_first_deployment(plan):
+            cause = f"already exists, and rules/{rules_of(users[0])} uses it"
+        else:
+            continue
+        raise CliError(f"{step.place}: the Device {step.name} {cause}; rename it, {_FORCE}", 1)
+
+
+def _has_same_rules(plan: Plan, name: str) -> bool:
+    if plan.rules is None or name not in plan.inventory.summaries:
+        return False
+    old, new = plan.inventory.summaries[name].get("data", {}), plan.rules.summary["data"]
+    numbers = {key for key, device in plan.inventory.devices.items() if rules_of(device) == name}
+    steps = [step for step in plan.steps if rules_of(step.manifest)]
+    has_same_numbers = numbers == {step.name for step in steps} and not any(step.restarts for step in steps)
+    return has_same_numbers and all(old.get(key) == new[key] for key in ("id", SUMMARY_KEY))
+
+
+def _project_for(plan: Plan, file: Path) -> str:
+    """The project that a rules file is part of, also if it is applied by itself; or ""."""
+    is_in_project = not plan.project and file.name == RULES and file.with_name(DEVICES).exists()
+    return device_file.project_name(file.parent) if is_in_project else plan.project
+
+
+def _origin_of(file: Path) -> str:
+    """A digest of the whole path, and its last two parts for messages."""
+    path = file.resolve()
+    shown = os.fsencode(f"{path.parent.name}/{path.name}").decode(errors="replace")
+    return f"{hashlib.sha256(os.fsencode(path)).hexdigest()[:8]} {shown}"
+
+
+def record_file(plan: Plan, summary: Obj) -> None:
+    """Marks rules with their file, unless a project owns them: any clone of that may change them."""
+    if not owners_of(summary):
+        annotate(summary, _ORIGIN, _origin_of(plan.rules_file))
+
+
+def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
+    """For the rules with this name, and their numbers."""
+    if options.force or _has_same_rules(plan, name):
+        return
+    if cause := _other_source(plan, name, file):
+        raise CliError(
+            f"{file}: rules/{name} {cause}; set another 'name' in the file, or add --force to replace them", 1
+        )
+
+
+def _other_source(plan: Plan, name: str, file: Path) -> str:
+    """Why the running rules of this name are not an earlier version of the file, or ""."""
+    found, project = plan.inventory, _project_for(plan, file)
+    summary = found.summaries.get(name, {})
+    origin = annotation(summary, _ORIGIN)
+    parts = [summary, *(device for device in found.devices.values() if rules_of(device) == name)]
+    if others := {owner for part in parts for owner in owners_of(part)} - {project}:
+        return f"belongs to project {min(others)}"
+    if origin and origin != _origin_of(file):
+        return f"came from another file, {origin.partition(' ')[2]}"
+    if origin or project_of(summary):
+        return ""
+    # Rules from a manifest or an earlier release have no record, so their outputs decide.
+    devices = {step.name for step in plan.steps}
+    if not plan.project and plan.rules:
+        devices = {*plan.rules.rule_set.devices}
+    if is_unrelated(summary, devices) and (not plan.project or _is_first_deployment(plan)):
+        return f"already runs for {', '.join(sorted(names_in(summary, 'devices')))}"
+    return ""
+
+
+def check_deletions(plan: Plan, rules: str, options: Options) -> None:
+    """For the Devices that the plan deletes."""
+    if not options.force:
+        check_unused(plan.inventory, plan.deleted, {rules, *plan.deleted_rules})
+
+
+def check_unused(found: Inventory, devices: list[Obj], own_rules: set[str]) -> None:
+    """Refuses to delete a Device that other rules need. Only a project protects the numbers that it uses."""
+    for device in devices:
+        for summary in found.rules_using(name_of(device)):
+            owner = project_of(summary)
+            if rules_of(summary) not in own_rules and (owner or not rules_of(device)):
+                user = f"rules/{rules_of(summary)}" + f" of project {owner}" * bool(owner)
+                advice = "change those rules first, or add --force"
+                raise CliError(
+                    f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}",
+                    1,
+                )

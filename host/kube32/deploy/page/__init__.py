@@ -1,0 +1,1 @@
+"""Plans and deploys a project's page."""

@@ -1,0 +1,1 @@
+"""What clients, servers and proxies share: request order, the hold queue, headers, URLs and TLS roots."""

@@ -1,0 +1,1 @@
+"""Single operations on a running cluster, such as moving a pod or removing a node."""

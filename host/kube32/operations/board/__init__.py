@@ -1,0 +1,1 @@
+"""Shows a board's hardware, and operates a simulated one."""

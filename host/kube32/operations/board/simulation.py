@@ -1,0 +1,99 @@
+"""Sets, unplugs and plugs in what a Device measures on a simulated board.
+
+The board has no model of a Python driver's part, so the driver's library stands in for it. It is told through the
+REPL's annotation, and not by a request, which anyone could send to a real board through an Ingress.
+"""
+
+import json
+import re
+import secrets
+from collections.abc import Mapping
+
+from kube32.client import simulated_parts
+from kube32.client.board import RemoteBoard
+from kube32.client.cluster import Cluster
+from kube32.client.devices import RemoteDevice
+from kube32.console.errors import CliError
+from kube32.contract import NAMES
+from kube32.contract.hardware import PARTS
+from kube32.model.objects import Obj, name_of, spec_of
+from kube32.operations.board import actions
+from kube32.operations.board.inputs import BOOLEANS, _uncalibrated, set_target
+
+_TEXT_UNITS = ("text", "str", "string", "uid")
+_DONE = "the part is simulated"  # as in _driver_simulation.py
+
+
+async def is_python_device(board: RemoteBoard, name: str, devices: Mapping[str, Obj]) -> bool:
+    """An input or a part of the board with the same name takes precedence."""
+    if "python" not in spec_of(devices.get(name, {})):
+        return False
+    return name not in ("adc", "uart", "chip", *(await board.state()).get("parts", ()))
+
+
+async def measure(
+    cluster: Cluster, board: RemoteBoard, target: str, values: Mapping[str, str], devices: Mapping[str, Obj]
+) -> None:
+    """As inputs.set_target, also for a Python Device. Raises CliError, ApiError."""
+    if not await is_python_device(board, target, devices):
+        await set_target(board, target, values, devices)
+        return
+    remote = RemoteDevice(cluster.client, {"metadata": {"namespace": cluster.namespace, "name": target}})
+    description, readings = await remote.description(), {}
+    units = description["readings"]
+    for name, value in (_uncalibrated(spec_of(devices[target]), *pair) for pair in values.items()):
+        if name not in units:
+            raise CliError(f"{target}: give one of its readings: {', '.join(map(ascii, units))}")
+        if name == "on" and name in description["actions"].get("set", ()):
+            raise CliError(f"{target}: operate an output with kube32-cli devices set")
+        readings[name] = _as_json(name, value, units[name])
+    await _tell(cluster, board, target, readings)
+
+
+def _as_json(name: str, value: str, unit: str) -> str:
+    if unit in _TEXT_UNITS:
+        return json.dumps(value, ensure_ascii=False)
+    if unit == "bool":
+        if value not in BOOLEANS:
+            raise CliError(f"give {name}=true or {name}=false")
+        return value
+    return str(int(value)) if re.fullmatch("-?[0-9]{1,18}", value) else repr(actions.number_of(name, value))
+
+
+async def connect(
+    cluster: Cluster, board: RemoteBoard, name: str, devices: Mapping[str, Obj], *, is_plugged: bool
+) -> None:
+    """`name` is one of `devices`, or what board_actions.plug takes. Raises CliError, ApiError."""
+    if await is_python_device(board, name, devices):
+        if is_plugged and name in PARTS:  # its driver may use that part
+            await actions.plug(board, name)
+        await _tell(cluster, board, name, is_plugged)
+        return
+    if name in devices and name not in (state := await board.state()).get("parts", ()):
+        if is_plugged and name not in PARTS:
+            await simulated_parts.plug(board, [devices[name]])
+            state = await board.state()
+        part = simulated_parts.part_name(state, devices[name])
+        if not part and name not in PARTS:
+            raise CliError(f"the Device {name_of(devices[name])} has no simulated part", 1)
+        name = part or name
+    await (actions.plug if is_plugged else actions.unplug)(board, name)
+
+
+async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | dict[str, str]) -> None:
+    from kube32.cli import repl  # slow to import
+    from kube32.project.python import installing
+
+    if not (await board.state()).get("simulated"):
+        raise CliError(f"the Device {name} is on a physical board, whose parts cannot be simulated", 1)
+    text = json.dumps(change, ensure_ascii=False)
+    statement = f"__import__('kube32').driver._simulate({text!a})"
+    pod, number = await repl._pod(cluster, f"{name}-driver"), secrets.token_hex(4)
+    await installing.annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{statement}\n")
+    try:
+        lines = await repl._output(cluster, pod, number)
+    finally:
+        await installing.annotate(cluster, pod, NAMES.ann_python_repl, None)
+    if _DONE not in lines:
+        cause = lines[-1] if lines else "see its log"
+        raise CliError(f"{name}: {'deploy it again first' if '_simulate' in cause else ascii(cause)}", 1)

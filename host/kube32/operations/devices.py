@@ -1,0 +1,166 @@
+"""Prints the readings of Devices. They are polled, which holds none of a board's watch slots."""
+
+import asyncio
+import json
+import sys
+from collections import defaultdict
+from dataclasses import dataclass
+from http import HTTPStatus
+
+from kube32.cli.output import print_json
+from kube32.cli.words import plain_name
+from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster
+from kube32.client.devices import RemoteDevice
+from kube32.console.errors import CliError
+from kube32.contract.devices import NO_READING
+from kube32.model.devices import problem_of, readings_of
+from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
+
+_DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
+_CONCURRENT_NODES = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Selection:
+    """The Devices with these names, or else all that match."""
+
+    names: tuple[str, ...] = ()
+    selector: str = ""
+    all_namespaces: bool = False
+
+
+async def find(cluster: Cluster, name: str) -> Obj:
+    """Raises CliError if there is no such Device."""
+    if not name or (device := await cluster.found("Device", name)) is None:
+        raise CliError(
+            f'device "{name}" not found in namespace {cluster.namespace}; see kube32-cli devices -A', 1
+        )
+    return device
+
+
+def readings_text(readings: object) -> str:
+    """KEY=VALUE for each reading, with the values in JSON."""
+    listed = readings.items() if isinstance(readings, dict) else ()
+    return " ".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in listed)
+
+
+async def show(cluster: Cluster, selection: Selection, *, as_json: bool) -> int:
+    """Prints one table. Returns the exit code."""
+    rows = await _read_all(cluster, selection)
+    if as_json:
+        print_json({"items": rows})
+    elif rows:
+        _Table(selection).print(rows)
+    else:
+        where = "any namespace" if selection.all_namespaces else f"namespace {cluster.namespace}"
+        print(f"No Devices found in {where}.", file=sys.stderr)
+    return int(bool(selection.names) and any(row["status"] != "Healthy" for row in rows))
+
+
+async def watch(cluster: Cluster, selection: Selection, interval_s: float, *, as_json: bool) -> int:
+    """Prints each change until it is interrupted. After the first poll, it waits for a cluster that is restarting."""
+    table, is_reached = _Table(selection), True
+    shown: dict[tuple[str, str], Obj] = {}
+    rows = await _read_all(cluster, selection)
+    while True:
+        now = {(row["namespace"], row["name"]): row for row in rows}
+        changed = [row for key, row in now.items() if {**shown.get(key, {}), "at": row["at"]} != row]
+        deleted: Obj = {"status": "Deleted", "message": "", "readings": {}, "at": None}
+        changed += [row | deleted for key, row in shown.items() if key not in now]
+        if as_json:
+            sys.stdout.writelines(json.dumps(row) + "\n" for row in changed)
+        elif changed:
+            table.print(changed)
+        sys.stdout.flush()
+        shown = now
+        await asyncio.sleep(interval_s)
+        try:
+            rows, is_reached = await _read_all(cluster, selection, must_exist=False), True
+        except (ApiError, OSError) as error:
+            if isinstance(error, ApiError) and not error.is_temporary:
+                raise
+            if is_reached:
+                print(f"waiting for the cluster: {error}", file=sys.stderr, flush=True)
+            is_reached = False
+
+
+async def _read_all(cluster: Cluster, selection: Selection, *, must_exist: bool = True) -> list[Obj]:
+    names = list(dict.fromkeys(plain_name("Device", name) for name in selection.names))
+    if names and must_exist:
+        devices = [await find(cluster, name) for name in names]
+    else:
+        namespace = "" if selection.all_namespaces else cluster.namespace
+        listed = await cluster.client.list("Device", namespace, label_selector=selection.selector)
+        devices = [device for device in listed.items if not names or name_of(device) in names]
+    # Boards have memory for few connections.
+    turns: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
+    slots = asyncio.Semaphore(_CONCURRENT_NODES)
+
+    async def read(device: Obj) -> Obj:
+        async with turns[status_of(device).get("nodeName", "")], slots:
+            return await _read(cluster, device)
+
+    reads = [asyncio.create_task(read(device)) for device in devices]
+    try:
+        return await asyncio.gather(*reads)
+    finally:  # after a refusal, the others must not outlive the connection
+        for task in reads:
+            task.cancel()
+
+
+async def _read(cluster: Cluster, device: Obj) -> Obj:
+    status = status_of(device)
+    row = {
+        "namespace": namespace_of(device),
+        "name": name_of(device),
+        "driver": spec_of(device).get("driver", ""),
+        "node": status.get("nodeName", ""),
+        "status": status.get("phase", "Pending"),
+        "message": status.get("message", ""),
+        "readings": {},
+        "at": None,
+    }
+    if row["status"] != "Running":
+        return row
+    try:
+        report = await RemoteDevice(cluster.client, device).report()
+    except (ApiError, OSError) as error:
+        if isinstance(error, ApiError) and error.code in _DENIED:
+            raise
+        return row | {"status": "Unknown", "message": str(error) or "the driver is not responding"}
+    if report["ok"]:
+        return row | {
+            "status": "Healthy",
+            "message": "",
+            "readings": readings_of(report),
+            "at": report.get("at"),
+        }
+    is_starting = report.get("error") == NO_READING
+    return row | {"status": "Starting" if is_starting else "Unhealthy", "message": problem_of(report)}
+
+
+class _Table:
+    """Prints its header once. Columns only grow."""
+
+    def __init__(self, selection: Selection) -> None:
+        self._columns = ["namespace"] * selection.all_namespaces + ["name", "driver", "node", "status"]
+        self._widths: list[int] = []
+
+    def print(self, rows: list[Obj]) -> None:
+        lines = [
+            [
+                *(row[column] or "<none>" for column in self._columns),
+                row["message"] or readings_text(row["readings"]),
+            ]
+            for row in rows
+        ]
+        if not self._widths:
+            lines.insert(0, [*map(str.upper, self._columns), "READINGS"])
+            self._widths = [len("Unhealthy") * (column == "status") for column in self._columns]
+        self._widths = [
+            max(width, *(len(line[at]) for line in lines)) for at, width in enumerate(self._widths)
+        ]
+        for line in lines:
+            cells = [*map(str.ljust, line, self._widths), line[-1]]
+            print("   ".join(cells).replace("\n", " ").rstrip())

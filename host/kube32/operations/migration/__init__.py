@@ -1,0 +1,1 @@
+"""Moves, saves and restores pods, and describes snapshot files."""

@@ -1,0 +1,1 @@
+"""Joins and removes nodes, and reads their logs."""

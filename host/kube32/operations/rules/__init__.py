@@ -1,0 +1,1 @@
+"""Lists running rules, reads their logs, and starts and stops their sequences."""

@@ -1,0 +1,1 @@
+"""Turns a project's folder into a value. Nothing here prints or contacts a cluster."""

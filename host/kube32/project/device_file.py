@@ -1,0 +1,253 @@
+"""Reads a project's devices.yaml: specs by name, or Device manifests (docs/guide/projects.md)."""
+
+import os
+import re
+import reprlib
+import unicodedata
+from dataclasses import dataclass, field, replace
+from hashlib import sha256
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+import yaml
+
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.contract import NAMES, resource_of
+from kube32.contract.data import load
+from kube32.formats import yaml_io
+from kube32.formats.text_files import TextError
+from kube32.formats.user_files import TEXT_BYTES, documents_in, file_at
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj, name_of, spec_of
+from kube32.project import device_settings, manifest_file, unused_settings
+from kube32.project.files import DEVICES, PYTHON_MAIN, ProjectFiles, files_of
+from kube32.rules.model import unknown
+from kube32.sdk.errors import SdkError
+
+if TYPE_CHECKING:
+    from kube32.python.program import Program  # slow to import
+
+_MOST_DEVICES = 1000
+_NAME_CHARS = 63
+_TEXT_KEYS = re.compile(r"line\d|unit")
+_ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """A Device's manifest. `place` is its file and, in the short form, its line. `notes` are warnings."""
+
+    device: Obj
+    place: str
+    notes: list[str] = field(default_factory=list, compare=False)
+    program: "Program | None" = field(default=None, compare=False, repr=False)
+    """Its driver, if that is a Python file."""
+    has_default_memory: bool = field(default=False, compare=False)
+    """Whether the file sets no memory limit for that driver."""
+
+
+def read(file: Path, *, is_project: bool = True) -> list[Entry]:
+    """Raises CliError with the file and line of the first problem. The API server validates the rest of the specs.
+
+    Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
+    """
+    try:
+        documents = documents_in(file_at(file).read_text(TEXT_BYTES if is_project else yaml_io.FILE_BYTES))
+        if not documents:
+            raise TextError('the file is empty; it needs a mapping named "devices"', 1)
+        if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
+            found = _manifests(file) if is_project else _any_devices(file)
+            _check_manifests(found, documents)
+            return _with_programs(found, file.parent)
+        if len(documents) > 1:
+            raise error_at(documents[1], "expected one document, found a second")
+        return _with_programs(_short_form(documents[0], file), file.parent)
+    except OSError as error:
+        raise CliError(f"{file}: {error.strerror}") from None
+    except TextError as error:
+        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+    except SdkError as error:
+        raise CliError(str(error)) from None
+
+
+def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
+    """Compiles the drivers that are Python files."""
+    found = []
+    for entry in entries:
+        is_python = str(spec_of(entry.device).get("driver")).endswith(".py")
+        with findings.within(entry.place), findings.tolerated():
+            found.append(_with_program(entry, folder) if is_python else entry)
+    return found
+
+
+def _with_program(entry: Entry, folder: Path) -> Entry:
+    from kube32.project.python import devices  # slow to import
+
+    file = folder / entry.device["spec"]["driver"]
+    is_default, errors = "memory" not in entry.device["spec"], findings.error_count()
+    program = devices.resolve(entry.device, folder)
+    entry.notes.extend(program.warnings)
+    if findings.error_count() == errors:
+        entry.notes.extend(unused_settings.in_python(entry.device, file))
+    return replace(entry, program=program, has_default_memory=is_default)
+
+
+def project_name(folder: Path) -> str:
+    """The `name` in devices.yaml, or the project label of its first manifest, or else the folder's. Raises CliError."""
+    file, files = folder / DEVICES, files_of(folder)
+    try:
+        for root in documents_in(files[DEVICES].read_text(TEXT_BYTES))[:1] if files.uses(DEVICES) else ():
+            if given := _child(root, "name") or _child(root, "metadata", "labels", NAMES.label_project):
+                if not is_dns_label(name := fields.text(given, "name")):
+                    raise error_at(
+                        given, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"'
+                    )
+                return name
+    except OSError as error:
+        findings.report(CliError(f"{file}: {error.strerror}"))
+    except TextError as error:
+        findings.report(CliError(f"{file}:{error.line or 1}: {error.problem}"))
+    return name_for(folder)
+
+
+def name_for(folder: Path) -> str:
+    """A folder's name as a DNS label."""
+    return _as_label(folder.resolve().name)
+
+
+def _as_label(written: str) -> str:
+    letters = "".join(c for c in unicodedata.normalize("NFKD", written) if not unicodedata.combining(c))
+    name = re.sub(r"[^a-z0-9]+", "-", letters.lower()).strip("-")
+    if len(name) > _NAME_CHARS or not name or any(c.isalnum() and not c.isascii() for c in letters):
+        # A hash keeps folders apart whose names would otherwise be the same.
+        name = f"{name[: _NAME_CHARS - 9] or 'project'}-{sha256(os.fsencode(written)).hexdigest()[:8]}"
+    return name
+
+
+def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
+    given = fields.mapping(root, file.name, load("project.yaml")["fields"])
+    with findings.tolerated():
+        _check_program(given, files_of(file.parent))
+    if "devices" not in given or _is_empty_mapping(given["devices"]):
+        return []
+    home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
+    devices = fields.mapping(given["devices"], "devices")
+    if len(devices) > _MOST_DEVICES:
+        raise error_at(
+            given["devices"], f"the file has {len(devices)} Devices, and the limit is {_MOST_DEVICES}"
+        )
+    entries = []
+    for name, node in devices.items():
+        with findings.tolerated():
+            entries.append(Entry(_device(name, node, home), f"{file}:{node.start_mark.line + 1}"))
+    return entries
+
+
+def _is_empty_mapping(node: yaml.Node) -> bool:
+    return isinstance(node, yaml.MappingNode) and not node.value
+
+
+def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
+    if not is_dns_label(name):
+        raise error_at(node, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"')
+    known = fields.mapping(node, f"the Device {name}")
+    faulty = {}
+    for key, value in known.items():
+        try:
+            _check_field(name, key, value)
+        except TextError as error:
+            findings.report(error)
+            faulty[key] = error
+    if "driver" not in known and not faulty:
+        raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
+    kind = resource_of("Device")
+    spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node, _as_typed)
+    spec = {key: value for key, value in spec.items() if key not in faulty}
+    device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
+    _check_settings(device, node)
+    if faulty and device_settings._driver_problems(spec):  # probably because of the dropped field
+        raise faulty.popitem()[1]
+    return device
+
+
+def _check_field(device: str, key: str, value: yaml.Node) -> None:
+    types = load("schemas/kube32.yaml")["types"]
+    if key not in (spec_fields := types["DeviceSpec"]["fields"]):
+        example = " Write pins: {pin: NUMBER}" if key == "pin" else ""
+        raise error_at(value, f"{unknown('field', key, spec_fields, device)}{example}")
+    if key in ("driver", "nodeName") and not isinstance(yaml_io.value_of(value), str):
+        raise error_at(value, f"{key} must be text; put it in quotes")
+    with findings.on_trial():
+        if key in ("pins", "config", "i2c", "calibration") and yaml_io.value_of(value) != {}:
+            fields.mapping(value, key)
+        for reading, correction in value.value if key == "calibration" else ():
+            fields.mapping(
+                correction, f"the calibration of {reading.value}", types["DeviceCalibration"]["fields"]
+            )
+
+
+def _check_program(given: dict[str, yaml.Node], project: ProjectFiles) -> None:
+    if node := given.get("program"):
+        is_true = {PYTHON_MAIN: project.program is not None, "none": project.has_only_devices}
+        if (choice := fields.text(node, "program")) not in is_true:
+            raise error_at(node, f"program must be {PYTHON_MAIN} or none")
+        if not is_true[choice]:
+            cause = f"no {PYTHON_MAIN}" if project.has_only_devices else "other source code or a pod.yaml"
+            raise error_at(node, f"remove this line, because the folder has {cause}")
+    if (node := given.get("programNode")) and fields.text(node, "programNode") and project.has_only_devices:
+        raise error_at(node, "remove this line, because the project has no program")
+
+
+def _as_typed(key: str, node: yaml.ScalarNode) -> Any:
+    """YAML 1.1 would read `pin: 010` as GPIO 8, and `unit: N` as false."""
+    if _TEXT_KEYS.fullmatch(key):
+        return unicodedata.normalize("NFC", node.value)
+    return (
+        int(node.value) if not node.style and _ZERO_PADDED.fullmatch(node.value) else yaml_io.value_of(node)
+    )
+
+
+def _check_settings(device: Obj, spec: yaml.Node) -> None:
+    for key, problem in device_settings._problems_of(spec_of(device)):
+        findings.report(error_at(_child(spec, "config", key) or spec, f"{name_of(device)}: {problem}"))
+
+
+def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:
+    specs = {}
+    for document in documents:
+        items = _child(document, "items")
+        for node in items.value if isinstance(items, yaml.SequenceNode) else [document]:
+            kind, name = _child(node, "kind"), _child(node, "metadata", "name")
+            if kind and name and kind.value == "Device":
+                specs[str(name.value)] = _child(node, "spec")
+    for entry in entries:
+        _check_settings(entry.device, specs.get(name_of(entry.device)) or documents[0])
+
+
+def _child(node: yaml.Node, *path: str) -> yaml.Node | None:
+    """The value at a path of keys, if there is one."""
+    if not path:
+        return node
+    pairs = node.value if isinstance(node, yaml.MappingNode) else ()
+    return next((_child(value, *path[1:]) for key, value in pairs if key.value == path[0]), None)
+
+
+def _any_devices(file: Path) -> list[Entry]:
+    return [Entry(obj, str(file)) for obj in manifest_file.read(file) if obj["kind"] == "Device"]
+
+
+def _manifests(file: Path) -> list[Entry]:
+    entries: dict[str, Entry] = {}
+    for obj in manifest_file.read(file):
+        name = name_of(obj)
+        if obj["kind"] != "Device" or "spec" not in obj:
+            raise CliError(f"{file}: {name} is not a Device with a spec; apply other objects with kubectl")
+        if "namespace" in obj["metadata"]:
+            raise CliError(f"{file}: {name} sets a namespace; choose the project's namespace with -n instead")
+        if name in entries:
+            raise CliError(f"{file}: two Devices are named {name}")
+        entries[name] = Entry(obj, str(file))
+    return list(entries.values())

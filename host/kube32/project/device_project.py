@@ -1,0 +1,53 @@
+"""Reads the Devices and rules of a project (docs/guide/projects.md)."""
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.deploy import planning
+from kube32.formats.user_files import read_once
+from kube32.model.objects import Obj, spec_of
+from kube32.project import device_file, device_settings
+from kube32.project.files import DEVICES, RULES
+from kube32.project.ownership import label
+from kube32.project.source import Project
+
+
+@dataclass(frozen=True, slots=True)
+class DeviceProject:
+    """`rules` is None if the folder has no rules.yaml. `node` is "" or the user's choice for everything."""
+
+    entries: list[device_file.Entry]
+    rules: Path | None
+    name: str = ""
+    node: str = ""
+
+    @property
+    def devices(self) -> list[Obj]:
+        """The manifests of devices.yaml."""
+        return [entry.device for entry in self.entries]
+
+
+@read_once()
+def read(folder: Path, node: str = "") -> DeviceProject:
+    """With `node`, all Devices are on that node. Raises CliError."""
+    files = Project(folder)
+    entries: list[device_file.Entry] = []
+    if files.uses(DEVICES):
+        with findings.within(folder / DEVICES), findings.tolerated():
+            entries = device_file.read(folder / DEVICES)
+    rules = folder / RULES if files.uses(RULES) else None
+    project = DeviceProject(entries, rules, device_file.project_name(folder), node)
+    for device in project.devices:
+        label(device, project.name)
+        if node:
+            planning.bind(device, node)
+    return project
+
+
+def check_drivers(project: DeviceProject) -> None:
+    """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
+    for entry in project.entries:
+        if device_settings._driver_problems(spec_of(entry.device)):
+            raise CliError(planning._mistake_in(entry))

@@ -1,0 +1,173 @@
+"""What a project's folder holds: the one value from which every command takes its answers.
+
+Nothing here fails on a faulty file. See docs/internals/data-flow.md.
+"""
+
+import os
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from kube32.contract.data import load
+from kube32.formats import user_files
+from kube32.formats.user_files import UserFile, members_of
+from kube32.formats.yaml_io import scalars
+from kube32.model.names import is_dns_subdomain
+from kube32.sdk.languages import LANGUAGES
+
+MANIFEST = "pod.yaml"
+DEVICES, RULES, SECRETS = "devices.yaml", "rules.yaml", "secrets.yaml"
+PYTHON_MAIN, PYTHON_BOOT = "main.py", "boot.py"
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """A top-level field of devices.yaml. `place` is its file and line.
+
+    `value` is that of a text, a boolean or an enumeration. It is None for other types, and after a `problem`.
+    """
+
+    node: yaml.Node
+    place: str
+    value: Any = None
+    problem: str = ""
+
+
+def files_of(folder: Path) -> "ProjectFiles":
+    """Within `user_files.read_once`, this is always the same value."""
+    return user_files.shared((ProjectFiles, folder), lambda: ProjectFiles(folder))
+
+
+class ProjectFiles:
+    """Each answer is computed when it is first needed."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self._files: dict[str, UserFile] = {}
+
+    def __getitem__(self, name: str) -> UserFile:
+        return self._files.setdefault(name, user_files.file_at(self.folder / name))
+
+    @cached_property
+    def language(self) -> str:
+        """The key of LANGUAGES, or "" without compiled code."""
+        for name, kind in LANGUAGES.items():
+            if any(any(self.folder.glob(mark)) for mark in kind.marks):
+                return name
+        return ""
+
+    def uses(self, name: str) -> bool:
+        """Whether the folder has this file."""
+        return (self.folder / name).exists()
+
+    def unusable(self) -> Iterator[str]:
+        """A message for each of the project's files that is misnamed or a broken link, so that none is ignored."""
+        for name in (DEVICES, RULES, MANIFEST, SECRETS):
+            file = self.folder / name
+            if file.is_symlink() and not file.exists():
+                yield f"{file}: it is a link to {file.readlink()}, which does not exist"
+            if (misnamed := file.with_suffix(".yml")).exists():
+                yield f"{misnamed}: rename it to {name}, or move it out of the folder if it is another tool's"
+
+    @cached_property
+    def settings(self) -> dict[str, Setting]:
+        """Those of contract/project.yaml that devices.yaml has."""
+        given = self[DEVICES].fields if self.uses(DEVICES) else {}
+        return {
+            name: _setting(name, node, f"{self.folder / DEVICES}:{node.start_mark.line + 1}")
+            for name, node in given.items()
+            if name in _schemas()
+        }
+
+    def value(self, name: str, default: Any = "") -> Any:
+        """That of a setting, or the default if it is absent or invalid."""
+        value = self.settings[name].value if name in self.settings else None
+        return default if value is None else value
+
+    def problems(self) -> Iterator[str]:
+        """The place and the message of each setting whose value has the wrong type."""
+        return (f"{each.place}: {each.problem}" for each in self.settings.values() if each.problem)
+
+    @property
+    def has_unread_settings(self) -> bool:
+        """Whether a syntax error hides the settings, so that none can be called missing."""
+        return self.uses(DEVICES) and self[DEVICES].documents is None
+
+    @cached_property
+    def has_devices(self) -> bool:
+        """Whether it has rules.yaml, or a devices.yaml with more than the settings of a program."""
+        of_program = _schemas().keys() - set(load("project.yaml")["of_project"])
+        given = self[DEVICES].fields.keys()
+        has_only_settings = bool(given) and given <= of_program
+        return self._has_rules or (self.uses(DEVICES) and not has_only_settings)
+
+    @property
+    def _has_rules(self) -> bool:
+        return any(map(self.uses, (RULES, "rules.yml", "devices.yml")))
+
+    @cached_property
+    def lists_devices(self) -> bool:
+        """Whether devices.yaml lists a Device or, because it is faulty, may be meant to."""
+        given = self[DEVICES].fields
+        if not given or given.keys() - _schemas().keys():
+            return self.uses(DEVICES)
+        listed = given.get("devices")
+        return listed is not None and not (isinstance(listed, yaml.MappingNode) and not listed.value)
+
+    @cached_property
+    def python_drivers(self) -> list[str]:
+        """The Python files that devices.yaml names as drivers."""
+        file = self[DEVICES]
+        if file.documents is None:
+            return re.findall(r"""\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", file.text)
+        drivers = [members_of(node).get("driver") for node in file.nodes()]
+        names = [str(node.value) for node in drivers if isinstance(node, yaml.ScalarNode)]
+        return [name for name in reversed(names) if name.endswith(".py")]
+
+    @cached_property
+    def program(self) -> Path | None:
+        """The first file of its Python program: main.py or, without one, boot.py. A Device's driver is no program."""
+        choice = self.value("program")
+        if self.language or (choice == "none" and not (self.folder / MANIFEST).exists()):
+            return None
+        names = [PYTHON_MAIN] if choice else [PYTHON_MAIN, PYTHON_BOOT]
+        first = next((self.folder / name for name in names if os.path.lexists(self.folder / name)), None)
+        is_driver = first in [self.folder / name for name in self.python_drivers]
+        return None if is_driver and not choice else first
+
+    @property
+    def has_only_devices(self) -> bool:
+        """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
+        has_code = self.language or self.program or (self.folder / MANIFEST).exists()
+        return self.has_devices and not has_code
+
+
+def _schemas() -> dict[str, Any]:
+    schemas: dict[str, Any] = load("project.yaml")["fields"]
+    return schemas
+
+
+def _setting(name: str, node: yaml.Node, place: str) -> Setting:
+    """Text is taken as it is written, so `007` keeps its zeros."""
+    schema = _schemas()[name]
+    is_scalar = isinstance(node, yaml.ScalarNode) and node.tag.startswith(scalars.PREFIX)
+    if "enum" in schema:
+        value = node.value if is_scalar and node.value in schema["enum"] else None
+        problem = f"must be {' or '.join(schema['enum'])}"
+    elif schema.get("type") == "boolean":
+        resolved = scalars.resolve(node.value) if is_scalar and node.tag == scalars.BOOL else None
+        value = resolved if isinstance(resolved, bool) else None
+        problem = "must be true or false"
+    elif schema.get("type") == "string":
+        value = node.value if is_scalar and node.value else None
+        problem = "is empty; quote text that starts with #" if is_scalar else "must be text; put it in quotes"
+        if value and name in ("node", "programNode") and not is_dns_subdomain(value):
+            value, problem = None, "must be the name of a node, such as shed"
+    else:
+        return Setting(node, place)
+    return Setting(node, place, value, f"{name} {problem}" if value is None else "")

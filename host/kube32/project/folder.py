@@ -1,0 +1,164 @@
+"""Reads a project's folder, or a module, into what it asks for. Nothing here contacts a cluster."""
+
+from dataclasses import replace
+from pathlib import Path
+
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.deploy import placement, service_name
+from kube32.deploy.page import layout as page_layout
+from kube32.formats.user_files import read_once
+from kube32.model.objects import Obj, name_of, node_of
+from kube32.project import (
+    delivery,
+    device_file,
+    device_project,
+    drivers,
+    git,
+    left_out,
+    output_settings,
+    socket_findings,
+    socket_settings,
+    unused_settings,
+)
+from kube32.project import program as project_program
+from kube32.project import secrets as project_secrets
+from kube32.project import settings as project_settings
+from kube32.project.files import DEVICES, MANIFEST, RULES, ProjectFiles, files_of
+from kube32.project.manifests import PodFlags
+from kube32.project.ownership import label
+from kube32.project.page import content, settings
+from kube32.project.page import layout as layout_module
+from kube32.project.wanted import Wanted
+
+
+@read_once()
+def read(
+    source: Path,
+    name: str,
+    flags: PodFlags,
+    *,
+    is_dry_run: bool = False,
+    secrets: dict[str, str] | None = None,
+) -> Wanted:
+    """`name` is "" or the user's name for the program. Raises CliError.
+
+    With `secrets`, secrets.yaml is not opened.
+    """
+    if not source.is_dir():
+        alone = Wanted("", node=flags.node, program=project_program.read_compiled(source, name, flags))
+        alone.notes += socket_findings.about(alone, socket_settings.SocketSettings())
+        return alone
+    files = files_of(source)
+    for problem in files.unusable():
+        findings.report(CliError(problem))
+    used = {MANIFEST, project_secrets.FILE}
+    devices = device_project.DeviceProject([], None)
+    if files.has_devices:
+        devices = device_project.read(source, flags.node)
+        used.update(filter(files.uses, (DEVICES, RULES)))
+    own_name = device_file.project_name(source) if files.has_devices else ""
+    wanted = Wanted(own_name, devices.entries, devices.rules, flags.node)
+    wanted.home = "" if files.lists_devices else files.value("node")
+    if not files.has_only_devices:
+        node = flags.node or files.value("programNode")
+        with findings.tolerated():
+            _add_program(wanted, files, name, replace(flags, node=node or wanted.home))
+    elif name or flags != PodFlags(node=flags.node):
+        raise CliError("only --node applies to a project with only Devices and rules")
+    output_settings.check(wanted, source, is_dry_run=is_dry_run)
+    wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
+    with findings.tolerated():
+        project_settings.apply(wanted, source)
+    used.update(name for _, program in wanted.python_programs for name in program.settings.files)
+    with findings.tolerated():
+        if DEVICES in used:
+            _add_page(wanted, files)
+    if secrets is None:
+        with findings.within(source / project_secrets.FILE), findings.tolerated():
+            _add_secrets(wanted, source / project_secrets.FILE)
+    else:
+        wanted.secrets, wanted.secrets_file = secrets or None, "the secrets of test.yaml"
+    with findings.tolerated():
+        if wanted.has_private_page and secrets is None:
+            settings.check_password(wanted.secrets or {}, source / project_secrets.FILE)
+    sources = [file for _, program in wanted.python_programs for file in program.files]
+    if wanted.program and wanted.program.script:
+        wanted.notes += wanted.program.script.program.warnings
+    if not findings.error_count():  # a faulty part may use any file
+        wanted.notes += socket_findings.about(wanted, socket_settings.read(source))
+        wanted.notes += left_out.notes(files, {source / file for file in used}.union(sources))
+    return wanted
+
+
+def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags) -> None:
+    if files.program:
+        from kube32.project.python import pods  # slow to import
+
+        devices = tuple(entry.device["metadata"]["name"] for entry in wanted.entries)
+        program = pods._read(files.folder, name, flags, device_names=devices)
+    else:
+        program = project_program.read_compiled(files.folder, name, flags)
+    wanted.program = program
+    if program.main["kind"] == "Device" and program.script:
+        wanted.notes += unused_settings.in_python(program.main, program.script.program.file)
+    elif program.main["kind"] == "Device":
+        wanted.notes += unused_settings.in_module(program.main, program.data)
+    wanted.project = wanted.project or placement.project_for(program.main)
+    in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
+    for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
+        name = name_of(entry.device)
+        findings.report(
+            CliError(f"{entry.place}: {MANIFEST} also lists the Device {name}; remove one of them")
+        )
+        wanted.entries.remove(entry)
+
+
+def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
+    with findings.within(files.folder / DEVICES):
+        wanted.layout = layout_module.read(files)
+        wanted.page = settings.read(files)
+    if wanted.page:
+        wanted.page.node = wanted.node or wanted.page.node or wanted.home
+        wanted.page.zone = str(wanted.zone or "")
+    if not findings.error_count():
+        content.check_names(wanted)
+
+
+def _add_secrets(wanted: Wanted, file: Path) -> None:
+    """A file without values counts as absent. Raises CliError."""
+    values = project_secrets.read(file) if file.exists() else {}
+    if not values:
+        return
+    has_code = wanted.program or any(map(drivers.has_own_driver, wanted.objects))
+    if has_code or wanted.has_private_page or findings.error_count():
+        wanted.secrets = values
+    else:
+        wanted.notes.append(
+            findings.Note(f"{file}: the project has no program, driver or page that reads it")
+        )
+    if warning := git.exposure_of(file):
+        wanted.notes.append(warning)
+
+
+def manifests_of(wanted: Wanted) -> list[Obj]:
+    """The objects for kubectl apply, without the Secret. Raises CliError."""
+    wanted.notes += service_name.choose(wanted)
+    if wanted.program:
+        project_program.settle_memory(wanted.program, wanted.program.main)
+        placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])
+    if wanted.secrets is not None:
+        name = project_secrets.name_for(wanted.project)
+        project_secrets.attach(
+            wanted, project_secrets.manifest(name, project_secrets.encoded(wanted.secrets), {})
+        )
+        wanted.notes.append(
+            f"{project_secrets.FILE} is not printed; create the Secret {name} with its values"
+        )
+    for obj in wanted.objects:
+        delivery.wrap(obj, ())
+    objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
+    rules = wanted.printed_rule_objects()
+    wanted.notes += content.manifest_notes(wanted)
+    layout = page_layout.manifests(wanted, content.devices_of(wanted, rules))
+    return [*objects[:count], *rules, *objects[count:], *layout, *content.manifests_of(wanted, rules)]

@@ -1,0 +1,93 @@
+"""Reads the field `page` of devices.yaml (docs/reference/projects.md#the-page)."""
+
+import re
+import reprlib
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import yaml
+
+from kube32.console.errors import CliError
+from kube32.contract.data import load
+from kube32.formats import yaml_io
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.page.format import MAX_PASSWORD_BYTES, MAX_SERIES, MIN_PASSWORD_BYTES, PASSWORD_VARIABLE
+from kube32.page.objects import Password
+from kube32.project import top_fields
+from kube32.project.files import ProjectFiles
+
+_FIELD = "page"
+_SERIES = re.compile(r"[a-z0-9-]+(\.[\w-]+)?", re.ASCII)
+
+
+@dataclass(slots=True)
+class PageSettings:
+    """`place` is the file and line. `port` is as objects.service takes it. `history` is None for the default.
+
+    The planner sets `password` once it knows the project's Secret.
+    """
+
+    place: str = field(compare=False)
+    is_public: bool = False
+    port: int | None = 0
+    node: str = ""
+    history: list[str] | None = None
+    zone: str = ""
+    password: Password | None = None
+
+    @property
+    def missing_password(self) -> str:
+        """The message for a page that needs a password and has none."""
+        return (
+            f"{self.place}: the page needs a password; add {PASSWORD_VARIABLE}: 'VALUE' to secrets.yaml, "
+            'or write "page: public" for a read-only page without one'
+        )
+
+
+def read(files: ProjectFiles) -> PageSettings | None:
+    """None if the project has no page. Raises CliError."""
+    return top_fields.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
+
+
+def _settings(node: yaml.Node, place: str) -> PageSettings | None:
+    if not isinstance(node, yaml.MappingNode):
+        value = yaml_io.value_of(node)
+        if value != "public" and not isinstance(value, bool):
+            raise error_at(node, "page must be true, false, public, or a mapping such as {port: 30080}")
+        return PageSettings(place, is_public=value == "public") if value else None
+    known = load("project.yaml")["fields"][_FIELD]["anyOf"][-1]["properties"]
+    given = fields.mapping(node, _FIELD, known)
+    settings = PageSettings(place, fields.flag(given.get("public"), "public", False))
+    if "port" in given:
+        settings.port = fields.whole(
+            given["port"], "port", known["port"]["minimum"], known["port"]["maximum"]
+        )
+    if "node" in given:
+        settings.node = fields.text(given["node"], "node")
+    if "history" in given:
+        settings.history = _history(given["history"])
+    return settings
+
+
+def _history(node: yaml.Node) -> list[str]:
+    if not isinstance(node, yaml.SequenceNode):
+        raise error_at(node, "history must be a list, such as [air.temperature_c, heater]")
+    if len(node.value) > MAX_SERIES:
+        raise error_at(node, f"history has {len(node.value)} entries, and the limit is {MAX_SERIES}")
+    for entry in node.value:
+        if not _SERIES.fullmatch(fields.text(entry, "an entry of history")):
+            raise error_at(entry, f"{reprlib.repr(entry.value)} is neither DEVICE nor DEVICE.READING")
+    return [entry.value for entry in node.value]
+
+
+def check_password(secrets: dict[str, str], file: Path) -> None:
+    """Raises CliError, which never quotes it. A missing one may be in the deployed Secret."""
+    if (password := secrets.get(PASSWORD_VARIABLE)) is None:
+        return
+    has_line_break = bool({"\r", "\n"}.intersection(password))
+    if len(password) < MIN_PASSWORD_BYTES or len(password.encode()) > MAX_PASSWORD_BYTES or has_line_break:
+        raise CliError(
+            f"{file}: {PASSWORD_VARIABLE} must be one line of at least {MIN_PASSWORD_BYTES} characters "
+            f"and at most {MAX_PASSWORD_BYTES} bytes"
+        )

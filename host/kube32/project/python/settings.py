@@ -1,0 +1,109 @@
+"""Turns the settings in a project's devices.yaml into those of its Python code."""
+
+import os
+import reprlib
+import unicodedata
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+
+import yaml
+
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.formats.text_files import TextError
+from kube32.formats.user_files import file_at
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.project import socket_settings
+from kube32.project.files import RULES, files_of
+from kube32.project.top_fields import parsed
+from kube32.python.source.settings import Settings
+from kube32.rules import reader, zones
+from kube32.rules.project_zone import zone_in
+
+DATA_BYTES = 32 << 10
+MOST_FILES = 32
+_SECRETS = ("secrets.yaml", "secrets.yml")
+_CURRENT_DEFAULTS = "0.8.0"  # it is in many projects, and has no effect
+_BROKER_STEP = 'add "broker: cluster" to devices.yaml if umqtt must keep using the cluster\'s broker'
+_UPGRADE_STEPS = {
+    "0.5.0": _BROKER_STEP,
+    "0.4.0": f"{_BROKER_STEP}, delete a boot.py that must not run, give each UART a timeout, "
+    "pass freq=100000 to an I2C bus that needs it, and set max-age-s: 0 for readings that must not expire",
+}
+
+
+def read(folder: Path) -> Settings:
+    """Reports each mistake in the settings. Raises CliError."""
+    files = files_of(folder)
+    for problem in files.problems():
+        findings.report(CliError(problem))
+    if setting := files.settings.get("defaults"):
+        check_defaults(f"{setting.place}: defaults", str(setting.node.value))
+    zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES].text if files.uses(RULES) else "")
+    data = parsed(files, "files", partial(_files, folder))
+    is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
+    return Settings(
+        zones._hex_table_of(zone) if zone else "",
+        files.value("storage", None),
+        data or {},
+        files.value("callbacks"),
+        is_unread,
+        zones._names_of(zone) if zone else {},
+        socket_settings.read(folder).wants_sockets,
+        files.value("broker"),
+    )
+
+
+def check_defaults(subject: str, value: str) -> None:
+    """Reports a line or a label that asks for another behavior than today's. `subject` is its place and its name."""
+    if step := _UPGRADE_STEPS.get(value):
+        advice = f"remove it, and {step}. CHANGELOG.md lists all upgrade steps"
+        findings.report(CliError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
+    elif value != _CURRENT_DEFAULTS:
+        findings.report(CliError(f"{subject} selects nothing, because all projects behave alike; remove it"))
+
+
+def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:
+    if not isinstance(node, yaml.SequenceNode):
+        raise error_at(node, "files must be a list, such as [settings.json, www]")
+    found: dict[str, bytes] = {}
+    for item in node.value:
+        written = fields.text(item, "a data file")
+        try:
+            for file in _expanded(folder, written):
+                name = unicodedata.normalize("NFC", file.relative_to(folder).as_posix())
+                found[name] = _content(folder, file)
+                if len(found) > MOST_FILES or sum(map(len, found.values())) > DATA_BYTES:
+                    raise TextError(
+                        f"a project can have {MOST_FILES} data files, with {DATA_BYTES} bytes in all"
+                    )
+        except (OSError, TextError) as error:
+            cause = error.strerror if isinstance(error, OSError) else error.problem
+            raise error_at(item, f"cannot deploy {reprlib.repr(written)}: {cause}") from None
+    return dict(sorted(found.items()))
+
+
+def _expanded(folder: Path, written: str) -> Iterator[Path]:
+    """The file, or the files below a folder without the hidden ones."""
+    path = Path(written)
+    if path.anchor or ".." in path.parts or not path.parts or not written.isprintable():
+        raise TextError("name a file or folder inside the project, without a leading slash")
+    if not (folder / path).is_dir():
+        yield folder / path
+    for parent, folders, names in os.walk(folder / path):
+        folders[:] = sorted(name for name in folders if not name.startswith("."))
+        links = [name for name in folders if Path(parent, name).is_symlink()]
+        yield from (Path(parent, name) for name in sorted(names + links) if not name.startswith("."))
+
+
+def _content(folder: Path, file: Path) -> bytes:
+    file.stat()  # names the cause if it is missing
+    if not str(file.relative_to(folder)).isprintable():
+        raise TextError(f"rename {file.name!a}, because its name has an unprintable character")
+    if not file.is_file() or not file.resolve().is_relative_to(folder.resolve()):
+        raise TextError(f"{file.name} is not a regular file inside the project")
+    if file.resolve().name.lower() in _SECRETS or file.name in _SECRETS:
+        raise TextError("whoever may read the pod can read its data files; read secrets with env()")
+    return file_at(file).start(DATA_BYTES + 1)

@@ -1,0 +1,61 @@
+"""Grants a Python pod the topics that its code names, and warns of each topic that the code computes."""
+
+from kube32.console.findings import Note
+from kube32.contract import NAMES
+from kube32.model import topics
+from kube32.model.objects import Obj, spec_of
+from kube32.project import manifests
+from kube32.python.analysis.needs import Needs
+
+_MQTT = "mqtt."
+_INPUTS = "inputs"
+
+
+def grant(annotations: Obj, needs: Needs) -> None:
+    """Adds the known topics to the pod's annotations."""
+    _add(annotations, NAMES.ann_topics, needs.topics)
+    of_mqtt = {
+        topic.removeprefix(_MQTT) for topic in topics.topics_of(annotations) if topic.startswith(_MQTT)
+    }
+    _add(annotations, NAMES.ann_mqtt_subscribe, of_mqtt)
+    _add(annotations, NAMES.ann_mqtt_publish, needs.mqtt_topics)
+
+
+def _listed(annotations: Obj, key: str) -> list[str]:
+    return [topic.strip() for topic in str(annotations.get(key, "")).split(",") if topic.strip()]
+
+
+def _add(annotations: Obj, key: str, wanted: set[str]) -> None:
+    listed = _listed(annotations, key)
+    if wanted:
+        annotations[key] = ",".join([*listed, *sorted(wanted - set(listed))])
+
+
+def _annotations_of(obj: Obj) -> Obj:
+    return (manifests.pod_of(obj) or {}).get("metadata", {}).get("annotations") or {}
+
+
+def lists_in(obj: Obj) -> frozenset[str]:
+    """The annotations of a workload's pod, or the fields of a Device. Call it before the known topics are added."""
+    return frozenset(spec_of(obj) if obj["kind"] == "Device" else _annotations_of(obj))
+
+
+def warnings(obj: Obj, needs: Needs, own_lists: frozenset[str]) -> list[str]:
+    """Names each call with a computed topic, unless the user has listed topics, in the manifest or by an option.
+
+    Beside a granted topic it is only a note, because the call may compute that one.
+    """
+    if obj["kind"] == "Device":
+        calls = [] if _INPUTS in own_lists else needs.unknown_topics
+        return [
+            Note(f"{place}: cannot resolve the Device of {text}; list it in inputs: [NAME]")
+            for place, text in calls
+        ]
+    known = {NAMES.ann_topics: needs.topics, NAMES.ann_mqtt_publish: needs.mqtt_topics}
+    found = []
+    for (place, _), key in needs.unknown_topics.items():
+        granted = _listed(_annotations_of(obj), key)
+        if key not in own_lists and known[key].issuperset(granted):
+            message = f"{place}: this topic is not a literal, so list it in the pod's annotation {key}"
+            found.append(Note(message) if granted else message)
+    return found

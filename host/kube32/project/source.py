@@ -1,0 +1,107 @@
+"""Folders with a pod's source: the languages, and what is in a folder."""
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from kube32.project import manifest_file
+from kube32.project.files import MANIFEST, files_of
+from kube32.sdk.errors import SdkError
+from kube32.sdk.languages import LANGUAGES
+
+PYTHON = "python"
+"""Python is not among LANGUAGES, because a project in it has no module of its own."""
+LANGUAGE_NAMES = (*LANGUAGES, PYTHON)
+
+TEMPLATES = {
+    "http": "It serves HTTP requests and counts its visitors.",
+    "screen": "It draws on a Cardputer's screen and reads its keyboard.",
+    "sensor": "It reads an I2C thermometer and a button, and serves the temperature over HTTP.",
+    "driver": "It is a Device driver for an I2C thermometer.",
+}
+"""The description of each project template."""
+
+DEVICE_TEMPLATES = ("garage-door", "sprinkler", "energy-meter", "plant-sensor", "oled-thermometer")
+"""The projects without source code, by their folders in examples/."""
+EMPTY_TEMPLATE = "empty"
+
+
+@dataclass(frozen=True, slots=True)
+class Project:
+    """A folder with Devices, rules, a program, or several of these."""
+
+    folder: Path
+
+    @property
+    def has_devices(self) -> bool:
+        """Whether it has devices.yaml or rules.yaml. A file that has only settings does not count."""
+        return files_of(self.folder).has_devices
+
+    def uses(self, name: str) -> bool:
+        """Whether the folder has this file for Kube32. Beside compiled code, it may be another tool's."""
+        return files_of(self.folder).uses(name)
+
+    @property
+    def is_python(self) -> bool:
+        """Whether its program is in Python."""
+        return files_of(self.folder).program is not None
+
+    @property
+    def python_drivers(self) -> list[str]:
+        """The Python files that devices.yaml names as drivers."""
+        return list(files_of(self.folder).python_drivers)
+
+    @property
+    def has_only_devices(self) -> bool:
+        """Whether it has devices.yaml or rules.yaml, and neither a pod.yaml nor source code."""
+        return files_of(self.folder).has_only_devices
+
+    @property
+    def language(self) -> str:
+        """The key of LANGUAGES. Raises SdkError if nothing in the folder can be built."""
+        if not self.folder.is_dir():
+            cause = "is not a directory" if self.folder.exists() else "does not exist"
+            raise SdkError(
+                f"{self.folder} {cause}: give a project's directory, or create one with kube32-cli new"
+            )
+        if language := files_of(self.folder).language:
+            return language
+        if self.has_only_devices:
+            raise SdkError(
+                f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"
+            )
+        raise SdkError(
+            f"{self.folder.resolve()} has nothing to build: no main.py, *.c, Cargo.toml, asconfig.json or main.zig. "
+            "To create a project: kube32-cli new hello --lang c"
+        )
+
+    @property
+    def manifests(self) -> list[dict[str, Any]]:
+        """The objects of pod.yaml, [] without one. Raises SdkError if it is not YAML with Kubernetes objects."""
+        return manifest_file.read(self.folder / MANIFEST)
+
+    @property
+    def name(self) -> str:
+        """The name of the first object of pod.yaml, else the folder's."""
+        manifests = self.manifests
+        return str(manifests[0]["metadata"]["name"]) if manifests else self.folder.resolve().name
+
+    @property
+    def module(self) -> Path:
+        """Where `build` puts the module."""
+        return self.folder / "build" / f"{self.name}.wasm"
+
+    @property
+    def _deployed_module(self) -> Path:
+        """Until `build` has run, a module of the same name beside the source is used, as in the examples."""
+        built = self.module
+        prebuilt = self.folder / built.name
+        return prebuilt if not built.exists() and prebuilt.is_file() else built
+
+    def newer_source(self) -> Path | None:
+        """A source that changed after the module was built."""
+        kind = LANGUAGES[self.language]
+        main = self.folder / kind.main
+        sources = [p for p in main.parent.glob(f"*{main.suffix}") if p.is_file()]
+        built = self._deployed_module.stat().st_mtime_ns
+        return next((p for p in sources if p.stat().st_mtime_ns > built), None)

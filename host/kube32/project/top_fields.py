@@ -1,0 +1,24 @@
+"""Parses a top-level field of a project's devices.yaml that is more than a text or a boolean."""
+
+from collections.abc import Callable
+from typing import TypeVar
+
+import yaml
+
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.formats.text_files import TextError
+from kube32.project.files import DEVICES, ProjectFiles
+
+T = TypeVar("T")
+
+
+def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
+    """None if the setting is absent or invalid. `parse` raises TextError, which is reported with its line."""
+    if (setting := files.settings.get(name)) and not setting.problem:
+        try:
+            with findings.within(files.folder / DEVICES):
+                return parse(setting.node)
+        except TextError as error:
+            findings.report(CliError(f"{files.folder / DEVICES}:{error.line or 1}: {error.problem}"))
+    return None

@@ -1,0 +1,1 @@
+"""Estimates the heap that a program needs."""

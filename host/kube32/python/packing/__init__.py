@@ -1,0 +1,1 @@
+"""Rewrites and compiles a program and its part of the library into one archive."""

@@ -1,0 +1,34 @@
+"""`import` never runs a file of a volume. This lets the pod's log, and `deploy`, name the files that it ignores."""
+
+from collections.abc import Collection, Iterator
+
+from kube32.console.findings import Note
+from kube32.python.analysis.needs import Needs
+from kube32.python.packing import optional, private_modules
+from kube32.python.source.settings import Settings
+
+CHECK = f"\n__import__({private_modules.packed_name('_stored_modules')!r})\n"
+"""The last statement of the boot file."""
+
+
+def is_checked(needs: Needs, settings: Settings) -> bool:
+    """Only a program with a PVC can have stored files."""
+    has_claim = settings.storage or any(not path.startswith("/") for path in needs.paths)
+    return bool(has_claim) and "kube32.driver" not in needs.names
+
+
+def module(paths: Collection[str], settings: Settings) -> dict[str, bytes]:
+    """`paths` are those of the program's files in its folder. A data file is not a stored one."""
+    return optional.variant(
+        "_stored_modules.py", _PATHS="\n".join(sorted(set(paths) - settings.files.keys()))
+    )
+
+
+def notes(needs: Needs) -> Iterator[Note]:
+    """One for each call that writes a Python file."""
+    for call in needs.opens:
+        if call.is_known and not call.only_reads and call.path.endswith((".py", ".mpy")):
+            yield Note(
+                f"{call.place}: import never runs a stored file such as {call.name}, but only deployed code; "
+                "keep settings in JSON, and update code with kube32-cli deploy"
+            )

@@ -1,0 +1,1 @@
+"""Finds and loads a program's files and packages."""

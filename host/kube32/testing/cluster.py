@@ -1,0 +1,217 @@
+"""A temporary cluster, run by `kube32-sim up` with its own data directory, kubeconfig and port."""
+
+import asyncio
+import base64
+import os
+import socket
+import ssl
+import sys
+import tempfile
+import time
+from collections.abc import Collection
+from contextlib import suppress
+from dataclasses import asdict
+from datetime import tzinfo
+from pathlib import Path
+from random import SystemRandom
+from types import TracebackType
+from typing import Self
+
+import orjson
+
+from kube32.client.cluster import Target
+from kube32.client.http import HttpTransport
+from kube32.conformance.runner import uninterrupted
+from kube32.conformance.simulator import SIMULATOR
+from kube32.console.errors import CliError
+from kube32.contract import NAMES
+from kube32.net import mock_log
+from kube32.system import files, processes
+from kube32.system.disk import write_atomic
+from kube32.testing import mock_server
+from kube32.testing.world import Clock, Mock
+
+NAME = "test"
+WORKER = f"{NAME}-board"
+# Outgoing connections do not get these ports, so the cluster's is still free after a restart.
+_PORTS = range(20_000, 30_000)
+_TRIES = 5
+# Waits for the end of its input, so that it also cleans up if this process is killed.
+_JANITOR = f"""
+import os, shutil, subprocess, sys
+_, folder, *simulator = sys.argv
+sys.stdin.readline()
+for name in sorted(os.listdir(folder), reverse=True):
+    if name == "{NAME}" or name.startswith("{WORKER}"):
+        subprocess.run([*simulator, "rm", name])
+shutil.rmtree(folder, ignore_errors=True)
+"""
+
+
+class TemporaryCluster:
+    """An async context manager. `options` are those of `kube32-sim up`."""
+
+    def __init__(self, *options: str) -> None:
+        self._options = options
+        self._names = [NAME]
+        self._offset_s = 0.0
+        self._mocks: list[Mock] = []
+        self._mock_server: asyncio.Server | None = None
+
+    async def __aenter__(self) -> Self:
+        self._folder = Path(tempfile.mkdtemp(prefix="kube32-test-"))
+        self.target = Target(self._folder / "kubeconfig", "", "")
+        self._clock_file, self._mocks_file = self._folder / "clock.txt", self._folder / "mocks.json"
+        own = {
+            "KUBE32_HOME": str(self._folder),
+            "KUBECONFIG": str(self.target.kubeconfig),
+            "KUBE32_POD_CLOCK": str(self._clock_file),
+            "KUBE32_MOCKS": str(self._mocks_file),
+        }
+        self._environment = {**os.environ, **own}
+        self._janitor = await asyncio.create_subprocess_exec(
+            *(sys.executable, "-I", "-S", "-c", _JANITOR, str(self._folder), *SIMULATOR),
+            stdin=asyncio.subprocess.PIPE,
+            stdout=asyncio.subprocess.DEVNULL,
+            stderr=asyncio.subprocess.DEVNULL,
+            env=self._environment,
+            **processes.DETACHED,
+        )
+        return self
+
+    async def __aexit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        if self._mock_server:
+            self._mock_server.close()
+        await uninterrupted(self._janitor.communicate(b"\n"))
+
+    async def start(self) -> None:
+        """Returns when all nodes are Ready. Raises CliError."""
+        for tries_left in reversed(range(_TRIES)):
+            try:
+                listen = f"127.0.0.1:{_free_port()}"
+                await self._run("up", NAME, "--listen", listen, "--no-ingress", *self._options)
+                return
+            except CliError as error:
+                if not tries_left or "in use" not in str(error):
+                    raise
+
+    async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
+        """Adds a simulator node as a process that outlives the control plane's. Raises CliError.
+
+        Its name must start with WORKER.
+        """
+        self._environment["KUBE32_TOKEN"] = token
+        await self._run("join", server, "--name", name, "--", *options)
+        del self._environment["KUBE32_TOKEN"]
+        self._names.append(name)
+
+    def set_clock(self, clock: Clock, zone: tzinfo) -> None:
+        """Shifts the wall clock of all pods, also across restarts."""
+        now_s = time.time()
+        unix_s = clock.unix_s(now_s + self._offset_s, zone)
+        self._offset_s = unix_s - now_s if unix_s else self._offset_s
+        write_atomic(self._clock_file, b"%d" % round(1000 * (unix_s - now_s)), durable=False)
+
+    def add_mock(self, mock: Mock) -> None:
+        """Has the nodes respond in place of an outside host (kube32.egress.mocks)."""
+        self._mocks.append(mock)
+        rows = [asdict(each) | {"body": base64.b64encode(each.body).decode()} for each in self._mocks]
+        write_atomic(self._mocks_file, orjson.dumps(rows), durable=False)
+
+    def _add_peer(self, target: str, port: int) -> None:
+        """Has the control plane send the sockets for HOST:PORT[/udp] to a port of this computer."""
+        mock_log.add_peer(self._mocks_file, target, port)
+
+    def mock_calls(self) -> list[mock_log.Call]:
+        """The requests that mocked hosts have received, in order."""
+        return mock_log.read(self._mocks_file)
+
+    async def serve_mocks(self) -> None:
+        """For a control plane that is a board's firmware. Call it before `start`."""
+        self._mock_server = await mock_server.start(self._mocks_file)
+        self._environment[mock_server.VARIABLE] = str(self._mock_server.sockets[0].getsockname()[1])
+
+    def forbid_unmocked(self) -> None:
+        """Has the nodes refuse calls of outside hosts that have no mock."""
+        mock_log.forbid_unmocked(self._mocks_file)
+
+    def unmocked_hosts(self) -> list[str]:
+        """The outside hosts without a mock that pods have called or tried to call."""
+        return mock_log.unmocked_hosts(self._mocks_file)
+
+    async def stop_control_plane(self, node: str, address: str) -> HttpTransport:
+        """Kills it. Returns a connection to the kubelet at `address`, with the control plane's certificate."""
+        await asyncio.to_thread(self._kill, NAME)
+        pki = self._folder / NAME / "pki"
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.load_verify_locations(pki / "ca.pem")
+        context.load_cert_chain(pki / "apiserver-kubelet-client.pem")
+        return HttpTransport(
+            f"https://{address}", ssl_context=context, server_hostname=node + NAMES.node_server_suffix
+        )
+
+    async def start_control_plane(self) -> None:
+        """Raises CliError."""
+        await self._run("start", NAME)
+
+    async def restart(self, *, power_cut: bool) -> None:
+        """Stops all nodes, gracefully or with SIGKILL, and starts them again. Raises CliError."""
+        if power_cut:
+            await asyncio.to_thread(self._kill)
+        else:
+            for name in reversed(self._names):
+                await self._run("stop", name)
+        for name in self._names:
+            await self._run("start", name)
+
+    def _kill(self, name: str = "*") -> None:
+        for ready in list(self._folder.glob(f"{name}/ready.json")):
+            with (ready.parent / "lock").open("rb") as lock:
+                try:
+                    files.lock(lock.fileno(), shared=True)
+                except BlockingIOError:  # the node runs, so its process ID is current
+                    processes.send_signal(orjson.loads(ready.read_bytes())["pid"], processes.KILL)
+                    files.lock(lock.fileno(), shared=True, wait=True)
+
+    async def _run(self, *arguments: str) -> None:
+        process = await asyncio.create_subprocess_exec(
+            *SIMULATOR,
+            *arguments,
+            stdin=asyncio.subprocess.DEVNULL,
+            stdout=asyncio.subprocess.PIPE,
+            stderr=asyncio.subprocess.STDOUT,
+            env=self._environment,
+        )
+        assert process.stdout is not None
+        lines = []
+        try:
+            async for line in process.stdout:
+                lines.append(line.decode(errors="replace").rstrip())
+                if lines[-1].startswith(("Building", "Warning: ")):
+                    print(lines[-1], file=sys.stderr, flush=True)
+            await process.wait()
+        finally:
+            if process.returncode is None:
+                with suppress(ProcessLookupError):
+                    process.terminate()
+                await process.wait()
+        if process.returncode:
+            cause = (
+                "\n".join(lines).rpartition("kube32-sim: ")[2]
+                or f"kube32-sim exited with status {process.returncode}"
+            )
+            raise CliError(f"the temporary cluster failed: {cause}")
+
+
+def _free_port(chosen: Collection[int] = ()) -> int:
+    """One that is free for TCP and UDP, and not among those already `chosen`."""
+    for port in SystemRandom().sample(_PORTS, 100):
+        if port in chosen:
+            continue
+        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp, suppress(OSError):
+            tcp.bind(("127.0.0.1", port))
+            udp.bind(("127.0.0.1", port))
+            return port
+    raise CliError("there is no free port for the temporary cluster")

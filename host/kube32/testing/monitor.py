@@ -1,0 +1,107 @@
+"""Polls the states and logs of a test's pods for exceptions and exits.
+
+It runs between the test's own requests, never beside them, because a small board has few connections.
+"""
+
+import asyncio
+import time
+from collections.abc import Collection
+from contextlib import suppress
+from http import HTTPStatus
+
+from kube32.client.api import ApiError
+from kube32.client.cluster import Cluster
+from kube32.client.transport import TransportError
+from kube32.contract import resource_of
+from kube32.model.objects import Obj, name_of, status_of
+from kube32.testing import logs
+from kube32.testing.incidents import Incidents
+from kube32.testing.logs import Line
+from kube32.testing.offline import Bypass
+
+FAILURES = (ApiError, TransportError, TimeoutError)
+_INTERVAL_S = 1
+_STATUS_DELAY_S = 2  # from a fatal traceback in the log to the exit in the pod's status
+
+
+class Monitor:
+    """Of the pods that are named in `built_in`, which run none of the project's code, it reads only the state."""
+
+    def __init__(self, cluster: Cluster, bypass: Bypass, built_in: Collection[str]) -> None:
+        self.incidents = Incidents()
+        self._cluster = cluster
+        self._bypass = bypass
+        self._built_in = built_in
+        self._pods: list[Obj] = []
+        self._previous_logs: dict[str, list[Line] | None] = {}
+        self._due_s = 0.0
+
+    async def log(self, pod: Obj, **query: str) -> list[Line] | None:
+        """None if there is no such log. Raises one of FAILURES."""
+        path = resource_of("Pod").object_path(self._cluster.namespace, name_of(pod), "log")
+        query["timestamps"] = "true"
+        async with await self._cluster.client.raw("GET", path, query=query) as response:
+            data = await response.read()
+        return logs.parse(data) if response.status == HTTPStatus.OK else None
+
+    async def poll(self) -> None:
+        """A node that cannot be reached is left to the next poll."""
+        with suppress(*FAILURES):
+            await self._read()
+        self._due_s = time.monotonic() + _INTERVAL_S
+
+    async def poll_if_due(self) -> None:
+        """Keeps up with a board's short log during a long step."""
+        if time.monotonic() >= self._due_s:
+            await self.poll()
+
+    async def sleep(self, seconds: float) -> None:
+        """Polls meanwhile, except near the end, so that the next step starts on time."""
+        end_s = time.monotonic() + seconds
+        while end_s - time.monotonic() > 2 * _INTERVAL_S:
+            await asyncio.sleep(_INTERVAL_S)
+            await self.poll()
+        await asyncio.sleep(end_s - time.monotonic())
+
+    async def settle(self) -> None:
+        """Polls before the nodes stop, and learns whether a recent exception was fatal. Raises one of FAILURES."""
+        await self._read()
+        times = [one.unix_s for one in self.incidents.unexpected() if not one.is_exit]
+        if (delay_s := max(times, default=0) + _STATUS_DELAY_S - time.time()) > 0:
+            await asyncio.sleep(min(delay_s, _STATUS_DELAY_S))
+            await self._read()
+
+    async def _read(self) -> None:
+        if not self._bypass.kubelet:
+            self._pods = (await self._cluster.client.list("Pod", self._cluster.namespace)).items
+        for pod in self._pods:
+            for container in status_of(pod).get("initContainerStatuses") or ():
+                await self._read_exits(pod, container, is_init=True)
+            for container in status_of(pod).get("containerStatuses") or ():
+                await self._read_exits(pod, container)
+                if name_of(pod) not in self._built_in:
+                    await self._read_logs(pod, container)
+
+    async def _read_exits(self, pod: Obj, container: Obj, *, is_init: bool = False) -> None:
+        for key in ("lastState", "state"):
+            if not (terminated := (container.get(key) or {}).get("terminated")):
+                continue
+            run = terminated.get("containerID") or f"{name_of(pod)}/{container['name']}"
+            has_completed = terminated["exitCode"] == 0 and (key == "state" or is_init)
+            if not has_completed and not self.incidents.knows_exit(run):
+                log = await self.log(pod, container=container["name"], containerID=run)
+                self.incidents.add_exit(pod, run, terminated, log or [])
+
+    async def _read_logs(self, pod: Obj, container: Obj) -> None:
+        """Without the control plane, only a new log of the previous container shows an exit."""
+        self.incidents.add_log(pod, await self.log(pod, container=container["name"]) or [])
+        is_offline = self._bypass.kubelet is not None
+        if not is_offline and not container.get("lastState"):
+            return
+        run = container.get("containerID", "")
+        previous = await self.log(pod, container=container["name"], previous="true")
+        if not is_offline:
+            self._previous_logs[run] = previous
+        elif previous not in (None, self._previous_logs.get(run)) and not self.incidents.knows_exit(run):
+            self.incidents.add_exit(pod, run, {}, previous or [])
+        self.incidents.add_log(pod, previous or [])

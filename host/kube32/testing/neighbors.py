@@ -1,0 +1,72 @@
+"""The field `projects` of test.yaml: other projects that run beside the tested one, each on a board of its own."""
+
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
+
+from kube32.console import findings as console_findings
+from kube32.console.errors import CliError
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.model.objects import Obj
+from kube32.project import folder as project_folder
+from kube32.project.manifests import PodFlags
+from kube32.rules import RulesError
+from kube32.sdk.errors import SdkError
+
+_MOST_PROJECTS = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Neighbor:
+    """`hardware` is "" for the project's default board. `place` is the file and line that name it."""
+
+    folder: Path
+    hardware: str
+    place: str
+
+
+def read(node: yaml.Node, file: Path) -> tuple[Neighbor, ...]:
+    """Raises YamlError."""
+    if not isinstance(node, yaml.SequenceNode):
+        raise error_at(node, "projects must be a list of folders, such as [../thermostat]")
+    if len(node.value) > _MOST_PROJECTS:
+        raise error_at(node, f"a test can add at most {_MOST_PROJECTS} projects")
+    found = []
+    taken = {file.parent.resolve()}
+    for item in node.value:
+        is_short = isinstance(item, yaml.ScalarNode)
+        given = {"folder": item} if is_short else fields.mapping(item, "a project", ("folder", "hardware"))
+        if "folder" not in given:
+            raise error_at(item, 'the field "folder" is missing')
+        folder = file.parent / fields.text(given["folder"], "folder")
+        if not _is_folder(folder):
+            raise error_at(item, f"{str(folder)!r:.200} is not a folder")
+        if folder.resolve() in taken:
+            raise error_at(item, "the test already has this project")
+        taken.add(folder.resolve())
+        hardware = fields.text(given["hardware"], "hardware") if "hardware" in given else ""
+        found.append(Neighbor(folder, hardware, f"{file}:{item.start_mark.line + 1}"))
+    return tuple(found)
+
+
+def _is_folder(path: Path) -> bool:
+    with suppress(OSError):  # the name may be too long
+        return path.is_dir()
+    return False
+
+
+def devices_of(folder: Path) -> tuple[list[Obj], bool]:
+    """Another project's valid Devices, numbers and flags, and whether it could be read without an error."""
+    devices: list[Obj] = []
+    with console_findings.collected(CliError, SdkError, RulesError) as findings:
+        wanted = project_folder.read(folder, "", PodFlags(), secrets={})
+        devices += wanted.devices
+        with (
+            suppress(CliError),
+            console_findings.on_trial(),
+        ):  # its rules may use the Devices of a third project
+            devices += [obj for obj in wanted.rule_objects() if obj["kind"] == "Device"]
+    return devices, not any(each.is_error for each in findings)

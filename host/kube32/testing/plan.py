@@ -1,0 +1,464 @@
+"""Reads and validates test.yaml (docs/guide/testing-pods.md)."""
+
+import re
+import reprlib
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+from functools import partial
+from pathlib import Path
+from urllib.parse import quote
+
+import yaml
+
+from kube32.client.board import RemoteBoard
+from kube32.console import findings
+from kube32.console.errors import CliError
+from kube32.formats import yaml_io
+from kube32.formats.duration import _duration_us
+from kube32.formats.text_files import TextError
+from kube32.formats.user_files import file_at
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+from kube32.operations.board import actions
+from kube32.operations.board.inputs import BOOLEANS
+from kube32.project import secrets as project_secrets
+from kube32.testing import device_steps, mock_calls, peers, screenshots, signals, socket_steps, world
+from kube32.testing import neighbors as testing_neighbors
+from kube32.testing.device_steps import Click, Expect, Operate
+from kube32.testing.mock_calls import ExpectedCall
+from kube32.testing.socket_steps import PeerScript, PeerUse, Send
+from kube32.testing.world import Clock, Mock
+
+FILE = "test.yaml"
+_FILE_BYTES = 1 << 20
+_URL_CHARACTERS = "/?&=%:@!$'()*+,;"
+STOP, START = "stop-control-plane", "start-control-plane"
+FAIL, CALL = "fail", "call"
+_FIELDS = ("steps", "setup", "hardware", "timeout", "strict", "worker", "secrets", "unmocked", "projects")
+_POD_HEADERS = ("Content-Type", "X-Request-Id")  # the API server's proxy removes Cookie
+
+
+@dataclass(frozen=True, slots=True)
+class Request:
+    """An HTTP request to the pod, and the expected response."""
+
+    path: str
+    method: str = "GET"
+    headers: tuple[tuple[str, str], ...] = ()
+    body: bytes | None = None
+    status: int = 200
+    contains: tuple[str, ...] = ()
+    eventually: bool = False
+    compare: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Input:
+    """An action on the board. One that `is_wiring` is repeated after a restart, which resets the simulated parts."""
+
+    apply: Callable[[RemoteBoard], Awaitable[None]]
+    is_wiring: bool = True
+    plugs: bool = False
+    part: str = ""
+    """What it plugs in or unplugs, which may be the name of a Device."""
+    port: int = 0
+    disconnects: bool = False
+    every_s: float = 0
+    """These three are as in peers.Exchange."""
+    connects: bool = False
+    """Whether it connects a part otherwise than by a `plug` step."""
+
+
+@dataclass(frozen=True, slots=True)
+class Measure:
+    """The values that each part, input or Device is to measure."""
+
+    targets: dict[str, dict[str, str]]
+
+
+@dataclass(frozen=True, slots=True)
+class Wait:
+    """Waits for text, a pin level, an LED color, a log line, an exception or an exit."""
+
+    kind: str
+    value: str
+
+
+@dataclass(frozen=True, slots=True)
+class Screenshot:
+    """Saves the screen as `name`. `expected` is the content of the reference image, if there is one."""
+
+    name: str
+    expected: bytes | None
+    compare: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Disruption:
+    """One of _DISRUPTIONS."""
+
+    kind: str
+
+
+@dataclass(frozen=True, slots=True)
+class Sleep:
+    """Lets time pass, after the action on the board that `after` starts."""
+
+    seconds: float
+    after: Input | None = None
+
+
+Action = (
+    Request
+    | Input
+    | Measure
+    | Wait
+    | Screenshot
+    | Disruption
+    | Sleep
+    | Click
+    | Operate
+    | Expect
+    | Clock
+    | Mock
+    | ExpectedCall
+    | PeerScript
+    | PeerUse
+    | Send
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """`title` is the step's file, line and a summary."""
+
+    title: str
+    action: Action
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """`setup` runs before the pod is deployed. `timeout_s` applies to each step."""
+
+    hardware: str
+    timeout_s: float
+    setup: list[Step]
+    steps: list[Step]
+    strict: bool = True
+    is_worker: bool = False
+    secrets: dict[str, str] | None = field(default_factory=dict, repr=False)
+    """They replace the secrets.yaml of every project in the test. With None, the test reads those files."""
+    unmocked: str = FAIL
+    """FAIL or CALL, for a call of a host without a mock."""
+    neighbors: tuple[testing_neighbors.Neighbor, ...] = ()
+
+    def first(self, matches: Callable[[Action], bool]) -> Step | None:
+        """The first step, also of `setup`, whose action matches."""
+        return next((step for step in (*self.setup, *self.steps) if matches(step.action)), None)
+
+
+def read(file: Path, hardware: str = "cardputer") -> Plan:
+    """`hardware` is the default of that field. Raises CliError with the file and line of the first problem."""
+    try:
+        text = file_at(file).read_text(_FILE_BYTES)
+        root = yaml_io.compose(text)
+        if root is None:
+            raise TextError("the file is empty; it needs a list named steps", 1)
+        return _plan(root, text, file, hardware)
+    except FileNotFoundError:
+        raise CliError(
+            f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
+        ) from None
+    except OSError as error:
+        raise CliError(f"{file}: {error.strerror}") from None
+    except TextError as error:
+        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+
+
+def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
+    given = fields.mapping(root, file.name, _FIELDS)
+    if "steps" not in given:
+        raise error_at(root, 'the field "steps" is missing')
+    return Plan(
+        fields.text(given["hardware"], "hardware") if "hardware" in given else hardware,
+        fields.number(given["timeout"], "timeout", 0.1, 3600) if "timeout" in given else 30,
+        _steps(given["setup"], "setup", file) if "setup" in given else [],
+        _steps(given["steps"], "steps", file),
+        fields.flag(given.get("strict"), "strict", True),
+        fields.flag(given.get("worker"), "worker", False),
+        _own_secrets(given["secrets"], text, file) if "secrets" in given else {},
+        _unmocked(given["unmocked"]) if "unmocked" in given else FAIL,
+        testing_neighbors.read(given["projects"], file) if "projects" in given else (),
+    )
+
+
+def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str] | None:
+    if isinstance(node, yaml.ScalarNode) and node.value == project_secrets.FILE:
+        return None
+    if not isinstance(node, yaml.MappingNode):
+        raise error_at(
+            node,
+            f"secrets must be a mapping such as {{TOKEN: 'a'}}, or {project_secrets.FILE} for the real ones",
+        )
+    return project_secrets.values_of(node.value, text, file)
+
+
+def _unmocked(node: yaml.Node) -> str:
+    if (choice := fields.text(node, "unmocked")) not in (FAIL, CALL):
+        raise error_at(node, f"unmocked must be {FAIL} or {CALL}")
+    return choice
+
+
+def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
+    if not isinstance(node, yaml.SequenceNode) or not node.value:
+        raise error_at(node, f'{section} must be a non-empty list: start each step with "- "')
+    steps = []
+    for item in node.value:
+        with findings.tolerated():
+            steps.append((item, _step(item, file)))
+    names: set[str] = set()
+    is_stopped = False
+    for item, step in steps:
+        action = step.action
+        is_wiring = isinstance(action, Input) and action.is_wiring
+        if section == "setup" and not (is_wiring or isinstance(action, Measure | Clock | Mock | PeerScript)):
+            raise error_at(
+                item,
+                "setup runs before the pod starts, so it accepts only plug, unplug, set, pin, clock and mock steps, "
+                "a send with every, the replies of uart, i2c and spi, a signal with a trigger, "
+                "and a peer without send or reset",
+            )
+        if isinstance(action, Disruption):
+            if is_stopped != (action.kind == START):
+                raise error_at(item, f"{action.kind} needs {START if is_stopped else STOP} before it")
+            is_stopped = action.kind == STOP
+        if isinstance(action, Screenshot):
+            if action.name in names:
+                raise error_at(item, f"an earlier screenshot is also named {action.name}")
+            names.add(action.name)
+    return [step for _, step in steps]
+
+
+def _step(node: yaml.Node, file: Path) -> Step:
+    if isinstance(node, yaml.ScalarNode):
+        kind, value = fields.text(node, "a step"), None
+    else:
+        (kind, value), *others = fields.mapping(node, "a step").items()
+        if others and kind in (*_READERS, *_DISRUPTIONS):
+            name, extra = others[0]
+            advice = f'indent it below {kind}, or start a new step with "- "'
+            raise error_at(extra, f"unexpected field {reprlib.repr(name)}: {advice}")
+        value = None if fields.is_null(value) and not value.value else value
+    place = f"{file.name}:{node.start_mark.line + 1} {kind}"
+    if kind in _DISRUPTIONS:
+        if value is not None:
+            raise error_at(value, f"{kind} takes no value")
+        return Step(place, Disruption(kind))
+    if kind not in _READERS:
+        known = ", ".join((*_READERS, *_DISRUPTIONS))
+        raise error_at(node, f"unknown step {reprlib.repr(kind)}; the steps are {known}")
+    if value is None:
+        raise error_at(node, f"{kind} needs a value; quote text that starts with #")
+    try:
+        summary, action = _READERS[kind](value, file.parent)
+    except CliError as error:
+        raise error_at(value, str(error)) from None
+    return Step(f"{place} {' '.join(summary.split()):.60}".rstrip(), action)
+
+
+def _request(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    known = ("path", "method", "headers", "body", "status", "contains", "eventually", "compare")
+    given = {"path": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "request", known)
+    path = fields.text(given["path"], "path") if "path" in given else "/"
+    segments = path.partition("?")[0].lower().replace("%2e", ".").split("/")
+    if segments[0] or {".", ".."} & set(segments):
+        raise error_at(given["path"], 'path must start with "/" and have no "." or ".." segment')
+    method = world.method_of(given, "GET")
+    status = fields.whole(given["status"], "status", 200, 599) if "status" in given else 200
+    return f"{method} {path}", Request(
+        quote(path, _URL_CHARACTERS),
+        method,
+        _headers(given["headers"]) if "headers" in given else (),
+        fields.text(given["body"], "body").encode() if "body" in given else None,
+        status,
+        tuple(fields.texts(given["contains"], "contains")) if "contains" in given else (),
+        fields.flag(given.get("eventually"), "eventually", False),
+        fields.flag(given.get("compare"), "compare", True),
+    )
+
+
+def _headers(node: yaml.Node) -> tuple[tuple[str, str], ...]:
+    found = []
+    for name, value in fields.mapping(node, "headers").items():
+        if name.lower() not in map(str.lower, _POD_HEADERS):
+            raise error_at(value, f"only the headers {' and '.join(_POD_HEADERS)} reach the pod in a test")
+        if not (content := fields.text(value, name)).isprintable():
+            raise error_at(value, f"{name} must be one line of printable characters")
+        found.append((name, content))
+    return tuple(found)
+
+
+def _type(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    codes = actions.codes_of(text := fields.text(node, "type"))
+    return text, Input(lambda board: board.type(codes), is_wiring=False)
+
+
+def _press(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    names = fields.texts(node, "press")
+    strokes = [actions.stroke_of(name) for name in names]
+    return " ".join(names), Input(partial(actions.press, strokes=strokes), is_wiring=False)
+
+
+def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    levels = {pin: fields.text(level, "a level") for pin, level in fields.mapping(node, "pin").items()}
+    if not all(
+        re.fullmatch("[0-9]{1,2}", pin) and to in (*actions.LEVELS, "open") for pin, to in levels.items()
+    ):
+        raise error_at(node, "pin must map GPIO numbers to low, high or open, such as {0: low}")
+
+    async def apply(board: RemoteBoard) -> None:
+        for pin, level in levels.items():
+            await actions.drive_pin(board, int(pin), level)
+
+    return " ".join(f"{pin}={level}" for pin, level in levels.items()), Input(apply)
+
+
+def _set(node: yaml.Node, folder: Path) -> tuple[str, Action]:
+    targets = {
+        target: {name: fields.text(value, name) for name, value in fields.mapping(values, target).items()}
+        for target, values in fields.mapping(node, "set").items()
+    }
+    may_have_text = any(folder.glob("*.py"))  # only a running Python driver tells the units of its readings
+    for target, values in () if may_have_text else targets.items():
+        for name, value in values.items():
+            if target not in ("adc", "uart") and name not in ("state", "tag") and value not in BOOLEANS:
+                actions.number_of(name, value)
+
+    words = (
+        f"{target} {name}={value}" for target, values in targets.items() for name, value in values.items()
+    )
+    return " ".join(words), Measure(targets)
+
+
+def _plug(node: yaml.Node, folder: Path) -> tuple[str, Action]:
+    part = name = fields.text(node, "plug")
+    if part.endswith(actions.PART_FILES):
+        actions.read_part(folder / part)
+        part = str(folder / part)
+    return name, Input(partial(actions.plug, part=part), plugs=True, part=part)
+
+
+def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    part = fields.text(node, "unplug")
+    return part, Input(partial(actions.unplug, part=part), part=part)
+
+
+def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    known = ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "peer", "exception", "exit")
+    (kind, value), *others = fields.mapping(node, "wait", known).items()
+    if others:
+        raise error_at(others[0][1], "wait takes one condition; use a step for each")
+    if kind == "mock":
+        return mock_calls.read(value)
+    if kind == "peer":
+        return socket_steps.read_wait(value)
+    wanted = str(fields.whole(value, kind, 0, 255)) if kind == "exit" else fields.text(value, kind)
+    if kind == "reading":
+        return wanted, device_steps.read_expect(value)
+    if kind not in ("log", "exception", "exit"):
+        actions.check_condition(kind, wanted)
+    return f"{kind} {wanted}", Wait(kind, wanted)
+
+
+def _sleep(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    return fields.text(node, "sleep"), Sleep(fields.seconds(node, "sleep"))
+
+
+def _pulse_seconds(node: yaml.Node, what: str) -> float:
+    if not 0 < (microseconds := _duration_us(fields.text(node, what)) or 0) <= 3600e6:
+        raise error_at(node, f"{what} must be a duration from 1us to 1h, such as 250us or 5ms")
+    return microseconds / 1e6
+
+
+def _pulse(node: yaml.Node, _: Path) -> tuple[str, Action]:
+    given = fields.mapping(node, "pulse", ("pin", "count", "width", "every", "level", "wait"))
+    if "pin" not in given:
+        raise error_at(node, "pulse needs a pin, such as {pin: 4, count: 10}")
+    pin = fields.whole(given["pin"], "pin", 0, 99)
+    count = fields.whole(given["count"], "count", 1, 100_000) if "count" in given else 1
+    width_s = _pulse_seconds(given["width"], "width") if "width" in given else 0.005
+    period_s = _pulse_seconds(given["every"], "every") if "every" in given else 0.1
+    level = fields.text(given["level"], "level") if "level" in given else "low"
+    if level not in ("low", "high"):
+        raise error_at(given["level"], "level must be low or high")
+    if width_s >= period_s:
+        raise error_at(node, '"width" must be shorter than "every"')
+    train = partial(
+        actions.send_pulses,
+        number=pin,
+        count=count,
+        width_s=width_s,
+        period_s=period_s,
+        level=level,
+        wait=False,
+    )
+    waits = fields.flag(given.get("wait"), "wait", True)
+    return f"{count} on pin {pin}", Sleep(waits * count * period_s, Input(train, is_wiring=False))
+
+
+def _screenshot(node: yaml.Node, folder: Path) -> tuple[str, Action]:
+    known = ("name", "matches", "compare")
+    given = {"name": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "screenshot", known)
+    name = fields.text(given["name"], "name") if "name" in given else ""
+    if not re.fullmatch(r"\w[\w.-]{0,99}\.png", name):
+        raise error_at(
+            given.get("name", node),
+            "screenshot needs a name without a folder or spaces, ending in .png, such as start.png",
+        )
+    expected = None
+    if "matches" in given:
+        expected = screenshots.read_reference(folder / fields.text(given["matches"], "matches"))
+    return name, Screenshot(name, expected, fields.flag(given.get("compare"), "compare", True))
+
+
+def _exchange(step: peers.Exchange) -> tuple[str, Action]:
+    return step.summary, Input(
+        step.apply,
+        step.is_wiring,
+        port=step.port,
+        disconnects=step.disconnects,
+        every_s=step.every_s,
+        connects=True,
+    )
+
+
+def _timed(step: peers.Exchange, seconds: float) -> tuple[str, Action]:
+    action = Input(step.apply, step.is_wiring, connects=True)
+    return step.summary, action if step.is_wiring else Sleep(seconds, action)
+
+
+_DISRUPTIONS = ("migrate", "restart", "power-cut", STOP, START)
+_READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
+    "request": _request,
+    "type": _type,
+    "press": _press,
+    "pin": _pin,
+    "set": _set,
+    "plug": _plug,
+    "unplug": _unplug,
+    "wait": _wait,
+    "screenshot": _screenshot,
+    "click": device_steps.read_click,
+    "device": device_steps.read_operate,
+    "pulse": _pulse,
+    "sleep": _sleep,
+    "clock": world.read_clock,
+    "mock": world.read_mock,
+    "peer": socket_steps.read_peer,
+    "send": socket_steps.read_send,
+    "uart": lambda node, folder: _exchange(peers.read_uart(node, folder)),
+    "i2c": lambda node, folder: _exchange(peers.read_i2c(node, folder)),
+    "spi": lambda node, folder: _exchange(peers.read_spi(node, folder)),
+    "signal": lambda node, _: _timed(*signals.read_signal(node)),
+    "encoder": lambda node, _: _timed(*signals.read_encoder(node)),
+}

@@ -1,0 +1,49 @@
+"""Finds the steps of a test that cannot apply to its project. It needs no cluster."""
+
+from collections.abc import Collection, Iterator
+
+from kube32.model.objects import Obj, spec_of
+from kube32.testing.device_steps import Click, Expect, Operate
+from kube32.testing.mock_calls import ExpectedCall
+from kube32.testing.plan import Disruption, Plan, Request, Wait
+from kube32.testing.socket_steps import PeerScript, PeerUse, Send
+
+
+def problems(
+    plan: Plan,
+    devices: dict[str, Obj],
+    *,
+    has_code: bool,
+    has_log: bool,
+    host_ports: Collection[str] | None = None,
+) -> Iterator[str]:
+    """Each starts with its step's place. `host_ports` is None if they are unknown."""
+    peers = {step.action.target for step in plan.setup if isinstance(step.action, PeerScript)}
+    has_log = has_log or any("python" in spec_of(device) for device in devices.values())
+    for step in plan.steps:
+        action, problem = step.action, ""
+        if isinstance(action, Click | Expect | Operate) and action.device:
+            spec = spec_of(devices.get(action.device, {}))
+            if action.device.partition(".")[0] not in devices:
+                problem = f"unknown Device; the project has {', '.join(devices) or 'none'}"
+            elif isinstance(action, Click) and not (
+                spec.get("driver") == "button" and "pin" in (spec.get("pins") or {})
+            ):
+                problem = "click needs a GPIO number, or a Device with the driver button"
+        elif not has_code and (isinstance(action, Request | Send) or action == Disruption("migrate")):
+            problem = "this step needs a project with source code"
+        elif not has_log and isinstance(action, Wait) and action.kind == "log":
+            problem = "the project has no rules, and so no log"
+        elif isinstance(action, ExpectedCall) and not plan.first(action.is_served_by):
+            problem = "the test has no mock for this host; add a mock step before this one"
+        elif isinstance(action, PeerScript):
+            peers.add(action.target)
+        elif isinstance(action, PeerUse) and action.target not in peers:
+            problem = "the test has no peer at this address; add a peer step to setup"
+        elif isinstance(action, Send) and host_ports is not None and action.port not in host_ports:
+            problem = (
+                f"the pod has no host port {action.port}; add it to listen in devices.yaml, "
+                "or use a request step for the port of its Service"
+            )
+        if problem:
+            yield f"{step.title}: {problem}"

@@ -1,0 +1,117 @@
+"""Steps that migrate the pod, restart the nodes, and stop or start the control plane."""
+
+import time
+from collections.abc import Awaitable, Callable, Sequence
+
+from kube32.client.api import ApiError
+from kube32.client.transport import TransportError
+from kube32.console.errors import CliError
+from kube32.contract import resource_of
+from kube32.model.objects import Obj, containers, name_of, node_of, spec_of, status_of
+from kube32.operations.migration import checkpoints
+from kube32.testing.host_ports import Clients
+from kube32.testing.incidents import Period
+from kube32.testing.not_yet import NotYet
+from kube32.testing.plan import START, STOP
+from kube32.testing.steps.context import STARTS_S, Context
+from kube32.testing.steps.inputs import Inputs
+from kube32.testing.steps.workload import Workload
+
+
+class Disruptions:
+    """`neighbors` are the boards of the other projects. `started` waits until the project runs, and returns its pod."""
+
+    def __init__(
+        self,
+        test: Context,
+        workload: Workload,
+        inputs: Inputs,
+        clients: Clients,
+        neighbors: Sequence[str],
+        started: Callable[[], Awaitable[Obj]],
+    ) -> None:
+        self._test = test
+        self._workload = workload
+        self._inputs = inputs
+        self._clients = clients
+        self._neighbors = neighbors
+        self._started = started
+
+    async def run(self, kind: str) -> None:
+        if kind == STOP:
+            await self._stop_control_plane()
+        elif kind == START:
+            await self._test.nodes.start_control_plane()
+            await self._test.bypass.close()
+            await self._test.until(self._reach_board, STARTS_S)
+        else:
+            await self._disrupt(kind)
+
+    async def _disrupt(self, kind: str) -> None:
+        await self._test.monitor.settle()
+        start_s = time.time()
+        try:
+            if kind == "migrate":
+                await self._test.until(self._migrate)
+            else:
+                await self._restart(power_cut=kind == "power-cut")
+        finally:
+            self._test.monitor.incidents.disruptions.append(Period(start_s, time.time()))
+
+    async def _migrate(self) -> None:
+        pod = await self._workload.running_pod()
+        target = next(node for node in await self._others(pod) if node not in self._neighbors)
+        # A board that the pod has just left reports memory pressure until its next status update.
+        if taints := spec_of(await self._test.cluster.client.get("Node", target)).get("taints"):
+            raise NotYet(f"node {target} has the taint {taints[0]['key']}")
+        move = checkpoints.manifest(name_of(pod), "Move", {"nodeName": target})
+        status = status_of(await checkpoints.run_checkpoint(self._test.cluster, move, lambda _: None))
+        if status["phase"] != "Completed":
+            raise CliError(checkpoints.failure("the migration failed", status), 1)
+
+    async def _restart(self, *, power_cut: bool) -> None:
+        """The other node is cordoned meanwhile, because a node that shuts down would migrate the pod to it."""
+        others = await self._others(await self._started())
+        await self._cordon(others, True)
+        stopped_s = time.time()
+        await self._test.nodes.restart(power_cut=power_cut)
+        self._clients.close()
+        await self._test.until(self._reach_board, STARTS_S)
+        await self._inputs.restore()
+        if self._inputs.has_parts:
+            self._test.monitor.incidents.without_parts.append(Period(stopped_s, time.time()))
+        await self._started()
+        await self._cordon(others, False)
+
+    async def _stop_control_plane(self) -> None:
+        pod = self._workload.last_pod = await self._started()
+        await self._test.monitor.poll()
+        if pod and node_of(pod) != self._test.node:
+            raise CliError("the pod has left the board; migrate it back before this step", 1)
+        status = status_of(await self._test.cluster.client.get("Node", self._test.node))
+        host = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")
+        port = status["daemonEndpoints"]["kubeletEndpoint"]["Port"]
+        self._test.bypass.container = next((row["name"] for row in containers(pod)), "")
+        self._test.bypass.kubelet = await self._test.nodes.stop_control_plane(
+            self._test.node, f"{host}:{port}"
+        )
+
+    async def _reach_board(self) -> None:
+        """The API server may still have a node's previous address."""
+        try:
+            for node in (self._test.node, *self._neighbors):
+                path = resource_of("Node").object_path("", node, "proxy") + "/healthz"
+                async with await self._test.cluster.client.raw("GET", path) as response:
+                    await self._test.cluster.client.check(response)
+        except (ApiError, TransportError) as error:
+            raise NotYet(str(error)) from None
+
+    async def _others(self, pod: Obj) -> list[str]:
+        nodes = (await self._test.cluster.client.list("Node")).items
+        return [name_of(node) for node in nodes if name_of(node) != (node_of(pod) or self._test.node)]
+
+    async def _cordon(self, nodes: list[str], is_cordoned: bool) -> None:
+        for node in nodes:
+            await self._test.cluster.client.patch(
+                "Node", node, {"spec": {"unschedulable": is_cordoned}}, type="merge"
+            )

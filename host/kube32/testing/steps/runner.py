@@ -1,0 +1,215 @@
+"""Runs the steps of a test against one cluster."""
+
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from datetime import UTC, tzinfo
+from functools import partial
+from http import HTTPStatus
+from pathlib import Path
+
+from kube32.client.api import ApiClient
+from kube32.client.board import RemoteBoard
+from kube32.client.cluster import Cluster
+from kube32.model.objects import Obj
+from kube32.operations.board import actions
+from kube32.operations.source_lines import SourceLines
+from kube32.testing.cluster import TemporaryCluster
+from kube32.testing.device_steps import Click, Expect, Operate
+from kube32.testing.host_ports import Clients
+from kube32.testing.incidents import Period
+from kube32.testing.mock_calls import ExpectedCall
+from kube32.testing.monitor import Monitor
+from kube32.testing.not_yet import NotYet
+from kube32.testing.offline import Bypass
+from kube32.testing.plan import Action, Disruption, Input, Measure, Request, Screenshot, Sleep, Wait
+from kube32.testing.socket_peers import SocketPeers
+from kube32.testing.socket_steps import PeerReset, PeerScript, PeerSend, PeerWait, Send
+from kube32.testing.steps import screen
+from kube32.testing.steps.context import STARTS_S, Context
+from kube32.testing.steps.devices import Devices
+from kube32.testing.steps.disruptions import Disruptions
+from kube32.testing.steps.inputs import Inputs
+from kube32.testing.steps.workload import Response, Workload, python_devices
+from kube32.testing.world import Clock, Mock
+
+_SHOWN_CALLS = 5
+
+Observation = Response | bytes | None
+"""What is compared between simulator and firmware: a response, or the pixels of a screenshot."""
+
+
+@dataclass
+class Steps:
+    """The workload `name`, if there is one, and the `devices` run on the board `node`.
+
+    With `has_rules`, the workload is the rules' pod. Screenshots are saved in `output`. `clock` steps are in `zone`.
+    """
+
+    cluster: Cluster
+    nodes: TemporaryCluster
+    node: str
+    name: str
+    timeout_s: float
+    output: Path
+    lines: SourceLines
+    devices: dict[str, Obj] = field(default_factory=dict)
+    has_rules: bool = False
+    zone: tzinfo = UTC
+    """Those of the current step."""
+    _shares_name: bool = False
+    """Whether a Device has the name of the workload."""
+    _rules: dict[str, str] = field(default_factory=dict)
+    _homes: dict[str, str] = field(default_factory=dict)
+    """These two are as in Subject."""
+    _neighbors: Sequence[str] = ()
+    """The boards of the other projects."""
+    _host_ports: dict[str, int] = field(default_factory=dict)
+    """As in Subject."""
+
+    def __post_init__(self) -> None:
+        bypass = Bypass(self.cluster.client.transport)
+        self.cluster = replace(self.cluster, client=ApiClient(bypass))
+        built_in = {
+            f"{name}-driver" for name in self.devices.keys() - {self.name, *python_devices(self.devices)}
+        }
+        if self.has_rules:
+            built_in.add(self.name)
+        built_in.update(self._rules.values())
+        self.monitor = Monitor(self.cluster, bypass, built_in)
+        self._incidents = self.monitor.incidents
+        test = self._test = Context(
+            self.cluster,
+            bypass,
+            self.monitor,
+            self.nodes,
+            self.node,
+            self.name,
+            self.devices,
+            self.timeout_s,
+            self.lines,
+        )
+        self._until = test.until
+        self._board = RemoteBoard(self.cluster.client, self.node)
+        self._peers = SocketPeers(lambda target, port: self.nodes._add_peer(target, port))
+        self._clients = Clients(self._host_ports)
+        self._workload = Workload(test, self._rules.values(), shares_name=self._shares_name)
+        self._devices = Devices(test, self._homes)
+        self._inputs = Inputs(test, self._devices)
+        self._disruptions = Disruptions(
+            test, self._workload, self._inputs, self._clients, self._neighbors, self.started
+        )
+        self._matched_calls: set[int] = set()
+        self._previous_start_s = self._start_s = time.time()
+
+    def begin(self, title: str) -> None:
+        """Starts the step to which exceptions and exits are attributed from now on."""
+        self._incidents.step = title
+        self._previous_start_s, self._start_s = self._start_s, time.time()
+
+    async def run(self, action: Action) -> Observation:
+        """Raises CliError or ApiError if the step fails."""
+        match action:
+            case Request():
+                response = await self._until(lambda: self._workload.request(action))
+                if action.status >= HTTPStatus.INTERNAL_SERVER_ERROR:
+                    start_s = self._previous_start_s if action.eventually else self._start_s
+                    self._incidents.failing_requests.append(Period(start_s, time.time()))
+                return response if action.compare else None
+            case Screenshot():
+                pixels = await self._until(lambda: screen.take(self._board, self.output, action))
+                return pixels if action.compare else None
+            case Input():
+                await self._inputs.apply(action)
+            case Measure():
+                for target, values in action.targets.items():
+                    await self._inputs.change(target, values)
+            case Wait("log", wanted):
+                await self._workload.wait_for_log(wanted)
+            case ExpectedCall():
+                await self._until(lambda: self._match_call(action))
+            case Wait():
+                await self._until(lambda: self._check(action))
+            case Sleep(seconds, after):
+                if after:
+                    await self.run(after)
+                await self.monitor.sleep(seconds)
+            case Click():
+                await self._inputs.click(action)
+            case Operate():
+                await self._devices.operate(action)
+            case Expect():
+                await self._until(lambda: self._devices.expect(action))
+            case Clock():
+                self.nodes.set_clock(action, self.zone)
+            case Mock():
+                self.nodes.add_mock(action)
+            case PeerScript():
+                await self._peers.follow(action)
+            case PeerSend() | PeerReset() | PeerWait():
+                await self._until(lambda: self._peers.use(action))
+            case Send():
+                await self._send(action)
+            case Disruption(kind):
+                await self._disruptions.run(kind)
+        return None
+
+    async def close(self) -> None:
+        """Ends the streams, the sockets, and the connection to the kubelet if the control plane is still stopped."""
+        self._peers.close()
+        self._clients.close()
+        await self._inputs.close()
+        await self._test.bypass.close()
+
+    async def started(self) -> Obj:
+        """Waits for the Devices' first reports, and for a pod that is Ready or has completed. {} without a workload."""
+        await self._inputs.tell_drivers()
+        for name in self.devices.keys() - {self.name}:
+            await self._until(partial(self._devices.first_report, name), STARTS_S)
+        pod = await self._until(self._workload.running_pod, STARTS_S) if self.name else {}
+        if self.has_rules:
+            await self._until(partial(self._devices.rules_run, self.name), STARTS_S)
+        for node in self._rules.keys() - {self.node}:
+            await self._until(partial(self._devices.rules_run, self._rules[node]), STARTS_S)
+        return pod
+
+    async def log_tail(self) -> list[str]:
+        """The last lines of the logs of the pod, the Python drivers and the rules, for the report of a failure."""
+        return await self._workload.log_tail()
+
+    async def plug_devices(self, node: str = "") -> None:
+        """Connects the parts that the Devices describe, on the tested project's board or on another `node`."""
+        await self._inputs.plug_devices(node)
+
+    async def save_screen(self, name: str) -> bytes:
+        """Saves the screen once it has stopped changing, and returns its pixels."""
+        return await screen.save(self._board, self.output, name)
+
+    async def _send(self, step: Send) -> None:
+        await self._until(self._workload.running_pod)  # the node opens the port when the container starts
+        await self._until(lambda: self._clients.send(step))
+        await self._until(lambda: self._clients.finish(step))
+
+    async def _match_call(self, expected: ExpectedCall) -> None:
+        """Each call satisfies one wait."""
+        others = []
+        for number, call in enumerate(self.nodes.mock_calls()):
+            if number in self._matched_calls:
+                continue
+            if expected.matches(call):
+                self._matched_calls.add(number)
+                return
+            others.append(f"received: {expected.describe(call)}")
+        raise NotYet(
+            "\n".join(["the mock has received no new request that matches", *others[-_SHOWN_CALLS:]])
+        )
+
+    async def _check(self, wait: Wait) -> None:
+        if wait.kind == "exception":
+            holds = self._incidents.expect_exception(wait.value)
+        elif wait.kind == "exit":
+            holds = self._incidents.expect_exit(int(wait.value))
+        else:
+            holds = await actions.holds(self._board, await self._board.state(), wait.kind, wait.value)
+        if not holds:
+            raise NotYet(f"expected {wait.kind} {wait.value!r}")

@@ -1,0 +1,183 @@
+"""What a test deploys: a project with everything on one node, and perhaps others on further nodes."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import UTC, tzinfo
+from pathlib import Path
+
+from kube32.boards.capacity.needs import node_ports_of
+from kube32.client.cluster import Cluster
+from kube32.console.errors import CliError
+from kube32.deploy import planning, workflow
+from kube32.deploy.plan import Options
+from kube32.model.objects import Obj, name_of, namespace_of
+from kube32.operations.objects import short_title
+from kube32.operations.source_lines import SourceLines
+from kube32.page.objects import name_for as page_name_for
+from kube32.project import folder as project_folder
+from kube32.project import manifests
+from kube32.project.program import Program
+from kube32.project.wanted import Wanted
+from kube32.testing import host_ports as testing_host_ports
+from kube32.testing import step_checks
+from kube32.testing.cluster import WORKER
+from kube32.testing.plan import Plan
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """`name` is that of the workload or of the rules' pod, "" if there is neither. `send` returns when it runs."""
+
+    name: str
+    namespace: str
+    devices: dict[str, Obj]
+    send: Callable[[Cluster], Awaitable[None]]
+    has_code: bool
+    zone: tzinfo = UTC
+    warnings: list[str] = field(default_factory=list)
+    """The limits of the board that `send` has found may be exceeded."""
+    _shares_name: bool = False
+    _rules: dict[str, str] = field(default_factory=dict)
+    """The pod of each project's rules, by the project's node."""
+    _homes: dict[str, str] = field(default_factory=dict)
+    """The node of each of the `devices` that belongs to another project."""
+    _projects: Sequence[Wanted] = ()
+    _host_ports: dict[str, int] = field(default_factory=dict)
+    """The port of this computer that stands for each host port of the workload, as of "53/udp"."""
+
+    def check(self, plan: Plan) -> None:
+        """Raises CliError for the first step that cannot apply."""
+        for problem in step_checks.problems(
+            plan, self.devices, has_code=self.has_code, has_log=bool(self.name), host_ports=self._host_ports
+        ):
+            raise CliError(problem)
+
+
+def _neighbor_nodes(plan: Plan | None) -> list[str]:
+    """The name of the board of each of the plan's other projects."""
+    return [f"{WORKER}-{number}" for number, _ in enumerate(plan.neighbors if plan else (), 2)]
+
+
+def subject_of(
+    folder: Path, node: str, lines: SourceLines, *, strict: bool = False, plan: Plan | None = None
+) -> Subject:
+    """The project in a folder, with everything on `node`, and the plan's other projects. Raises CliError."""
+    secrets = plan.secrets if plan else {}
+    wanted = _read(folder, node, secrets)
+    projects = [wanted]
+    for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
+        other = _read(neighbor.folder, board, secrets)
+        if any(other.project == each.project for each in projects):
+            raise CliError(f"{neighbor.place}: the test already has a project named {other.project}")
+        if other.rules and planning._rules_name(other) in map(planning._rules_name, projects):
+            raise CliError(
+                f"{other.rules}: another project's rules have the same name; set 'name' in the file"
+            )
+        projects.insert(-1, other)
+    host_ports = {project.node: _move_host_ports(project) for project in projects}
+    ordered = _in_order(projects)
+    warnings: list[str] = []
+
+    async def send(cluster: Cluster) -> None:
+        for project, _ in ordered:
+            space = project.namespace or "default"
+            declared = any(obj["kind"] == "Namespace" for obj in project.objects)
+            if not declared and await cluster.client.find("Namespace", space) is None:
+                await cluster.client.create("Namespace", {"metadata": {"name": space}})
+            has_program = project.program is not None
+            options = Options(plugs_parts=has_program, strict=strict, warn_of_limit=warnings.append)
+            home = replace(cluster, namespace=space)
+            await workflow.run(home, project, options, quiet=True, translate=lines.translate)
+
+    namespace = wanted.namespace or "default"
+    devices: dict[str, Obj] = {}
+    homes: dict[str, str] = {}
+    rule_pods: dict[str, Obj] = {}
+    for project, rules in ordered:
+        space = project.namespace or "default"
+        objects = [obj for obj in project.objects + rules if (namespace_of(obj) or space) == namespace]
+        devices |= _devices_in(objects)
+        homes |= {} if project is wanted else dict.fromkeys(_devices_in(objects), project.node)
+        if rules and space == namespace:
+            rule_pods[project.node] = next(obj for obj in rules if obj["kind"] == "Pod")
+    main = wanted.program.main if wanted.program else rule_pods.get(node, {})
+    has_workload = bool(main) and main["kind"] != "Device"
+    return Subject(
+        name_of(main) if main else "",
+        namespace,
+        devices,
+        send,
+        wanted.program is not None,
+        wanted.zone or UTC,
+        warnings,
+        _shares_name=has_workload and name_of(main) in devices,
+        _rules={board: name_of(pod) for board, pod in rule_pods.items()},
+        _homes=homes,
+        _projects=projects,
+        _host_ports=host_ports[wanted.node],
+    )
+
+
+def _read(folder: Path, node: str, secrets: dict[str, str] | None) -> Wanted:
+    wanted = project_folder.read(folder, "", manifests.PodFlags(node=node), secrets=secrets)
+    if wanted.program:
+        wanted.closed_ports = {short_title(obj): node_ports_of(obj) for obj in wanted.program.objects}
+        _isolate(wanted.program, node)
+    if wanted.page:  # it takes its share of the board, but needs neither a port nor secrets.yaml
+        wanted.closed_ports[f"service/{page_name_for(wanted.project)}"] = int(wanted.page.port is not None)
+        wanted.page.port, wanted.page.is_public = None, True
+    return wanted
+
+
+def _move_host_ports(wanted: Wanted) -> dict[str, int]:
+    program = wanted.program
+    pod = manifests.pod_of(program.main) if program else None
+    if program is None or pod is None:
+        return {}
+    moved = testing_host_ports.move_to_free_ports(pod)
+    if program.sockets:  # deploy applies this grant again
+        listen = tuple(replace(port, port=moved.get(str(port), port.port)) for port in program.sockets.listen)
+        program.sockets = replace(program.sockets, listen=listen)
+    return moved
+
+
+def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:
+    """Each project with the objects of its rules, after the projects whose Devices these use. Raises CliError."""
+    ordered: list[tuple[Wanted, list[Obj]]] = []
+    known: list[Obj] = []
+    pending = list(projects)
+    failures = 0
+    while pending:
+        project = pending.pop(0)
+        try:
+            rules = project.rule_objects(known)
+        except CliError:
+            failures += 1
+            if failures > len(pending):  # the others have failed too
+                raise
+            pending.append(project)
+            continue
+        failures = 0
+        ordered.append((project, rules))
+        known += _devices_in(project.objects + rules).values()
+    return ordered
+
+
+def _devices_in(objects: list[Obj]) -> dict[str, Obj]:
+    return {name_of(obj): obj for obj in objects if obj["kind"] == "Device"}
+
+
+def _isolate(workload: Program, node: str) -> None:
+    """Removes what ties the objects to the user's cluster: ports of this computer, and choices of nodes."""
+    for obj in workload.objects:
+        spec = obj.get("spec") or {}
+        if obj["kind"] == "Device":
+            planning.bind(obj, node)
+        if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
+            spec["type"] = "ClusterIP"
+            spec.pop("externalTrafficPolicy", None)
+            for port in spec.get("ports") or []:
+                port.pop("nodePort", None)
+    if pod := manifests.pod_of(workload.main):
+        for key in ("nodeSelector", "affinity"):
+            pod["spec"].pop(key, None)

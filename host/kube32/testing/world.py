@@ -1,0 +1,112 @@
+"""The steps `clock` and `mock`, which change what is outside the board."""
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import date, datetime, time, tzinfo
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import yaml
+
+from kube32.contract import CONSTANTS
+from kube32.formats.text_files import TextError, read_bounded
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
+
+METHODS = ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS")
+_BODY_BYTES = 1 << 20
+_MOMENT = re.compile(r"(?:(\d{4}-\d\d-\d\d)[ T])?(\d\d:\d\d(?::\d\d)?(?:Z|[-+]\d\d:\d\d)?)", re.ASCII)
+
+
+@dataclass(frozen=True, slots=True)
+class Clock:
+    """Sets the wall clock of pods. Without `time_of_day` it is unset; without `day` the date stays."""
+
+    day: date | None
+    time_of_day: time | None
+
+    def unix_s(self, now_s: float, zone: tzinfo) -> float:
+        """The new time, 0 for an unset clock. `zone` applies unless the step has a UTC offset."""
+        if self.time_of_day is None:
+            return 0
+        zone = self.time_of_day.tzinfo or zone
+        day = self.day or datetime.fromtimestamp(now_s, zone).date()
+        return datetime.combine(day, self.time_of_day, zone).timestamp()
+
+
+@dataclass(frozen=True, slots=True)
+class Mock:
+    """The response to a pod's calls of a URL. An empty `method` matches all."""
+
+    url: str
+    method: str
+    status: int
+    body: bytes
+
+
+def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
+    """The step's summary and action. Raises YamlError."""
+    written = fields.text(node, "clock")
+    if written == "unset":
+        return written, Clock(None, None)
+    problem = error_at(node, "clock must be a time such as 05:59:58 or 2026-03-29 01:59:58, or unset")
+    if not (found := _MOMENT.fullmatch(written)):
+        raise problem
+    try:
+        clock = Clock(date.fromisoformat(found[1]) if found[1] else None, time.fromisoformat(found[2]))
+    except ValueError:
+        raise problem from None
+    first = date.fromtimestamp(CONSTANTS.wall_clock_min_s).year + 1
+    if clock.day and not first <= clock.day.year < 2100:
+        raise error_at(node, f"the year must be from {first} to 2099")
+    return written, clock
+
+
+def method_of(given: Mapping[str, yaml.Node], default: str) -> str:
+    """The field `method` of a step. Raises YamlError."""
+    if "method" not in given:
+        return default
+    if (method := fields.text(given["method"], "method").upper()) not in METHODS:
+        raise error_at(given["method"], f"method must be one of {', '.join(METHODS)}")
+    return method
+
+
+def _outside_host(url: str) -> str:
+    """The host of a URL, or "" if the URL is invalid or that of a Service."""
+    try:
+        parts = urlsplit(url)
+        is_valid = parts.scheme in ("http", "https") and parts.port != 0
+    except ValueError:
+        return ""
+    host = parts.hostname or ""
+    is_service = "." not in host or host.endswith((".svc", ".svc.cluster.local"))
+    return host if is_valid and not is_service else ""
+
+
+def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
+    url = fields.text(given["url"], "url") if "url" in given else ""
+    if not _outside_host(url):
+        raise error_at(
+            given.get("url", node), "mock needs the url of an outside host, such as https://example.com/today"
+        )
+    return url
+
+
+def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
+    """The step's summary and action. Raises YamlError."""
+    given = fields.mapping(node, "mock", ("url", "method", "status", "body", "file"))
+    url = _outside_url(node, given)
+    if "body" in given and "file" in given:
+        raise error_at(given["file"], "give either body or file")
+    body = fields.text(given["body"], "body").encode() if "body" in given else b""
+    if "file" in given:
+        file = folder / fields.text(given["file"], "file")
+        try:
+            body = read_bounded(file, _BODY_BYTES)
+        except OSError as error:
+            raise error_at(given["file"], f"{file}: {error.strerror}") from None
+        except (TextError, ValueError) as error:
+            raise error_at(given["file"], f"{file}: {error}") from None
+    status = fields.whole(given["status"], "status", 200, 599) if "status" in given else 200
+    return url, Mock(url, method_of(given, ""), status, body)

@@ -1,0 +1,1 @@
+"""The subcommands of kube32-build: their options and their output."""

@@ -1,0 +1,1 @@
+"""Compiles the firmware for this computer, an emulated Xtensa, or a chip."""

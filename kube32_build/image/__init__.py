@@ -1,0 +1,1 @@
+"""Firmware images: their parts, signatures, symbols and archives."""

@@ -1,0 +1,1 @@
+"""Measures the size and the stack use of a compiled firmware."""

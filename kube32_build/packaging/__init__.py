@@ -1,0 +1,1 @@
+"""Builds a release: the wheel and the container image."""

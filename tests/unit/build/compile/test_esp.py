@@ -1,0 +1,92 @@
+"""When the tool that builds for a chip is run, and what makes it notice a change."""
+
+import json
+import os
+import shutil
+import sys
+
+import pytest
+from kube32_build.compile import esp
+from kube32_build.device import doctor
+from kube32_build.generate import project
+from kube32_build.steps import BuildError
+from tests.unit.build.device import images
+
+from kube32.boards import catalog
+
+
+@pytest.fixture
+def sources(tmp_path, monkeypatch):
+    """A small source tree, without the generated headers."""
+    (tmp_path / "sources/node").mkdir(parents=True)
+    shutil.copy(project.SOURCES / "flags.cmake", tmp_path / "sources")
+    monkeypatch.setattr(project, "SOURCES", tmp_path / "sources")
+    monkeypatch.setattr(project.firmware, "render", lambda board: {})
+    return tmp_path / "sources"
+
+
+@pytest.mark.parametrize("name", ["node/new.cpp", "flags.cmake"])
+def test_the_file_that_platformio_watches_follows_the_component(sources, name):
+    before = project.files(catalog.board("devkit"))["CMakeLists.txt"]
+    (sources / name).write_text("\n")
+    assert project.files(catalog.board("devkit"))["CMakeLists.txt"] != before
+
+
+def test_a_build_is_needed_only_after_a_change(sources, tmp_path, monkeypatch):
+    built, folder = [], tmp_path / "project"
+    monkeypatch.setattr(esp, "_compile", lambda board, place: built.append(images.write(place / "build")))
+    esp.build(catalog.board("devkit"), folder, if_needed=True)
+    for path in folder.rglob("*"):
+        os.utime(path, (0, path.stat().st_mtime - 60))
+    esp.build(catalog.board("devkit"), folder, if_needed=True)
+    assert len(built) == 1
+    (sources / "node/new.cpp").touch()
+    esp.build(catalog.board("devkit"), folder, if_needed=True)
+    assert len(built) == 2
+
+
+@pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])
+def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, monkeypatch, variable):
+    monkeypatch.setattr(esp, "_unreachable", lambda address: None)
+    monkeypatch.setattr(esp.pio, "discard_unusable_environment", pytest.fail)
+    monkeypatch.delenv("IDF_PATH", raising=False)
+    monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
+    monkeypatch.setenv(variable, str(tmp_path / "my files"))
+    with pytest.raises(BuildError, match=f"my files.*Set {variable} to a folder without spaces"):
+        esp.build(catalog.board("devkit"))
+
+
+@pytest.mark.parametrize(("free", "warns"), [(1_500_000_000, True), (5_000_000_000, False)])
+def test_a_first_build_warns_of_a_small_disk(tmp_path, monkeypatch, capfd, free, warns):
+    monkeypatch.delenv("IDF_PATH", raising=False)
+    monkeypatch.setenv("PLATFORMIO_CORE_DIR", str(tmp_path / "new/tools"))
+    monkeypatch.setattr(esp, "_command", lambda environment, folder: [sys.executable, "-c", ""])
+    usage = shutil.disk_usage
+    monkeypatch.setattr(shutil, "disk_usage", lambda path: usage(path)._replace(free=free))
+    esp._compile(catalog.board("devkit"), tmp_path)
+    assert ("tools, but only 1.5 GB is free" in capfd.readouterr().err) == warns
+
+
+def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
+    (tmp_path / "thesis").touch()
+    (sources / project.RECORD).write_text(json.dumps({"files": {"../thesis": ""}}))
+    with pytest.raises(BuildError, match="not a kube32-build project"):
+        project.write(catalog.board("devkit"), sources)
+    assert (tmp_path / "thesis").exists()
+
+
+@pytest.mark.parametrize(("version", "is_supported"), [("5.4.1", False), ("5.5.3", True), ("6.0.0", False)])
+def test_an_unsupported_esp_idf_is_named(tmp_path, monkeypatch, version, is_supported):
+    file = tmp_path / "tools/cmake/version.cmake"
+    file.parent.mkdir(parents=True)
+    parts = zip(("MAJOR", "MINOR", "PATCH"), version.split("."), strict=True)
+    file.write_text("".join(f"set(IDF_VERSION_{part} {number})\n" for part, number in parts))
+    monkeypatch.setattr(esp, "idf_command", lambda environment: ["idf.py"])
+    monkeypatch.setenv("IDF_PATH", str(tmp_path))
+    if is_supported:
+        assert esp._command(os.environ, tmp_path) == ["idf.py", "build"]
+        assert not doctor._builder().remedy
+    else:
+        with pytest.raises(BuildError, match=f"is ESP-IDF {version}, but the firmware needs 5.5.3 to "):
+            esp._command(os.environ, tmp_path)
+        assert "activate ESP-IDF 5.5.3" in doctor._builder().remedy
