@@ -1,1 +1,1 @@
-"""kube32-cli: pushes modules, deploys pods, saves and moves them, reads snapshots and journals."""
+"""kube32-cli: one module for each command, which reads its options and prints its results."""

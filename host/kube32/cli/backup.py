@@ -1,4 +1,4 @@
-"""The subcommands of kube32-cli backup."""
+"""The command `kube32-cli backup`."""
 
 import sys
 from collections import Counter
@@ -12,9 +12,10 @@ import click
 
 from kube32.backup.model import SIMULATOR_LIMITS, BackupError
 from kube32.backup.options import Choices, restore_options
-from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
+from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster, run_verb
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.contract import BACKUP_PATH, CONSTANTS
 from kube32.system import shell
 

@@ -10,17 +10,18 @@ from typing import Any
 
 import click
 
-from kube32.cli.output import PATH, InOrder, output_option, pairs, print_json, wants_json
-from kube32.cli.words import plain_name
+from kube32.cli.options import PATH, InOrder, output_option, pairs, wants_json
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.formats.duration import _duration_us
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, node_of, status_of
 from kube32.operations.board import actions
 from kube32.operations.board.state import summary
+from kube32.operations.names import plain_name
 from kube32.system.disk import write_atomic
 
 

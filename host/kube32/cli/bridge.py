@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import click
 from click.core import ParameterSource
 
-from kube32.cli.output import PATH
+from kube32.cli.options import PATH
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.console.errors import CliError

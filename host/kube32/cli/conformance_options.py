@@ -6,7 +6,7 @@ from typing import Any, TypeVar
 
 import click
 
-from kube32.cli.output import PATH
+from kube32.cli.options import PATH
 
 Verb = TypeVar("Verb", bound=Callable[..., Any])
 

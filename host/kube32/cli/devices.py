@@ -1,13 +1,14 @@
-"""The command `kube32-cli devices` and its options."""
+"""The command `kube32-cli devices`."""
 
 from collections.abc import Callable
 from typing import Any
 
 import click
 
-from kube32.cli.output import InOrder, output_option, print_json, wants_json
-from kube32.cli.words import plain_name
+from kube32.cli.options import InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.output import print_json
+from kube32.operations.names import plain_name
 
 _watch_option = click.option("-w", "--watch", is_flag=True, help="Keep printing the Devices that change.")
 _interval_option = click.option(

@@ -1,4 +1,4 @@
-"""The verb find: follows a control plane board to its new address."""
+"""The command `kube32-cli find`."""
 
 import ipaddress
 import socket

@@ -1,4 +1,4 @@
-"""The verbs firmware status and firmware rollout."""
+"""The command `kube32-cli firmware`."""
 
 from collections.abc import Sequence
 from dataclasses import asdict
@@ -6,10 +6,11 @@ from pathlib import Path
 
 import click
 
-from kube32.cli.output import PATH, output_option, print_json, wants_json
-from kube32.cli.words import plain_name
+from kube32.cli.options import PATH, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
+from kube32.operations.names import plain_name
 
 _SHOWN_DIGITS = 12
 _nodes = click.argument("nodes", nargs=-1, metavar="[NODE ...]")

@@ -1,10 +1,10 @@
-"""The subcommand `install`."""
+"""The command `kube32-cli install`."""
 
 from pathlib import Path
 
 import click
 
-from kube32.cli.output import PATH
+from kube32.cli.options import PATH
 from kube32.client.cluster import run_verb
 from kube32.console.errors import CliError
 from kube32.contract import paths

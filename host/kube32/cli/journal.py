@@ -1,4 +1,4 @@
-"""The verbs of kube32-cli journal, which read journals offline."""
+"""The command `kube32-cli journal`."""
 
 import contextlib
 import json
@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from kube32.cli.output import PATH, output_option, wants_json
+from kube32.cli.options import PATH, output_option, wants_json
 from kube32.client.cluster import run_verb
 from kube32.console.errors import CliError
 from kube32.model.objects import Obj

@@ -1,15 +1,16 @@
-"""The verb move: to another node, only asking whether it could be, or back again."""
+"""The command `kube32-cli move`."""
 
 import time
 from collections.abc import Sequence
 
 import click
 
-from kube32.cli.output import output_option, pairs, print_json, wants_json
-from kube32.cli.words import plain_name
+from kube32.cli.options import output_option, pairs, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.model.objects import Obj, name_of, status_of
+from kube32.operations.names import plain_name
 
 _EXPLAIN_AFTER_S = 1.0
 

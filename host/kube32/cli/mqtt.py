@@ -1,10 +1,10 @@
-"""The command line of kube32-cli mqtt."""
+"""The command `kube32-cli mqtt`."""
 
 from pathlib import Path
 
 import click
 
-from kube32.cli.output import PATH, InOrder, output_option, wants_json
+from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import run_in_cluster
 from kube32.contract.mqtt import BOUNDS, WORDS
 

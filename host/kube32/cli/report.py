@@ -7,8 +7,8 @@ from collections.abc import Iterable
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from kube32.cli.output import print_json
 from kube32.console.findings import Finding, Note
+from kube32.console.output import print_json
 
 _END_OF_PLACE = re.compile(r"(?::([0-9]{1,9}):?|:) ")
 

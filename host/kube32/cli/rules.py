@@ -1,4 +1,4 @@
-"""The command `kube32-cli rules` and its options."""
+"""The command `kube32-cli rules`."""
 
 import asyncio
 from pathlib import Path
@@ -6,8 +6,9 @@ from typing import TYPE_CHECKING
 
 import click
 
-from kube32.cli.output import PATH, InOrder, output_option, print_json, wants_json
+from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, Target, connected, run_in_cluster, run_verb
+from kube32.console.output import print_json
 
 if TYPE_CHECKING:
     from kube32.rules import Compiled

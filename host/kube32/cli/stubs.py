@@ -1,11 +1,11 @@
-"""The subcommand `stubs`."""
+"""The command `kube32-cli stubs`."""
 
 import sys
 from pathlib import Path
 
 import click
 
-from kube32.cli.output import PATH
+from kube32.cli.options import PATH
 from kube32.client.cluster import run_verb
 from kube32.console.errors import CliError
 from kube32.sdk.errors import SdkError

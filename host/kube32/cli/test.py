@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 from kube32.cli.conformance import until_signal, write_report
-from kube32.cli.output import PATH
+from kube32.cli.options import PATH
 from kube32.client.cluster import run_verb
 from kube32.console.errors import CliError
 from kube32.formats.user_files import read_once

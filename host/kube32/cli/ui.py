@@ -1,4 +1,4 @@
-"""The verb ui: serves a page that shows the cluster, and opens it in the browser."""
+"""The command `kube32-cli ui`."""
 
 import asyncio
 import html

@@ -1,7 +1,6 @@
-"""What users of kubectl are used to type: pod/NAME for a name, and -n behind the verb."""
+"""Accepts command lines as users of kubectl write them, such as -n after the subcommand."""
 
-from kube32.console.errors import CliError
-from kube32.contract import resource_of
+from kube32.operations.names import names_of
 from kube32.system import shell
 
 _OF_KUBECTL = (
@@ -63,18 +62,3 @@ def of_another(words: list[str]) -> str:
 
 def _is_kind(word: str) -> bool:
     return any(word.lower() in names_of(kind) for kind in ("Pod", "Deployment", "Service", "Device", "Node"))
-
-
-def names_of(kind: str) -> tuple[str, ...]:
-    """What kubectl takes for a kind in KIND/NAME: pod, pods, po."""
-    resource = resource_of(kind)
-    found = (resource.singular, resource.plural, *resource.short_names)
-    return (*found, *(f"{name}.{resource.group}" for name in found[:2] if resource.group))
-
-
-def plain_name(kind: str, written: str) -> str:
-    """NAME of NAME or KIND/NAME. Raises CliError if that is another kind."""
-    found, slash, name = written.rpartition("/")
-    if slash and found.lower() not in names_of(kind):
-        raise CliError(f"{written}: wrong resource type; give the name of a {kind.lower()}")
-    return name

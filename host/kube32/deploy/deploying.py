@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
-from kube32.cli.output import print_json
 from kube32.client.cluster import Cluster
+from kube32.console.output import print_json
 from kube32.deploy import notes, sequence
 from kube32.deploy.actions import Report
 from kube32.deploy.plan import Plan

@@ -2,9 +2,9 @@
 
 import sys
 
-from kube32.cli.output import print_json
 from kube32.client._exceptions import last_exceptions
 from kube32.client.cluster import Cluster
+from kube32.console.output import print_json
 from kube32.contract import NAMES, text
 from kube32.deploy import files, homing, inventory, stale_rules
 from kube32.deploy.change import destination_of, stop_of

@@ -7,15 +7,15 @@ from collections import defaultdict
 from dataclasses import dataclass
 from http import HTTPStatus
 
-from kube32.cli.output import print_json
-from kube32.cli.words import plain_name
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.contract.devices import NO_READING
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
+from kube32.operations.names import plain_name
 
 _DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
 _CONCURRENT_NODES = 4

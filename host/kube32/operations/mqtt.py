@@ -11,10 +11,10 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.cli.output import print_json
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.contract import NAMES
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
 from kube32.formats.text_files import encoding_of

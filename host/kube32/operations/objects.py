@@ -4,11 +4,11 @@ import asyncio
 import sys
 import time
 
-from kube32.cli.output import print_json
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console import findings
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.contract import Resource, resource_of
 from kube32.formats import yaml_io
 from kube32.model.objects import Obj, name_of, namespace_of, node_of, spec_of, uid_of

@@ -2,11 +2,11 @@
 
 from http import HTTPStatus
 
-from kube32.cli.words import names_of
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.model.objects import Obj
+from kube32.operations.names import names_of
 
 _ENDED = ("Succeeded", "Failed")
 

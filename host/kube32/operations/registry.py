@@ -3,8 +3,8 @@
 import os
 from pathlib import Path
 
-from kube32.cli.output import print_json
 from kube32.console.errors import CliError
+from kube32.console.output import print_json
 from kube32.oci import registry
 from kube32.oci.credentials import Login
 from kube32.oci.reference import OciError, Reference

@@ -4,8 +4,9 @@ import pytest
 from click.testing import CliRunner
 
 from kube32.cli.command import app
-from kube32.cli.words import in_front, of_another, plain_name
+from kube32.cli.words import in_front, of_another
 from kube32.console.errors import CliError
+from kube32.operations.names import plain_name
 from kube32.sim.command import app as simulator
 from kube32.sim.command import run
 from kube32.sim.lifecycle import VERBS

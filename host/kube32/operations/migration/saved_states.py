@@ -5,7 +5,6 @@ from dataclasses import dataclass
 from http import HTTPStatus
 from pathlib import Path
 
-from kube32.cli.words import names_of
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
@@ -15,6 +14,7 @@ from kube32.formats.k32s.records import SnapshotTruncated
 from kube32.model.migrations import for_stored_snapshots
 from kube32.model.objects import status_of
 from kube32.model.saved_pod import SavedPod, read
+from kube32.operations.names import names_of
 
 # A snapshot may come from any node, so the widest limits count.
 WIDEST_LIMITS = limits_for("laptop")

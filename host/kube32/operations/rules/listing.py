@@ -2,9 +2,9 @@
 
 import sys
 
-from kube32.cli.output import print_json
 from kube32.client import rules as remote
 from kube32.client.cluster import Cluster
+from kube32.console.output import print_json
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
 

@@ -1,14 +1,12 @@
-"""What the verbs share: reading KEY=VALUE options, and printing objects."""
+"""The options and arguments that several commands share."""
 
-import json
-import sys
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Any
 
 import click
 
 from kube32.console.errors import CliError
+from kube32.system import shell
 
 PATH = click.Path(path_type=Path)
 output_option = click.option("-o", "--output", default="", metavar="json", help="Print JSON instead of text.")
@@ -29,12 +27,6 @@ def wants_json(output: str) -> bool:
     return output == "json"
 
 
-def print_json(obj: Any) -> None:
-    """Prints an object for `-o json`."""
-    json.dump(obj, sys.stdout, indent=2)
-    print()
-
-
 def pairs(values: Sequence[str], flag: str) -> dict[str, str]:
     """The values of a flag that takes KEY=VALUE. Raises CliError."""
     found: dict[str, str] = {}
@@ -44,3 +36,11 @@ def pairs(values: Sequence[str], flag: str) -> dict[str, str]:
             raise CliError(f'{flag} "{value}": give KEY=VALUE')
         found[key] = rest
     return found
+
+
+HERE = Path()
+
+
+def command_line(verb: str, folder: Path) -> str:
+    """The command that does `verb` in a folder, as short as it can be."""
+    return f"kube32-cli {verb}" + ("" if folder == HERE else f" {shell.quote(folder)}")

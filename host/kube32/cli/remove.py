@@ -1,10 +1,9 @@
-"""The commands `kube32-cli remove` and `kube32-cli projects`."""
+"""The command `kube32-cli remove`."""
 
 import sys
 
 import click
 
-from kube32.cli.output import output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import CliError
 from kube32.formats.user_files import read_once
@@ -45,37 +44,3 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
 
     with read_once():
         run_in_cluster(context.obj, verb)
-
-
-@click.command()
-@output_option
-@click.pass_context
-def projects(context: click.Context, output: str) -> None:
-    """List the projects, with their status and exceptions."""
-    from kube32.deploy import listing
-
-    async def verb(cluster: Cluster) -> int:
-        await listing.show(cluster, as_json=wants_json(output))
-        return 0
-
-    run_in_cluster(context.obj, verb)
-
-
-@click.command()
-@click.argument("project", metavar="[DIR|NAME]", default=".")
-@click.option(
-    "-f", "--follow", is_flag=True, help="Keep printing new lines, also after a restart or migration."
-)
-@click.pass_context
-def logs(context: click.Context, project: str, follow: bool) -> None:
-    """Print the logs of a project's program, drivers and rules.
-
-    The lines have the project's time zone, or else this computer's. DIR defaults to the current directory.
-    """
-    from kube32.deploy import logs as deploy_logs
-
-    async def verb(cluster: Cluster) -> int:
-        await deploy_logs.show(cluster, project, follows=follow)
-        return 0
-
-    run_in_cluster(context.obj, verb)

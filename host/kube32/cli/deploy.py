@@ -1,0 +1,168 @@
+"""The command `kube32-cli deploy`."""
+
+import re
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+import click
+
+from kube32.cli.options import HERE, PATH, output_option, wants_json
+from kube32.cli.pod_options import env_changes, pod_options
+from kube32.client.cluster import Cluster, run_in_cluster, run_verb
+from kube32.console.errors import CliError
+from kube32.console.option_sections import OptionSections
+from kube32.console.output import print_json
+from kube32.formats.user_files import read_once
+from kube32.model.objects import Obj
+from kube32.operations.names import plain_name
+from kube32.project.source import Project
+
+_NAMES_A_FILE = re.compile(r"\.(py|ya?ml)\b")
+_PROJECT_OPTIONS = {
+    "source",
+    "node",
+    "output",
+    "dry_run",
+    "plan",
+    "prune",
+    "force",
+    "strict",
+}  # they need no program
+
+
+@click.command(
+    cls=OptionSections,
+    sections={
+        "Options for the program's pod": ("--env", "--port", "--hardware", "--topics", "--tick", "--memory"),
+        "Options for a single module": ("--name", "--embed", "--replace"),
+    },
+)
+@click.argument("source", type=PATH, metavar="[DIR|FILE.wasm]", default=HERE)
+@pod_options
+@click.option("--replace", is_flag=True, help="Delete an existing pod of this name first. Its state is lost.")
+@click.option("--dry-run", is_flag=True, help="Print the manifests without applying them.")
+@click.option("--plan", is_flag=True, help="Print what would change in the cluster, and change nothing.")
+@click.option(
+    "--prune",
+    is_flag=True,
+    help="Delete the project's objects that its files no longer list.",
+)
+@click.option(
+    "--force",
+    is_flag=True,
+    help="Also change or delete what another project owns or uses, or move without saved values.",
+)
+@click.option(
+    "--strict",
+    is_flag=True,
+    help="Also refuse a project that only may exceed a board's limits, such as its flash.",
+)
+@output_option
+@click.pass_context
+def deploy(
+    context: click.Context,
+    source: Path,
+    name: str,
+    env: Sequence[str],
+    port: int | None,
+    hardware: str | None,
+    topics: str | None,
+    tick: str | None,
+    memory: str | None,
+    node: str,
+    embed: bool,
+    replace: bool,
+    dry_run: bool,
+    output: str,
+    plan: bool = False,
+    prune: bool = False,
+    force: bool = False,
+    strict: bool = False,
+) -> None:
+    """Deploy a project or a module.
+
+    A project is a folder with any of devices.yaml, rules.yaml, secrets.yaml and one program: main.py, or compiled
+    code. A pod.yaml may describe the program's objects. --node moves a project with its values and saved state.
+    FILE.wasm updates the Deployment of the same name if there is
+    one, and otherwise becomes a bare pod.
+
+    --env, --port, --hardware, --topics, --tick and --memory persist across deployments. An empty value clears
+    one, and --env KEY- removes a variable.
+    """
+    from kube32.client.api import ApiError
+    from kube32.deploy import deploying, workflow
+    from kube32.deploy.plan import Options
+    from kube32.operations import objects
+    from kube32.project import destinations, device_project
+    from kube32.project import folder as project_folder
+    from kube32.project.manifests import PodFlags
+    from kube32.project.wanted import Wanted
+
+    def flags() -> PodFlags:
+        where = plain_name("Node", node)
+        variables, removed = env_changes(env)
+        return PodFlags(variables, port, hardware, topics, tick, memory, where, embed, removed)
+
+    def read() -> Wanted:
+        for option in sorted(context.params.keys() - _PROJECT_OPTIONS):
+            is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
+            if is_given and Project(source).has_only_devices:
+                raise CliError(f"--{option} does not apply to a project with only Devices and rules")
+        wanted = project_folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
+        wanted.notes[:0] = destinations.unresolved(wanted)
+        return wanted
+
+    def show() -> int:
+        wanted = read()
+        device_project.check_drivers(device_project.DeviceProject(wanted.entries, None))
+        objects.print_objects(project_folder.manifests_of(wanted), wants_json(output))
+        for note in wanted.notes:
+            objects.warn(note)
+        return 0
+
+    async def verb(cluster: Cluster) -> int:
+        as_json, wanted = wants_json(output), read()
+        options = Options(prune, force, replace=replace, strict=strict)
+        if plan:
+            planned = await workflow.plan(cluster, wanted, options)
+            await deploying.show(workflow.home(cluster, wanted), planned, as_json=as_json)
+            return 0
+        done = await workflow.run(cluster, wanted, options, quiet=as_json)
+        if as_json and wanted.program:
+            print_json(done[0])
+        elif as_json:
+            objects.print_objects(done, as_json)
+        elif not wanted.program:
+            print(f"next: kube32-cli{cluster.namespace_option} devices")
+        return 0
+
+    def with_other_errors(error: CliError, devices: list[Obj]) -> CliError:
+        from kube32.cli import checking
+
+        return checking.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
+
+    def show_or_list_errors() -> int:
+        try:
+            return show()
+        except CliError as error:
+            raise with_other_errors(error, []) from None
+
+    async def deploy_or_list_errors(cluster: Cluster) -> int:
+        try:
+            return await verb(cluster)
+        except CliError as error:
+            if _NAMES_A_FILE.search(str(error)):
+                with suppress(ApiError, OSError):
+                    devices = await cluster.client.list("Device", cluster.namespace)
+                    raise with_other_errors(error, devices.items) from None
+            raise
+
+    context.with_resource(read_once())
+    if (prune or force) and source.is_file():
+        raise click.UsageError("--prune and --force apply only to a project's folder")
+    if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):
+        raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
+    if dry_run:
+        run_verb(show_or_list_errors)
+    run_in_cluster(context.obj, deploy_or_list_errors)
