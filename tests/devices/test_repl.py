@@ -5,7 +5,7 @@ import textwrap
 
 import pytest
 
-from kube32.cli import repl
+from kube32.operations import repl
 from kube32.python import program
 from tests.devices.rig import Driver
 

@@ -9,7 +9,6 @@ from pathlib import Path
 from kube32.api.schema import schemas
 from kube32.boards import limits
 from kube32.boards.fields import BoardError
-from kube32.cli.test import _default_board
 from kube32.console import findings as console_findings
 from kube32.console.errors import CliError
 from kube32.console.findings import Finding, tolerated, within
@@ -36,6 +35,7 @@ from kube32.rules import RulesError, compile_text
 from kube32.sdk.errors import SdkError
 from kube32.testing import neighbors, step_checks
 from kube32.testing import plan as test_plan
+from kube32.testing.plan import default_board
 
 _KEY = re.compile(r"([a-z0-9-]+)[\"']?:")
 _OF_DEVICE = re.compile(r"device/([a-z0-9-]+): (?:.*the setting )?([\w.-]*)")
@@ -63,7 +63,7 @@ def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
     test, file = None, folder / test_plan.FILE
     # Apart from the others, because a mistake in the test hides no finding about the project.
     with console_findings.collected(CliError, SdkError) as of_test, within(file):
-        test = test_plan.read(file, _default_board(Project(folder))) if file.exists() else None
+        test = test_plan.read(file, default_board(Project(folder))) if file.exists() else None
     with console_findings.collected(CliError, SdkError, RulesError) as found:
         checker = _Checker(folder, PodFlags(), [*others, *_devices_beside(test)])
         checker.check_deployment()

@@ -92,6 +92,7 @@ def deploy(
     """
     from kube32.client.api import ApiError
     from kube32.deploy import deploying, workflow
+    from kube32.deploy import dry_run as deploy_dry_run
     from kube32.deploy.plan import Options
     from kube32.operations import objects
     from kube32.project import destinations, device_project
@@ -115,8 +116,8 @@ def deploy(
 
     def show() -> int:
         wanted = read()
-        device_project.check_drivers(device_project.DeviceProject(wanted.entries, None))
-        objects.print_objects(project_folder.manifests_of(wanted), wants_json(output))
+        deploy_dry_run.check_drivers(device_project.DeviceProject(wanted.entries, None))
+        objects.print_objects(deploy_dry_run.manifests_of(wanted), wants_json(output))
         for note in wanted.notes:
             objects.warn(note)
         return 0

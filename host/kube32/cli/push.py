@@ -39,6 +39,7 @@ def push(
     becomes the static assets of the image NAME (k32_resp_asset), and any other file becomes a blob
     (k32_blob_open).
     """
+    from kube32.operations import push as operations_push
     from kube32.operations import storage
     from kube32.project import modules
 
@@ -63,7 +64,7 @@ def push(
         if file.is_dir():
             raise CliError(f"{file} is a directory, so --node NODE is required")
         modules.read_module(file)  # what is no module needs no name
-        module = await modules.push(
+        module = await operations_push.push(
             cluster, file, modules.check_name(plain_name("Module", name) or file.stem)
         )
         if as_json:

@@ -26,15 +26,14 @@ _rules_option = click.option(
 
 
 def _compiled(target: Target, file: Path, devices: tuple[Path, ...]) -> "Compiled":
+    from kube32.operations.rules import compiling
     from kube32.project import rules_files
 
     text = rules_files.read(file)
     if devices:
         compiled = rules_files.with_manifests(text, file, devices)
     else:
-        compiled = asyncio.run(
-            connected(target, lambda cluster: rules_files.with_cluster(text, file, cluster))
-        )
+        compiled = asyncio.run(connected(target, lambda cluster: compiling.with_cluster(text, file, cluster)))
     rules_files.warn(compiled, file)
     return compiled
 

@@ -71,14 +71,15 @@ def run_test(
         if board and control_plane:
             raise CliError("give either --board or --control-plane")
         project, chosen = Project(folder), board or control_plane
-        steps = plan.read(folder / plan.FILE, _default_board(project))
+        steps = plan.read(folder / plan.FILE, plan.default_board(project))
         steps = replace(steps, timeout_s=timeout or steps.timeout_s)
         hardware = (
             _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
         )
         neighbors = [
             replace(
-                each, hardware=_hardware_of(each.hardware or _default_board(Project(each.folder)), each.place)
+                each,
+                hardware=_hardware_of(each.hardware or plan.default_board(Project(each.folder)), each.place),
             )
             for each in steps.neighbors
         ]
@@ -121,12 +122,6 @@ def run_test(
         return int(any(result.problems for result in results))
 
     run_verb(verb)
-
-
-def _default_board(project: Project) -> str:
-    return (
-        "devkit" if project.has_only_devices or (project.is_python and project.has_devices) else "cardputer"
-    )
 
 
 def _hardware_of(board: str, option: str) -> str:

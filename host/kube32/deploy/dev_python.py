@@ -14,10 +14,11 @@ from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.deploy import inventory, placement, workflow
+from kube32.deploy import inventory, placement, python_runtime, workflow
 from kube32.deploy.fit import sizing
 from kube32.deploy.plan import Options
 from kube32.model.objects import Obj, is_deleting, is_true, name_of
+from kube32.operations import python_pods
 from kube32.operations.objects import warn
 from kube32.operations.pod_logs import PodLogs
 from kube32.project import folder as project_folder
@@ -89,7 +90,7 @@ class Loop:
             elif self._working:
                 await self._deploy(self._working, quiet=True)
                 # A pod that has outlived a failed rollout may still have reloaded code.
-                await installing.prepare(self._cluster, self._working.wanted.objects)
+                await python_runtime.prepare(self._cluster, self._working.wanted.objects)
                 _say(
                     "The last version failed, so the last working one is deployed. Your files are unchanged."
                 )
@@ -185,7 +186,7 @@ class Loop:
         awaited = set()
         for name, code in changed.items():
             obj = _reloadable(version.wanted.objects)[name]
-            pods = [pod for pod in await installing._pods_running(self._cluster, obj) if not is_deleting(pod)]
+            pods = [pod for pod in await python_pods.pods_running(self._cluster, obj) if not is_deleting(pod)]
             if not pods or not all(is_true(pod, "Ready") for pod in pods):
                 return False
             fitting = sizing.code_for_reload(version.wanted, name, code, pods[0])
@@ -193,7 +194,7 @@ class Loop:
                 return False
             code = archive.for_reload(fitting, os.urandom(8))
             for pod in pods:
-                await installing.reload(self._cluster, pod, code)
+                await python_pods.reload(self._cluster, pod, code)
                 awaited.add(f"{name_of(pod)} {archive.START_LINE}{archive.id_of(code)}")
         with suppress(TimeoutError):
             async with asyncio.timeout(_RELOAD_S):

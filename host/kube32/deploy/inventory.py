@@ -12,14 +12,11 @@ from kube32.model.objects import (
     is_deleting,
     is_true,
     key_of,
-    labels_of,
     name_of,
-    node_of,
-    status_of,
     uid_of,
 )
-from kube32.model.projects import owners_of
-from kube32.model.rule_sets import LABEL
+from kube32.model.projects import owners_of, project_of
+from kube32.model.rule_sets import LABEL, rules_of
 from kube32.rules import pod_name
 
 # What a project lists, prunes and removes, besides Pods and Devices.
@@ -109,21 +106,6 @@ async def _if_allowed(
         if error.code not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):  # a board lacks some kinds
             raise
         return None
-
-
-def project_of(obj: Obj) -> str:
-    """The project that owns an object, or ""."""
-    return str(labels_of(obj).get(NAMES.label_project, ""))
-
-
-def rules_of(obj: Obj) -> str:
-    """The name of the rules that an object is part of, or ""."""
-    return str(labels_of(obj).get(LABEL, ""))
-
-
-def home_of(device: Obj) -> str:
-    """The node that a Device names or, with a selector, has been given."""
-    return node_of(device) or str(status_of(device).get("nodeName", ""))
 
 
 def names_in(summary: Obj, key: str) -> set[str]:

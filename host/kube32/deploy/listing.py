@@ -8,8 +8,9 @@ from kube32.console.output import print_json
 from kube32.contract import NAMES, text
 from kube32.deploy import files, homing, inventory, stale_rules
 from kube32.deploy.change import destination_of, stop_of
-from kube32.deploy.inventory import Inventory, home_of
+from kube32.deploy.inventory import Inventory
 from kube32.deploy.page import address
+from kube32.model.devices import home_of
 from kube32.model.objects import (
     Key,
     Obj,

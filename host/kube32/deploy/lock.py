@@ -15,9 +15,9 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.contract import text
-from kube32.deploy.inventory import project_of
 from kube32.deploy.safe_edit import modules
 from kube32.model.objects import Obj, spec_of, uid_of
+from kube32.model.projects import project_of
 from kube32.operations.objects import warn
 from kube32.rules import pod_name
 

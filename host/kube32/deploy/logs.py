@@ -9,8 +9,9 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.contract import resource_of
 from kube32.deploy import inventory, lookup
-from kube32.deploy.inventory import project_of, rules_of
 from kube32.model.objects import Obj, controller_of, name_of, status_of
+from kube32.model.projects import project_of
+from kube32.model.rule_sets import rules_of
 from kube32.operations.objects import warn
 from kube32.operations.pod_logs import PodLogs
 from kube32.operations.rules.log import _project_zone, local_line

@@ -5,7 +5,6 @@ from pathlib import Path
 
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
-from kube32.deploy import placement
 from kube32.deploy.inventory import Inventory
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, namespace_of
@@ -27,7 +26,7 @@ def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | No
     main: Obj = {"metadata": {"name": folder.resolve().name}}
     if objects := manifests_in(folder):
         main = program.main_of(objects, str(folder / MANIFEST))
-    name = device_file.project_name(folder) if files.has_devices else placement.project_for(main)
+    name = device_file.project_name(folder) if files.has_devices else program.project_for(main)
     return replace(cluster, namespace=namespace_of(main) or cluster.namespace), name, folder
 
 

@@ -7,9 +7,9 @@ from kube32.client import window
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.contract import LIMITS
-from kube32.deploy.inventory import home_of
 from kube32.deploy.plan import Plan
 from kube32.formats.wasm_module import parse_module
+from kube32.model.devices import home_of
 from kube32.model.objects import node_of
 from kube32.model.releases import is_before, min_release, node_version
 from kube32.page import module as page

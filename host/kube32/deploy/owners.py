@@ -8,12 +8,14 @@ import hashlib
 import os
 from pathlib import Path
 
+from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
-from kube32.deploy.inventory import Inventory, names_in, project_of, rules_of
+from kube32.contract import NAMES
+from kube32.deploy.inventory import Inventory, names_in
 from kube32.deploy.plan import Options, Plan
-from kube32.model.objects import Obj, annotation, name_of
-from kube32.model.projects import owners_of
-from kube32.model.rule_sets import SUMMARY_KEY
+from kube32.model.objects import Obj, annotation, name_of, namespace_of
+from kube32.model.projects import SHARED_WITH, owners_of, project_of
+from kube32.model.rule_sets import SUMMARY_KEY, rules_of
 from kube32.operations.objects import annotate
 from kube32.project import device_file
 from kube32.project.files import DEVICES, RULES
@@ -131,3 +133,10 @@ def check_unused(found: Inventory, devices: list[Obj], own_rules: set[str]) -> N
                     f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}",
                     1,
                 )
+
+
+async def leave(cluster: Cluster, obj: Obj, project: str) -> None:
+    """Leaves a shared object to its other owners."""
+    first, *rest = other_owners(obj, project)
+    metadata = {"labels": {NAMES.label_project: first}, "annotations": {SHARED_WITH: ",".join(rest)}}
+    await cluster.client.patch(obj["kind"], name_of(obj), {"metadata": metadata}, namespace_of(obj))

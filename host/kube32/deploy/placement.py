@@ -8,21 +8,16 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
 from kube32.deploy.change import destination_of
-from kube32.deploy.inventory import Inventory, rules_of
+from kube32.deploy.inventory import Inventory
 from kube32.model.names import is_dns_label
-from kube32.model.objects import Obj, annotation, labels_of, name_of, node_of, spec_of
+from kube32.model.objects import Obj, annotation, name_of, node_of, spec_of
 from kube32.model.programs import as_reference
 from kube32.model.projects import owners_of
+from kube32.model.rule_sets import rules_of
 from kube32.operations import objects
-from kube32.project import device_file, manifests
+from kube32.project import manifests
 from kube32.project import program as project_program
 from kube32.project.wanted import Wanted
-
-
-def project_for(main: Obj) -> str:
-    """A project without devices.yaml and rules.yaml is named after its program, whatever its folder."""
-    name = str(labels_of(main).get(NAMES.label_project) or name_of(main))
-    return name if is_dns_label(name) else device_file._as_label(name)
 
 
 def twins(wanted: Wanted, found: Inventory) -> set[str]:

@@ -5,7 +5,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.deploy.change import Change
-from kube32.deploy.inventory import Inventory, home_of
+from kube32.deploy.inventory import Inventory
+from kube32.model.devices import home_of
 from kube32.model.objects import Obj, annotation, is_deleting, is_finished, name_of, spec_of
 from kube32.project.page.content import Page
 from kube32.project.page.layout import Layout

@@ -20,22 +20,27 @@ from kube32.deploy import (
     node_releases,
     owners,
     peer_checks,
+    pushed_drivers,
     secret_plan,
     service_name,
     workloads,
 )
 from kube32.deploy.entity_checks import missing_peers
 from kube32.deploy.fit import board, capacity
-from kube32.deploy.inventory import Inventory, home_of, project_of, rules_of
+from kube32.deploy.inventory import Inventory
 from kube32.deploy.page import layout, planning
 from kube32.deploy.plan import Options, Plan, Step
 from kube32.deploy.safe_edit import modules, store
 from kube32.formats.user_files import file_at
+from kube32.model.devices import home_of
 from kube32.model.objects import Obj, annotation, labels_of, name_of, namespace_of, node_of, spec_of
-from kube32.model.projects import owners_of
+from kube32.model.projects import owners_of, project_of
+from kube32.model.rule_sets import rules_of
 from kube32.operations.objects import MANAGER, resource_for
-from kube32.project import delivery, manifests, rules_files, settings, unused_settings
+from kube32.operations.rules import compiling
+from kube32.project import delivery, manifests, settings
 from kube32.project.device_file import Entry
+from kube32.project.device_project import bind
 from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.ownership import claim, label
 from kube32.project.wanted import Wanted
@@ -109,7 +114,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
     _warn_of_unknown_devices(plan)
     stored = [*found.others, *(step.after for step in plan.steps), *(change.after for change in plan.changes)]
     plan.warnings += environment.warnings(wanted, stored)
-    plan.warnings += settings.expiry_warnings(wanted, found)
+    plan.warnings += settings.expiry_warnings(wanted, found.devices)
     return plan
 
 
@@ -184,7 +189,9 @@ async def _add_devices(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     _choose_nodes([entry.device for entry in wanted.entries], plan.inventory)
     for entry in wanted.entries:
         plan.steps.append(await _step(cluster, plan, entry))
-    plan.warnings += await unused_settings.in_cluster(cluster.client, [e.device for e in wanted.entries])
+    plan.warnings += await pushed_drivers.unused_settings_of(
+        cluster.client, [e.device for e in wanted.entries]
+    )
     for obj in wanted.program.objects if wanted.program else ():
         if resource_for(obj).kind == "Device" and namespace_of(obj) in ("", cluster.namespace):
             plan.steps.append(await _step(cluster, plan, Entry(obj, MANIFEST), may_wait=True))
@@ -207,12 +214,6 @@ def _rules_name(wanted: Wanted) -> str:
         return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
     except RulesError as error:
         raise CliError(str(error)) from None
-
-
-def bind(device: Obj, node: str) -> None:
-    """Puts a Device on a node, whatever its spec selected."""
-    device.setdefault("spec", {}).pop("nodeSelector", None)
-    device["spec"]["nodeName"] = node
 
 
 def _boards(found: Inventory) -> set[str]:
@@ -290,7 +291,7 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
     file = plan.rules_file
     devices = _as_the_rules_see_them(plan, name, options)
     changed = {step.name for step in plan.steps if step.restarts}
-    described = await rules_files.describe(cluster, list(plan.inventory.devices.values()), plan.text)
+    described = await compiling.describe(cluster, list(plan.inventory.devices.values()), plan.text)
     current_ones = {key: description for key, description in described.items() if key not in changed}
     certain = plan.descriptions | current_ones
     plan.rules = compile_rules(plan, name, devices, certain)

@@ -13,10 +13,12 @@ from kube32.deploy import deletions, inventory, lookup, outputs, owners, replaci
 from kube32.deploy import files as deploy_files
 from kube32.deploy import rule_pods as rule_sets
 from kube32.deploy.actions import Actions
-from kube32.deploy.inventory import Inventory, home_of, project_of, rules_of
+from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Plan
+from kube32.model.devices import home_of
 from kube32.model.objects import Obj, name_of, namespace_of, node_of, uid_of
-from kube32.model.projects import is_of_page
+from kube32.model.projects import is_of_page, project_of
+from kube32.model.rule_sets import rules_of
 from kube32.operations import objects as operations_objects
 from kube32.project import device_file, ownership
 from kube32.project.files import DEVICES, RULES, ProjectFiles, files_of
@@ -186,7 +188,7 @@ async def _release(cluster: Cluster, found: Inventory, project: str, obj: Obj) -
     if obj["kind"] == "ConfigMap" and rules_of(obj) and found.rules_pod(rules_of(obj)):
         labels = {NAMES.label_project: ownership.other_owners(obj, project)[0]}
         await cluster.client.patch("Pod", name_of(obj), {"metadata": {"labels": labels}}, cluster.namespace)
-    await ownership.leave(cluster, obj, project)
+    await owners.leave(cluster, obj, project)
 
 
 async def fate_of(cluster: Cluster, found: Inventory, device: Obj) -> str:

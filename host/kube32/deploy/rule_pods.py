@@ -11,7 +11,6 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.deploy.inventory import project_of
 from kube32.deploy.plan import rules_outcome
 from kube32.model.objects import (
     Obj,
@@ -23,6 +22,7 @@ from kube32.model.objects import (
     name_of,
     node_of,
 )
+from kube32.model.projects import project_of
 from kube32.operations import rollout
 from kube32.operations.objects import MANAGER, warn
 from kube32.rules import LABEL, Compiled, pod_name

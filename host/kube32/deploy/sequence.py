@@ -21,18 +21,19 @@ from kube32.deploy import (
 from kube32.deploy import rule_pods as rule_sets
 from kube32.deploy.actions import Actions, Report
 from kube32.deploy.change import Change
-from kube32.deploy.inventory import home_of, rules_of
 from kube32.deploy.page import layout, password
 from kube32.deploy.page import planning as page_planning
 from kube32.deploy.plan import Plan, Step
 from kube32.deploy.safe_edit import modules
 from kube32.deploy.values import Transfer
+from kube32.model.devices import home_of
 from kube32.model.objects import is_true, node_of
 from kube32.model.projects import WORKLOADS
+from kube32.model.rule_sets import rules_of
 from kube32.operations import objects, rollout
 from kube32.operations.objects import warn
-from kube32.project import rules_files
-from kube32.project.modules import push
+from kube32.operations.push import push
+from kube32.operations.rules import compiling
 from kube32.rules import Compiled
 from kube32.rules.objects import _unresolved
 
@@ -124,9 +125,9 @@ async def _push_modules(cluster: Cluster, plan: Plan) -> None:
     if program and program.script and plan.main:
         scripted.append(program.main)
     if scripted:
-        from kube32.project.python import installing  # slow to import
+        from kube32.deploy import python_runtime  # slow to import
 
-        await installing.prepare(cluster, scripted)
+        await python_runtime.prepare(cluster, scripted)
     if program and program.main["kind"] in ("Pod", "Device") and not (program.script or program.flags.embed):
         await push(cluster, program.file, program.name)
 
@@ -209,7 +210,7 @@ def _add_rules(actions: Actions, cluster: Cluster, plan: Plan, rules: Compiled, 
 async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) -> None:
     """Compiles and reports them, now that the Devices have nodes and their drivers can describe themselves."""
     devices = (await cluster.client.list("Device", cluster.namespace)).items
-    descriptions = await rules_files.describe(cluster, devices, plan.text)
+    descriptions = await compiling.describe(cluster, devices, plan.text)
     try:
         compiled = planning.compile_rules(plan, name, devices, descriptions)
         if problem := _unresolved(compiled.rule_set):

@@ -9,12 +9,12 @@ from kube32.client.cluster import Cluster
 from kube32.console import findings
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
-from kube32.deploy.inventory import _if_allowed, project_of
+from kube32.deploy.inventory import _if_allowed
 from kube32.deploy.plan import Plan
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.model.objects import Obj, controller_of, name_of, spec_of
-from kube32.model.projects import owners_of
+from kube32.model.projects import owners_of, project_of
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
 from kube32.rules import reader

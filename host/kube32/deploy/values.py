@@ -11,9 +11,9 @@ from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import CliError
 from kube32.deploy import inventory, saved_state
-from kube32.deploy.inventory import Inventory, home_of
+from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Step
-from kube32.model.devices import readings_of
+from kube32.model.devices import home_of, readings_of
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.model.state_records import VALUE_DRIVERS
 

@@ -15,6 +15,7 @@ from kube32.deploy.actions import Report
 from kube32.deploy.page import address as page_address
 from kube32.deploy.plan import Options, Plan
 from kube32.deploy.safe_edit import restore
+from kube32.model import projects
 from kube32.model.objects import (
     Obj,
     controller_of,
@@ -187,7 +188,7 @@ async def _next(cluster: Cluster, plan: Program, done: Obj) -> str:
         return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{name}/proxy/"
     if done["kind"] == "Device":
         return f"kubectl get --raw /api/v1/namespaces/{cluster.namespace}/services/{done['metadata']['name']}/proxy/"
-    if project := inventory.project_of(done):
+    if project := projects.project_of(done):
         return f"kube32-cli{cluster.namespace_option} logs {project}"
     space = "" if cluster.namespace == "default" else f"-n {cluster.namespace} "
     if done["kind"] == "Pod":

@@ -4,7 +4,7 @@ import orjson
 
 from kube32.contract import NAMES, text
 from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS, STRAPPING_PINS
-from kube32.model.objects import Obj, spec_of
+from kube32.model.objects import Obj, node_of, spec_of, status_of
 
 FIRST_MUX_ADDRESS = "0x70"
 
@@ -95,3 +95,8 @@ def readings_of(report: Obj) -> Obj:
     """The readings of a report by name; {} if it has an error."""
     found = report.get("readings")
     return found if report.get("ok") and isinstance(found, dict) else {}
+
+
+def home_of(device: Obj) -> str:
+    """The node that a Device names or, with a selector, has been given."""
+    return node_of(device) or str(status_of(device).get("nodeName", ""))

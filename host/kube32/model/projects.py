@@ -34,3 +34,8 @@ def zone_of(obj: Obj) -> str:
     """The time zone in a summary of rules, or on another object of a project; or ""."""
     data = (obj.get("data") or {}) if NAMES.label_rules in labels_of(obj) else {}
     return data.get("timezone") or data.get("log-timezone") or annotation(obj, NAMES.ann_timezone) or ""
+
+
+def project_of(obj: Obj) -> str:
+    """The project that owns an object, or ""."""
+    return str(labels_of(obj).get(NAMES.label_project, ""))

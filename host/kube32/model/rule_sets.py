@@ -1,7 +1,7 @@
 """How the objects of a rules file are recognized (docs/guide/rules.md)."""
 
 from kube32.contract import NAMES
-from kube32.model.objects import Obj, is_deleting, metadata_of
+from kube32.model.objects import Obj, is_deleting, labels_of, metadata_of
 
 LABEL = NAMES.label_rules
 """Has the name of the rules, on each of their objects."""
@@ -19,3 +19,8 @@ def awaits_restart(pod: Obj) -> bool:
     metadata = metadata_of(pod)
     has_stopped = is_deleting(pod) and not metadata.get("deletionGracePeriodSeconds")
     return has_stopped and metadata.get("finalizers") == [NAMES.finalizer_rules]
+
+
+def rules_of(obj: Obj) -> str:
+    """The name of the rules that an object is part of, or ""."""
+    return str(labels_of(obj).get(LABEL, ""))

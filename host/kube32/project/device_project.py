@@ -4,11 +4,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.console import findings
-from kube32.console.errors import CliError
-from kube32.deploy import planning
 from kube32.formats.user_files import read_once
-from kube32.model.objects import Obj, spec_of
-from kube32.project import device_file, device_settings
+from kube32.model.objects import Obj
+from kube32.project import device_file
 from kube32.project.files import DEVICES, RULES
 from kube32.project.ownership import label
 from kube32.project.source import Project
@@ -42,12 +40,11 @@ def read(folder: Path, node: str = "") -> DeviceProject:
     for device in project.devices:
         label(device, project.name)
         if node:
-            planning.bind(device, node)
+            bind(device, node)
     return project
 
 
-def check_drivers(project: DeviceProject) -> None:
-    """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
-    for entry in project.entries:
-        if device_settings._driver_problems(spec_of(entry.device)):
-            raise CliError(planning._mistake_in(entry))
+def bind(device: Obj, node: str) -> None:
+    """Puts a Device on a node, whatever its spec selected."""
+    device.setdefault("spec", {}).pop("nodeSelector", None)
+    device["spec"]["nodeName"] = node

@@ -5,12 +5,9 @@ from pathlib import Path
 
 from kube32.console import findings
 from kube32.console.errors import CliError
-from kube32.deploy import placement, service_name
-from kube32.deploy.page import layout as page_layout
 from kube32.formats.user_files import read_once
-from kube32.model.objects import Obj, name_of, node_of
+from kube32.model.objects import name_of
 from kube32.project import (
-    delivery,
     device_file,
     device_project,
     drivers,
@@ -26,7 +23,6 @@ from kube32.project import secrets as project_secrets
 from kube32.project import settings as project_settings
 from kube32.project.files import DEVICES, MANIFEST, RULES, ProjectFiles, files_of
 from kube32.project.manifests import PodFlags
-from kube32.project.ownership import label
 from kube32.project.page import content, settings
 from kube32.project.page import layout as layout_module
 from kube32.project.wanted import Wanted
@@ -104,7 +100,7 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
         wanted.notes += unused_settings.in_python(program.main, program.script.program.file)
     elif program.main["kind"] == "Device":
         wanted.notes += unused_settings.in_module(program.main, program.data)
-    wanted.project = wanted.project or placement.project_for(program.main)
+    wanted.project = wanted.project or project_program.project_for(program.main)
     in_manifest = {name_of(obj) for obj in program.objects if obj["kind"] == "Device"}
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
         name = name_of(entry.device)
@@ -139,26 +135,3 @@ def _add_secrets(wanted: Wanted, file: Path) -> None:
         )
     if warning := git.exposure_of(file):
         wanted.notes.append(warning)
-
-
-def manifests_of(wanted: Wanted) -> list[Obj]:
-    """The objects for kubectl apply, without the Secret. Raises CliError."""
-    wanted.notes += service_name.choose(wanted)
-    if wanted.program:
-        project_program.settle_memory(wanted.program, wanted.program.main)
-        placement.pin(wanted.program.main, [node_of(device) for device in wanted.devices], {}, [])
-    if wanted.secrets is not None:
-        name = project_secrets.name_for(wanted.project)
-        project_secrets.attach(
-            wanted, project_secrets.manifest(name, project_secrets.encoded(wanted.secrets), {})
-        )
-        wanted.notes.append(
-            f"{project_secrets.FILE} is not printed; create the Secret {name} with its values"
-        )
-    for obj in wanted.objects:
-        delivery.wrap(obj, ())
-    objects, count = [label(obj, wanted.project) for obj in wanted.objects], len(wanted.entries)
-    rules = wanted.printed_rule_objects()
-    wanted.notes += content.manifest_notes(wanted)
-    layout = page_layout.manifests(wanted, content.devices_of(wanted, rules))
-    return [*objects[:count], *rules, *objects[count:], *layout, *content.manifests_of(wanted, rules)]

@@ -1,8 +1,7 @@
 """Records the owners of objects. Projects share an object that they list identically."""
 
-from kube32.client.cluster import Cluster
 from kube32.contract import NAMES
-from kube32.model.objects import Obj, annotation, labels_of, name_of, namespace_of
+from kube32.model.objects import Obj, annotation, labels_of
 from kube32.model.projects import SHARED_WITH, owners_of
 
 
@@ -27,10 +26,3 @@ def claim(manifest: Obj, before: Obj, project: str, *, force: bool) -> None:
     # An apply does not remove an annotation that `leave` has written, so it is emptied instead.
     if owners[1:] or annotation(before, SHARED_WITH) is not None:
         manifest["metadata"].setdefault("annotations", {})[SHARED_WITH] = ",".join(owners[1:])
-
-
-async def leave(cluster: Cluster, obj: Obj, project: str) -> None:
-    """Leaves a shared object to its other owners."""
-    first, *rest = other_owners(obj, project)
-    metadata = {"labels": {NAMES.label_project: first}, "annotations": {SHARED_WITH: ",".join(rest)}}
-    await cluster.client.patch(obj["kind"], name_of(obj), {"metadata": metadata}, namespace_of(obj))

@@ -9,8 +9,9 @@ from kube32.console.errors import CliError
 from kube32.contract import K32S, NAMES
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.model.footprint import memory_limit, reserved_bytes
-from kube32.model.objects import Obj, annotation
-from kube32.project import drivers, manifests, memory
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj, annotation, labels_of, name_of
+from kube32.project import device_file, drivers, manifests, memory
 from kube32.project import socket_settings as project_socket_settings
 from kube32.project import sockets as project_sockets
 from kube32.project.files import MANIFEST
@@ -242,3 +243,9 @@ def memory_advice(program: Program, obj: Obj, lacking: int = 0) -> str:
     limit = limit_of(program, obj)
     saved = (reserved_bytes(limit, None) or K32S.page_bytes) - program.minimum.recommended
     return "" if lacking and saved < lacking else memory.fit_advice(limit, program.minimum)
+
+
+def project_for(main: Obj) -> str:
+    """A project without devices.yaml and rules.yaml is named after its program, whatever its folder."""
+    name = str(labels_of(main).get(NAMES.label_project) or name_of(main))
+    return name if is_dns_label(name) else device_file._as_label(name)

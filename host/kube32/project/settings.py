@@ -1,7 +1,7 @@
 """Gives a project's objects its time zone, and warns of settings that its code needs or does not use."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
 from pathlib import Path
 
 import orjson
@@ -10,7 +10,6 @@ from kube32.console import findings
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
 from kube32.contract.devices import DESCRIPTIONS
-from kube32.deploy.inventory import Inventory
 from kube32.formats.user_files import file_at
 from kube32.model.objects import labels_of, name_of, spec_of
 from kube32.project import device_settings
@@ -72,13 +71,13 @@ def _about_defaults(wanted: Wanted, folder: Path, places: dict[str, str]) -> lis
     return [findings.Note(f"{subject} has no effect, so you can remove it") for subject in subjects]
 
 
-def expiry_warnings(wanted: Wanted, found: Inventory) -> list[str]:
-    """For each new Device whose driver may stay silent for longer than its readings last."""
+def expiry_warnings(wanted: Wanted, stored: Container[str]) -> list[str]:
+    """For each Device that is not in `stored` and whose driver may stay silent for longer than its readings last."""
     return [
         f"device/{name_of(device)}: {program.needs.silence} reports nothing new, and a Device without new readings "
         f"becomes Unhealthy; set {_MAX_AGE} in its config to the longest silence, or to 0 for no limit"
         for device, program in wanted.python_programs
-        if device["kind"] == "Device" and name_of(device) not in found.devices
+        if device["kind"] == "Device" and name_of(device) not in stored
         if program.needs.silence and not device_settings.has_setting(device, _MAX_AGE)
     ]
 

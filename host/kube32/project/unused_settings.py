@@ -1,13 +1,10 @@
 """Names the entries of spec.config that a user's own driver does not read. It judges by the driver's code."""
 
 import ast
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
+from collections.abc import Callable, Iterator
 from fnmatch import fnmatchcase
 from pathlib import Path
 
-from kube32.client.api import ApiClient, ApiError
-from kube32.contract import NAMES, resource_of
 from kube32.contract.devices import setting_key
 from kube32.contract.mqtt import OUTPUT_TYPES
 from kube32.model.devices import variable_name
@@ -39,24 +36,6 @@ def in_module(device: Obj, module: bytes) -> list[str]:
         return any(variable_name(_PREFIX, key).encode(each).rstrip(b"\0") in module for each in encodings)
 
     return _warnings(device, is_used)
-
-
-async def in_cluster(client: ApiClient, devices: Iterable[Obj]) -> list[str]:
-    """The same for the compiled drivers that have been pushed, as far as this user may read them."""
-    found = []
-    for device in devices:
-        spec = spec_of(device)
-        name = (
-            str(spec.get("image", "")).removeprefix(NAMES.image_prefix).rpartition("/")[2].partition(":")[0]
-        )
-        if name and spec.get("config") and "python" not in spec:
-            with suppress(ApiError):
-                async with await client.raw(
-                    "GET", resource_of("Module").object_path("", name, "data")
-                ) as sent:
-                    await client.check(sent)
-                    found += in_module(device, await sent.read())
-    return found
 
 
 def _warnings(device: Obj, is_used: Callable[[str], bool]) -> list[str]:

@@ -22,6 +22,7 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.operations.board import actions
 from kube32.operations.board.inputs import BOOLEANS
 from kube32.project import secrets as project_secrets
+from kube32.project.source import Project
 from kube32.testing import device_steps, mock_calls, peers, screenshots, signals, socket_steps, world
 from kube32.testing import neighbors as testing_neighbors
 from kube32.testing.device_steps import Click, Expect, Operate
@@ -462,3 +463,10 @@ _READERS: dict[str, Callable[[yaml.Node, Path], tuple[str, Action]]] = {
     "signal": lambda node, _: _timed(*signals.read_signal(node)),
     "encoder": lambda node, _: _timed(*signals.read_encoder(node)),
 }
+
+
+def default_board(project: Project) -> str:
+    """The board of a test that names none."""
+    return (
+        "devkit" if project.has_only_devices or (project.is_python and project.has_devices) else "cardputer"
+    )

@@ -14,8 +14,8 @@ from kube32.model.objects import Obj, name_of, namespace_of
 from kube32.operations.objects import short_title
 from kube32.operations.source_lines import SourceLines
 from kube32.page.objects import name_for as page_name_for
+from kube32.project import device_project, manifests
 from kube32.project import folder as project_folder
-from kube32.project import manifests
 from kube32.project.program import Program
 from kube32.project.wanted import Wanted
 from kube32.testing import host_ports as testing_host_ports
@@ -172,7 +172,7 @@ def _isolate(workload: Program, node: str) -> None:
     for obj in workload.objects:
         spec = obj.get("spec") or {}
         if obj["kind"] == "Device":
-            planning.bind(obj, node)
+            device_project.bind(obj, node)
         if obj["kind"] == "Service" and spec.get("type") in ("NodePort", "LoadBalancer"):
             spec["type"] = "ClusterIP"
             spec.pop("externalTrafficPolicy", None)

@@ -10,6 +10,7 @@ from kube32_build.system_packages import MissingPackages
 from tests.unit.page.rig import Rig
 
 from kube32.console.errors import CliError
+from kube32.deploy import dry_run
 from kube32.model.cards import card_of
 from kube32.page.history import History
 from kube32.project import folder
@@ -99,7 +100,7 @@ def test_a_mistake_about_a_sequence_is_named(read, layout, problem):
 
 def test_only_a_project_with_a_layout_gets_a_config_map_for_it(read):
     def stored(layout):
-        return [obj for obj in folder.manifests_of(read(layout)) if obj["metadata"]["name"] == "reef-layout"]
+        return [obj for obj in dry_run.manifests_of(read(layout)) if obj["metadata"]["name"] == "reef-layout"]
 
     assert not stored("")
     (config_map,) = stored("layout: {target: {label: 水温, group: 007}, bottle.tare: {confirm: true}}")

@@ -12,6 +12,7 @@ from kube32_build.system_packages import MissingPackages
 
 from kube32.console.errors import CliError
 from kube32.contract import NAMES
+from kube32.deploy import dry_run
 from kube32.model.names import is_dns_label
 from kube32.model.rule_reasons import Note, explained
 from kube32.page import objects
@@ -85,11 +86,11 @@ def test_the_history_prefers_measurements_unless_the_file_chooses(read):
 
 
 def test_the_manifests_refer_to_the_password_and_select_only_the_rules(read):
-    *others, for_rules, service, deployment = printed = folder.manifests_of(read("{port: 30080}"))
+    *others, for_rules, service, deployment = printed = dry_run.manifests_of(read("{port: 30080}"))
     template = deployment["spec"]["template"]
     wasm = base64.b64decode(template["metadata"]["annotations"][NAMES.ann_wasm_base64])
     assert b"long enough" not in wasm + json.dumps(printed).encode()
-    assert printed == folder.manifests_of(read("{port: 30080}", "another one"))
+    assert printed == dry_run.manifests_of(read("{port: 30080}", "another one"))
     assert '"secretKeyRef": {"name": "shed-secrets", "key": "PAGE_PASSWORD"}' in json.dumps(template)
     assert (service["spec"]["ports"][0]["nodePort"], template["spec"]["nodeName"]) == (30080, "board")
     selector = for_rules["spec"]["selector"].items()

@@ -10,6 +10,7 @@ from tests.unit.python.rig import Pod
 from kube32.cli import repl
 from kube32.console.errors import CliError
 from kube32.deploy.fit import sizing
+from kube32.operations import repl as operations_repl
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
 from kube32.project.python import devices, installing
@@ -63,7 +64,9 @@ def test_a_module_of_the_project_replaces_that_of_the_library(read):
 def test_the_repl_brings_the_modules_that_the_program_lacks():
     pod, source = Pod(""), "import time; time.gmtime(0)[0]; help()"
     modules = archive.program(
-        private_modules.packed({path: library.compiled(path) for path in repl._library_paths([source])})
+        private_modules.packed(
+            {path: library.compiled(path) for path in operations_repl._library_paths([source])}
+        )
     )
     pod.files["/python/repl"] = f"00000001\n{source}\n#library\n{modules}\n".encode()
     assert pod.run(100).log[1:-1] == ["1970", "dir() lists the program's variables"]

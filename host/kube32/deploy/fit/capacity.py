@@ -20,7 +20,6 @@ from kube32.deploy.change import Change
 from kube32.deploy.deletions import prune_caveat
 from kube32.deploy.fit import sites
 from kube32.deploy.fit.sites import Start as _Start
-from kube32.deploy.inventory import project_of
 from kube32.deploy.plan import Plan, Step
 from kube32.model.devices import driver_of
 from kube32.model.footprint import pool_overhead, reserved_bytes
@@ -37,6 +36,7 @@ from kube32.model.objects import (
     spec_of,
     status_of,
 )
+from kube32.model.projects import project_of
 from kube32.operations import objects
 from kube32.project import manifests
 from kube32.project import program as project_program

@@ -10,7 +10,6 @@ from kube32.boards.capacity.needs import needs, socket_charge
 from kube32.boards.capacity.resources import MEMORY, REQUESTS, Need, Offers
 from kube32.contract import CONSTANTS, NAMES
 from kube32.controllers.resources import requests
-from kube32.deploy.inventory import rules_of
 from kube32.deploy.plan import Plan
 from kube32.model.footprint import pool_overhead
 from kube32.model.objects import (
@@ -22,6 +21,7 @@ from kube32.model.objects import (
     name_of,
     node_of,
 )
+from kube32.model.rule_sets import rules_of
 from kube32.project import program as project_program
 from kube32.project.memory import quantity
 

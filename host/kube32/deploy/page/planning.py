@@ -12,11 +12,10 @@ from kube32.contract import NAMES
 from kube32.deploy import placement, replacing, workloads
 from kube32.deploy.actions import Actions
 from kube32.deploy.change import Change
-from kube32.deploy.inventory import project_of
 from kube32.deploy.page import pods
 from kube32.deploy.plan import Plan, Step
 from kube32.model.objects import Obj, annotation, name_of
-from kube32.model.projects import is_of_page, owners_of
+from kube32.model.projects import is_of_page, owners_of, project_of
 from kube32.operations import objects as operations_objects
 from kube32.operations import rollout
 from kube32.page import objects

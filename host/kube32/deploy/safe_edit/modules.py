@@ -19,8 +19,8 @@ from kube32.deploy import inventory
 from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, annotation, labels_of, name_of, spec_of, status_of
 from kube32.operations import objects
+from kube32.operations.push import upload
 from kube32.project import manifests
-from kube32.project.modules import _upload
 
 _TIGHT_BYTES = CONSTANTS.cluster_module_bytes // 2
 
@@ -46,7 +46,7 @@ async def reserve(cluster: Cluster, plan: Plan) -> None:
     for number, (subject, data) in enumerate(wanted.items()):
         name = f"{_prefix(cluster)}{number}"
         try:
-            await _upload(cluster, data, name)
+            await upload(cluster, data, name)
         except ApiError as error:
             if error.code == HTTPStatus.INSUFFICIENT_STORAGE:
                 raise CliError(f"nothing was changed: {_about(subject, name, error)}", 1) from None

@@ -81,19 +81,19 @@ async def connect(
 
 
 async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | dict[str, str]) -> None:
-    from kube32.cli import repl  # slow to import
-    from kube32.project.python import installing
+    from kube32.operations import python_pods
+    from kube32.operations import repl as operations_repl  # slow to import
 
     if not (await board.state()).get("simulated"):
         raise CliError(f"the Device {name} is on a physical board, whose parts cannot be simulated", 1)
     text = json.dumps(change, ensure_ascii=False)
     statement = f"__import__('kube32').driver._simulate({text!a})"
-    pod, number = await repl._pod(cluster, f"{name}-driver"), secrets.token_hex(4)
-    await installing.annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{statement}\n")
+    pod, number = await operations_repl.running_pod(cluster, f"{name}-driver"), secrets.token_hex(4)
+    await python_pods.annotate(cluster, pod, NAMES.ann_python_repl, f"{number}\n{statement}\n")
     try:
-        lines = await repl._output(cluster, pod, number)
+        lines = await operations_repl.output_of(cluster, pod, number)
     finally:
-        await installing.annotate(cluster, pod, NAMES.ann_python_repl, None)
+        await python_pods.annotate(cluster, pod, NAMES.ann_python_repl, None)
     if _DONE not in lines:
         cause = lines[-1] if lines else "see its log"
         raise CliError(f"{name}: {'deploy it again first' if '_simulate' in cause else ascii(cause)}", 1)

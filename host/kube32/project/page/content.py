@@ -8,11 +8,11 @@ from hashlib import sha256
 
 from kube32.console import findings
 from kube32.console.errors import CliError
-from kube32.deploy.inventory import home_of, rules_of
 from kube32.model import rule_reasons
 from kube32.model.cards import card_of, raw_readings
+from kube32.model.devices import home_of
 from kube32.model.objects import Obj, name_of, spec_of
-from kube32.model.rule_sets import SUMMARY_KEY
+from kube32.model.rule_sets import SUMMARY_KEY, rules_of
 from kube32.page import objects
 from kube32.page.format import MAX_DEVICES, MAX_SERIES, NAME_BYTES, PASSWORD_VARIABLE
 from kube32.page.module import Content

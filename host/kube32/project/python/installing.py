@@ -1,32 +1,19 @@
-"""Checks that a cluster can take a Python program, and gives it the runtime that all programs share."""
+"""Reads a Python program, and finds its code, image and memory limit in an object."""
 
 import re
-import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
-from http import HTTPStatus
 from pathlib import Path
 
-import orjson
-
-from kube32.client.api import ApiError
-from kube32.client.cluster import Cluster
 from kube32.console.errors import CliError
-from kube32.contract import NAMES, limits_for
+from kube32.contract import NAMES
 from kube32.formats.quantity import whole_quantity
 from kube32.model.objects import (
     Obj,
     annotation,
-    controller_of,
-    labels_of,
-    name_of,
     spec_of,
-    status_of,
 )
-from kube32.model.programs import as_reference
-from kube32.operations.programs import plain_program
-from kube32.project import delivery, manifests
-from kube32.project.modules import push
+from kube32.project import manifests
 from kube32.project.python import settings as python_settings
 from kube32.python import program, runtime
 from kube32.python.analysis import certainty
@@ -39,15 +26,10 @@ from kube32.wasm.minimum import MinimumMemory
 PROGRAM_CHARS = 512 << 10
 """For the project's own modules. A board's control plane stores two such versions, and a snapshot file holds one."""
 MINIMUM = MinimumMemory(21 << 10, 64 << 10, "the Python runtime and a small heap", is_exact=False)
-_RUNTIME_PREFIXES = (NAMES.constants_runtime_prefix, "python-")  # stored workloads may have the second
+RUNTIME_PREFIXES = (NAMES.constants_runtime_prefix, "python-")  # stored workloads may have the second
 _RUNTIME_IMAGE = re.compile(
-    f"{NAMES.image_prefix}({'|'.join(_RUNTIME_PREFIXES)})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
+    f"{NAMES.image_prefix}({'|'.join(RUNTIME_PREFIXES)})[0-9a-f]{{{runtime._DIGEST_CHARS}}}"
 )
-_USERS = ("Pod", "Deployment", "DaemonSet", "Job", "Device", "Checkpoint")
-# With its translated code, each takes about 700 KB of a board's flash, which must also hold the pods at a shutdown.
-_BOARD_RUNTIMES = 2
-# A board's control plane stores every module. With their translated code, this much leaves flash for its pods.
-_BOARD_MODULE_BYTES = 768 << 10
 
 
 def read(file: Path, folder: Path | None = None) -> Program:
@@ -114,165 +96,3 @@ def program_of(obj: Obj) -> str:
     if obj["kind"] == "Device":
         return str(spec_of(obj).get("python") or "")
     return annotation(manifests.pod_of(obj) or {}, NAMES.ann_python_code) or ""
-
-
-async def reload(cluster: Cluster, pod: Obj, code: str) -> None:
-    """Gives a running pod another program. Raises CliError if its node cannot store it."""
-    nodes = await _listed(cluster, "Node") or []
-    await annotate(cluster, pod, NAMES.ann_python_code, delivery.form_for(code, pod | {"kind": "Pod"}, nodes))
-
-
-async def pods_of(cluster: Cluster, name: str) -> list[Obj]:
-    """The Python pod of this name, or those of the workload or Device."""
-    pods = (await cluster.client.list("Pod", cluster.namespace)).items
-    named = [pod for pod in pods if name in (name_of(pod), (controller_of(pod) or {}).get("name"))]
-    return [pod for pod in named if annotation(pod, NAMES.ann_python_code)]
-
-
-async def _pods_running(cluster: Cluster, obj: Obj) -> list[Obj]:
-    """As `pods_of`, for a Device or a workload, which may have the same name."""
-    pods, is_device = await pods_of(cluster, name_of(obj)), obj["kind"] == "Device"
-    return [pod for pod in pods if ((controller_of(pod) or {}).get("kind") == "Device") == is_device]
-
-
-async def annotate(cluster: Cluster, pod: Obj, key: str, value: str | None) -> None:
-    """The only way in which code reaches a running pod. It needs the permission to patch the pod."""
-    await cluster.client.patch(
-        "Pod", name_of(pod), {"metadata": {"annotations": {key: value}}}, cluster.namespace
-    )
-
-
-async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
-    """Call it before the objects are applied; it wraps their programs. After a CliError, no workload has changed."""
-    if not (scripted := [obj for obj in objects if program_of(obj)]):
-        return
-    nodes = await _listed(cluster, "Node") or []
-    for obj in scripted:
-        delivery.wrap(obj, nodes)
-    await _install(cluster, nodes, runtime.runtime())
-    for obj in scripted:
-        await _undo_reload(cluster, obj)
-
-
-async def _listed(cluster: Cluster, kind: str) -> list[Obj] | None:
-    """In all namespaces. None if this user may not see them."""
-    try:
-        return (await cluster.client.list(kind)).items
-    except ApiError as error:
-        if error.code != HTTPStatus.FORBIDDEN:
-            raise
-        return None
-
-
-async def _is_installed(cluster: Cluster, modules: list[Obj] | None, wanted: runtime.Runtime) -> bool:
-    if modules is None:
-        return await _admits_runtime(cluster, wanted)
-    return any(name_of(m) == wanted.name and status_of(m).get("sha256") == wanted.digest for m in modules)
-
-
-async def _install(cluster: Cluster, nodes: list[Obj], wanted: runtime.Runtime) -> None:
-    listed = await _listed(cluster, "Module")
-    if await _is_installed(cluster, listed, wanted):
-        return
-    modules = listed or []
-    runtimes = [name_of(module) for module in modules if _is_runtime(module, wanted.name)]
-    others = await _remove_unused(cluster, runtimes)
-    kept = [module for module in modules if name_of(module) in others or name_of(module) not in runtimes]
-    _check_flash(nodes, others, sum(status_of(module).get("sizeBytes", 0) for module in kept))
-    try:
-        await push(cluster, wanted.file, wanted.name)
-    except ApiError as error:
-        if error.code == HTTPStatus.FORBIDDEN:
-            advice = "ask an administrator to deploy any Python program once"
-        elif error.code in (HTTPStatus.INSUFFICIENT_STORAGE, HTTPStatus.REQUEST_ENTITY_TOO_LARGE):
-            advice = "delete what is unused of kubectl get modules"
-        else:
-            raise
-        raise CliError(
-            f"nothing was changed: the cluster cannot store the Python runtime ({len(wanted.data)} bytes): "
-            f"{error.message}; {advice}",
-            1,
-        ) from None
-
-
-async def _admits_runtime(cluster: Cluster, wanted: runtime.Runtime) -> bool:
-    """Whether the cluster has the runtime, for a user who may not list Modules. Admission pins a pod's Module."""
-    spec = {"containers": [{"name": "main", "image": NAMES.image_prefix + wanted.name}]}
-    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": wanted.name}, "spec": spec}
-    try:
-        admitted = await cluster.client.apply(
-            "Pod", pod, cluster.namespace, manager=wanted.name, dry_run=True
-        )
-    except ApiError:  # the cluster is full, or this user creates pods only through workloads
-        pods = (await cluster.client.list("Pod", cluster.namespace)).items
-        return any(annotation(each, NAMES.ann_wasm_sha256) == wanted.digest for each in pods)
-    return annotation(admitted, NAMES.ann_wasm_sha256) == wanted.digest
-
-
-def _boards(nodes: list[Obj]) -> list[Obj]:
-    return [node for node in nodes if delivery.memory_of(node) <= limits_for("board-psram").node_memory_bytes]
-
-
-def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> None:
-    """Refuses a further runtime that would leave a board no flash to save its pods in."""
-    boards = _boards(nodes)
-    if boards and len(runtimes) >= _BOARD_RUNTIMES:
-        raise CliError(
-            f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
-            f"{' and '.join(runtimes)} are in use; delete the workloads of one, and deploy them again. "
-            "Checkpoints also use a runtime: see kubectl get checkpoints -A",
-            1,
-        )
-    size = len(runtime.runtime().data)
-    if (
-        any(NAMES.label_control_plane in labels_of(node) for node in boards)
-        and module_bytes + size > _BOARD_MODULE_BYTES
-    ):
-        raise CliError(
-            f"nothing was changed: the control plane's flash has no space for the Python runtime ({size} bytes), "
-            f"because modules take {module_bytes} of {_BOARD_MODULE_BYTES} bytes; see kubectl get modules",
-            1,
-        )
-
-
-def _is_runtime(module: Obj, other_than: str) -> bool:
-    digest = status_of(module).get("sha256")
-    names = {prefix + str(digest)[: runtime._DIGEST_CHARS] for prefix in _RUNTIME_PREFIXES}
-    return bool(digest) and name_of(module) in names - {other_than}
-
-
-async def _in_use(cluster: Cluster, names: list[str]) -> list[str]:
-    """The runtimes whose digest an object mentions, also in its history. All, if this user cannot tell."""
-    users = [await _listed(cluster, kind) for kind in _USERS] if names else []
-    mentioned = orjson.dumps(users).decode()
-    return [name for name in names if None in users or name.rpartition("-")[2] in mentioned]
-
-
-async def _remove_unused(cluster: Cluster, names: list[str]) -> list[str]:
-    """Deletes the runtimes that are not in use. Returns the others."""
-    used = await _in_use(cluster, names)
-    for name in names:
-        if name not in used:
-            await cluster.client.delete("Module", name)
-            print(f"module.kube32.io/{name} deleted: nothing uses this Python runtime", file=sys.stderr)
-    return used
-
-
-async def _undo_reload(cluster: Cluster, obj: Obj) -> None:
-    """`dev` changes only the pods. If it was killed, applying an unchanged object would leave them its program."""
-    current = await cluster.found(obj["kind"], name_of(obj))
-    wanted = as_reference(program_of(obj))
-    if current is None or as_reference(program_of(current | {"kind": obj["kind"]})) != wanted:
-        return
-    for pod in await _pods_running(cluster, obj):
-        running = annotation(pod, NAMES.ann_python_code) or ""
-        if as_reference(running) == wanted:
-            continue
-        # Without the flag, it is a pod of an earlier revision, which its controller replaces.
-        code = await plain_program(cluster, running)
-        if code is None or archive.flags_of(code) & archive.SURVIVES_ERRORS:
-            try:
-                await annotate(cluster, pod, NAMES.ann_python_code, program_of(obj))
-            except ApiError as error:
-                if error.code != HTTPStatus.NOT_FOUND:  # a rollout may have deleted it since the listing
-                    raise
