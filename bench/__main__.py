@@ -10,8 +10,6 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from kube32_build.steps import BuildError
-
 from bench import (
     alone,
     api,
@@ -43,6 +41,7 @@ from bench import (
     watches,
 )
 from bench.programs import BenchFailed
+from kube32.console.errors import UserError
 
 BENCHES: dict[str, Callable[[], Path]] = {
     "snapshot": snapshot.run,
@@ -90,7 +89,7 @@ def _run(name: str, bench: Callable[[], Path]) -> int:
     begun = time.monotonic()
     try:
         path = bench()
-    except (BenchFailed, BuildError) as error:
+    except (BenchFailed, UserError) as error:
         print(f"bench {name} failed: {error}", file=sys.stderr)
         return 1
     print(f"{path}, {time.monotonic() - begun:.0f} s\n")

@@ -5,10 +5,10 @@ from pathlib import Path
 from kube32_build.generate import project
 from kube32_build.image import images
 from kube32_build.measure import esp_sizes
-from kube32_build.steps import BuildError
 
 from bench.harness import Report
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 
 
 def run() -> Path:
@@ -20,7 +20,7 @@ def run() -> Path:
             continue
         try:
             built = images.build_folder(board, project.default_folder(board))
-        except BuildError as error:
+        except UserError as error:
             print(f"no figures of {board.id}: {error}")
             continue
         found = esp_sizes.measured(board, built)

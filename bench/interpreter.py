@@ -22,14 +22,13 @@ from pathlib import Path
 import wasmtime
 from kube32_build.compile import emulate, toolchain, xtensa
 from kube32_build.compile.build import ROOT, build
-from kube32_build.steps import BuildError
 
 from bench import workloads
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
 from bench.workloads import native
+from kube32.console.errors import UserError
 from kube32.contract.data import load
-from kube32.sdk.errors import SdkError
 
 ROUNDS = sized(9, 1)
 # About so many WebAssembly instructions make one timed run.
@@ -78,7 +77,7 @@ def run() -> Path:
     report.add("call of an empty export", _call(core, empty), "ns", aim=60.0)
     try:
         toolchain.set_up()
-    except BuildError as missing:
+    except UserError as missing:
         print(f"no figures of Xtensa: {missing}")
         return report.finish()
     xtensa.build()
@@ -97,7 +96,7 @@ def _modules() -> list[Path]:
         for source in sized(workloads.SOURCES, [workloads.FOLDER / "c_device.c"]):
             try:
                 found.append(workloads.module(source))
-            except SdkError as missing:
+            except UserError as missing:
                 print(f"no figures of {source.stem}: {missing}")
     if not found:
         raise BenchFailed(f"{folder} has no .wasm file" if folder else "no workload could be built")

@@ -10,10 +10,10 @@ from urllib.parse import quote
 
 import wasmtime
 from kube32_build.compile import emulate, toolchain, xtensa
-from kube32_build.steps import BuildError
 
 from bench.harness import OUTPUT, Report
 from bench.programs import BenchFailed, output
+from kube32.console.errors import UserError
 
 # The emulator's counter ticks once in 25 instructions, and a native operation can have only one.
 ROUNDS = 500
@@ -39,7 +39,7 @@ def run() -> Path:
     report = Report("operations", "Xtensa instructions of single operations: native code / bytecode")
     try:
         toolchain.set_up()
-    except BuildError as missing:
+    except UserError as missing:
         print(f"no figures of Xtensa: {missing}")
         return report.finish()
     xtensa.build()

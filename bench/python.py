@@ -14,12 +14,12 @@ from urllib.parse import quote, unquote
 
 from kube32_build import debian
 from kube32_build.compile.build import build
-from kube32_build.steps import BuildError
 
 from bench import python_pins
 from bench.callgrind import Profile
 from bench.harness import OUTPUT, Report, sized
 from bench.programs import BenchFailed, output
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.python import runtime
 from kube32.python.builder import source
@@ -76,7 +76,7 @@ def run() -> Path:
         return report.finish()
     try:
         native = _native()
-    except BuildError as missing:
+    except UserError as missing:
         print(f"no figures of MicroPython: {missing}")
         return report.finish()
     core = build("native", target="k32core") / "k32core"
@@ -151,7 +151,7 @@ def _programs() -> dict[str, dict[str, str]]:
 
 
 def _native() -> list[str]:
-    """The command. It brings the C library of its Debian release. Raises BuildError."""
+    """The command. It brings the C library of its Debian release. Raises UserError."""
     root = runtime.cache_dir() / "native" / "root"
     if not (root / "usr/bin/micropython").exists():
         debian.unpack(
@@ -162,7 +162,7 @@ def _native() -> list[str]:
     loader = next(root.glob("usr/lib/*-linux-gnu*/ld-linux*.so.*"))
     command = [str(loader), "--library-path", str(loader.parent), str(root / "usr/bin/micropython")]
     if source.VERSION not in (version := output([*command, "--version"])):
-        raise BuildError(f"Debian has {version.strip()}, not {source.VERSION}")
+        raise UserError(f"Debian has {version.strip()}, not {source.VERSION}")
     return [*command, "-X", f"heapsize={HEAP_BYTES}"]
 
 

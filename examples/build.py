@@ -15,13 +15,13 @@ from pathlib import Path
 
 from kube32_build.generate.driver_header import driver_header
 
+from kube32.console.errors import UserError
 from kube32.contract import devices
 from kube32.contract.hardware import _latin1_columns
 from kube32.model.rule_reasons import Note
 from kube32.page import format as page_format
 from kube32.rules import format as rules_format
 from kube32.sdk.compilers import c_compiler
-from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
 
 HERE = Path(__file__).resolve().parent
@@ -103,7 +103,7 @@ def build(wanted: list[str], out: Path | None = None) -> dict[str, Path]:
                     ["-Werror", *options],
                     link,
                 )
-            except SdkError as error:
+            except UserError as error:
                 raise SystemExit(str(error)) from None
     return made
 

@@ -25,13 +25,14 @@ from typing import Any
 import yaml
 from kube32_build.compile.build import build
 from kube32_build.compile.core import core_variant
-from kube32_build.steps import BuildError
 
 from kube32.contract import paths
 from kube32.sim.clusters import process_of
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from demo_core import Core, CoreFailed
+
+from kube32.console.errors import UserError
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = Path(sys.executable).parent
@@ -487,7 +488,7 @@ def main() -> int:
     begun = time.monotonic()
     try:
         demo.play(options.firmware or BOARD.exists())
-    except (BuildError, CoreFailed, DemoFailed) as error:
+    except (UserError, CoreFailed, DemoFailed) as error:
         demo.failed.append(str(error))
         print(f"\n{error}", file=sys.stderr)
     except KeyboardInterrupt:

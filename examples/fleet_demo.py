@@ -12,7 +12,8 @@ from pathlib import Path
 
 from kube32_build.compile.build import build
 from kube32_build.rigs.fleet import Fleet
-from kube32_build.steps import BuildError
+
+from kube32.console.errors import UserError
 
 EXAMPLES = Path(__file__).resolve().parent
 SITES = ("office", "shed")
@@ -32,7 +33,7 @@ def expect_count(fleet: Fleet, expected: int) -> None:
             count = json.load(response)["count"]
         print(f"The counter in {site} returned {count}.", flush=True)
         if count != expected:
-            raise BuildError(f"expected the count {expected}, not {count}: the pod has lost its state")
+            raise UserError(f"expected the count {expected}, not {count}: the pod has lost its state")
 
 
 def demo(fleet: Fleet, firmware: Path) -> None:
@@ -87,7 +88,7 @@ def main() -> int:
         print("Starting Kubernetes and two sites: office (kube32-sim) and shed (firmware).", flush=True)
         with tempfile.TemporaryDirectory(prefix="kube32-fleet-") as folder, Fleet(Path(folder)) as fleet:
             demo(fleet, firmware)
-    except (BuildError, OSError) as error:
+    except (UserError, OSError) as error:
         print(f"fleet demo: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

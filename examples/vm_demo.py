@@ -21,8 +21,9 @@ from types import FrameType
 
 from kube32_build.guest import guest
 from kube32_build.rigs.guest_processes import kill_guests
-from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
+
+from kube32.console.errors import UserError
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = Path(sys.executable).parent
@@ -291,7 +292,7 @@ def main() -> int:
         if shutil.which("qemu-system-x86_64") is None:
             raise MissingPackages(["qemu-system-x86", "qemu-utils"])
         kernel = guest()
-    except BuildError as error:
+    except UserError as error:
         print(f"the demo needs QEMU and a Linux guest image: {error}", file=sys.stderr)
         return 2
     folder = ROOT / "build" / "vms"

@@ -7,7 +7,8 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
-from kube32_build.steps import BuildError, run
+from kube32.console.errors import UserError
+from kube32_build.steps import run
 
 _MIRROR = "http://deb.debian.org/debian"
 _SECURITY = "http://deb.debian.org/debian-security"
@@ -16,7 +17,7 @@ _PATIENCE = ("-o", "Acquire::http::Timeout=20", "-o", "Acquire::Retries=1")
 
 
 def fetch_source(package: str, release: str, folder: Path) -> list[Path]:
-    """The original archives of a source package, in `folder`, which is made anew. Raises BuildError."""
+    """The original archives of a source package, in `folder`, which is made anew. Raises UserError."""
     options = _lists(folder, "deb-src", release)
     run(["apt-get", "source", "--download-only", "-qq", *options, package], folder=folder)
     return sorted(folder.glob("*.orig.tar.*"))
@@ -27,7 +28,7 @@ def unpack(
 ) -> Path:
     """Unpacks binary packages, which may need others, below `folder`/root and returns that. `architectures` are those
     to look for, if not only this machine's. Of packages in `behind`, which are empty and depend on the newest version
-    of something, that is taken. Raises BuildError.
+    of something, that is taken. Raises UserError.
     """
     options = _lists(folder, "deb", release, architectures)
     found = [name for package in behind for name in _needed(package, options)]
@@ -43,7 +44,7 @@ def use_own_libraries(root: Path, programs: Sequence[Path]) -> None:
     """Lets unpacked programs run with the C library and all others that were unpacked beside them."""
     loader = next(root.glob("usr/lib/*-linux-gnu*/ld-linux*.so.*"), None)
     if loader is None:
-        raise BuildError(f"{root} has no C library")
+        raise UserError(f"{root} has no C library")
     for program in programs:
         run(["patchelf", "--set-interpreter", str(loader), str(program)])
         # RPATH, not RUNPATH: it holds for the libraries of libraries too.
@@ -56,14 +57,14 @@ def _needed(package: str, options: Sequence[str]) -> list[str]:
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     names = [line.split()[-1] for line in done.stdout.splitlines() if "Depends: " in line]
     if not names:
-        raise BuildError(f"apt-cache lists no dependencies of {package}: {done.stderr.strip()}")
+        raise UserError(f"apt-cache lists no dependencies of {package}: {done.stderr.strip()}")
     return names
 
 
 def _lists(folder: Path, kind: str, release: str, architectures: str = "") -> list[str]:
     """Fetches the lists of a release into `folder`, which is made anew. The options that make apt use them."""
     if shutil.which("apt-get") is None:
-        raise BuildError(f"cannot download packages of Debian {release}: apt-get is not installed")
+        raise UserError(f"cannot download packages of Debian {release}: apt-get is not installed")
     shutil.rmtree(folder, ignore_errors=True)
     for below in ("lists/partial", "cache/archives/partial"):
         (folder / below).mkdir(parents=True)

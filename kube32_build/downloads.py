@@ -6,6 +6,7 @@ from http import HTTPStatus
 from pathlib import Path, PurePosixPath
 from urllib.parse import unquote, urljoin, urlsplit
 
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, read_bounded
 from kube32_build.causes import cause_of
 
@@ -14,7 +15,7 @@ _CHUNK_BYTES = 1 << 16
 _SCHEME = re.compile(r"([a-z][a-z0-9+.-]+)://", re.IGNORECASE)
 
 
-class DownloadError(Exception):
+class DownloadError(UserError):
     """The file cannot be read; str() is one line that names it."""
 
 

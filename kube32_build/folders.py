@@ -7,9 +7,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from kube32 import caches
+from kube32.console.errors import UserError
 from kube32.system import files
 from kube32.system.disk import write_atomic
-from kube32_build.steps import BuildError
 
 _NAME = re.compile(rb"kube32-[0-9a-f]{8}")
 
@@ -24,14 +24,14 @@ def is_safe(path: Path) -> bool:
 
 
 def safe_root() -> Path:
-    """The user's cache if its path is safe, else a private folder outside the home folder. Raises BuildError."""
+    """The user's cache if its path is safe, else a private folder outside the home folder. Raises UserError."""
     cache = caches.user_dir().parent
     if is_safe(cache):
         return cache
     try:
         return files.private_folder_outside_home(_folder_name(cache / "build-folder"))
     except OSError as error:
-        raise BuildError(
+        raise UserError(
             f"cannot use {error.filename} for the build: {error.strerror}. Set KUBE32_BUILD_DIR and "
             "PLATFORMIO_CORE_DIR to folders without spaces or accents"
         ) from None

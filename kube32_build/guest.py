@@ -13,10 +13,11 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32_build import debian
 from kube32_build.compile.build import need_native
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 
 _PACKAGES = [
     "busybox-static",
@@ -127,7 +128,7 @@ ip route add default via $router
 
 
 def guest() -> Path:
-    """The kernel's file; made if it is not there. Raises BuildError."""
+    """The kernel's file; made if it is not there. Raises UserError."""
     place = paths.build_dir() / "guest"
     with alone(place.with_name("guest-lock")):
         sources = place / "root"
@@ -159,7 +160,7 @@ def _compiled(root: Path, count: Path) -> Path:
 def _one(root: Path, pattern: str) -> Path:
     found = next(iter(sorted(root.glob(pattern))), None)
     if found is None:
-        raise BuildError(f"the guest's packages contain no {pattern}")
+        raise UserError(f"the guest's packages contain no {pattern}")
     return found
 
 
@@ -204,5 +205,5 @@ def _entry(name: str, mode: int, data: bytes = b"") -> bytes:
 if __name__ == "__main__":
     try:
         print(os.path.relpath(guest()))
-    except BuildError as error:
+    except UserError as error:
         sys.exit(str(error))

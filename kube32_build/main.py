@@ -1,4 +1,4 @@
-"""The command kube32-build. Each verb calls one module and turns its errors into one line and exit code 2."""
+"""The command kube32-build. Each subcommand calls one module."""
 
 import sys
 from collections.abc import Sequence
@@ -10,12 +10,14 @@ from click.core import ParameterSource
 from kube32 import __version__, system
 from kube32.boards.catalog import FULL_FLASH_BYTES, VARIABLE, Board, default_table
 from kube32.boards.components import CONTROL_PLANE
-from kube32.boards.partition_table import PartitionError
+from kube32.client.api import ApiError
+from kube32.console.errors import UserError
 from kube32.console.help_sections import InSections
+from kube32.console.messages import BUILD
 from kube32.console.terminal import escape_output
 from kube32.contract import paths
 from kube32_build.commands import chip as chip_verbs
-from kube32_build.commands import chosen, failing, update
+from kube32_build.commands import chosen, update
 from kube32_build.commands import device as device_verbs
 from kube32_build.commands import signing as signing_commands
 from kube32_build.commands.conformance import conformance
@@ -31,13 +33,15 @@ from kube32_build.image import signing
 from kube32_build.image.signing import SigningKey
 from kube32_build.measure import budget
 from kube32_build.packaging import release
-from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 
 
 @click.group(
     cls=InSections,
+    messages=BUILD,
+    refusals=(ApiError,),
+    aborts=True,
     sections={
         "Everyday commands": (
             "setup",
@@ -85,7 +89,7 @@ def render_abi(output: Path | None) -> None:
     try:
         output.write_text(header, encoding="utf-8", newline="\n")
     except OSError as error:
-        raise failing.failed(f"{output}: cannot be written: {error.strerror}") from None
+        raise UserError(f"{output}: cannot be written: {error.strerror}") from None
 
 
 @render.command("firmware")
@@ -96,7 +100,7 @@ def render_firmware(output: Path, board: Board) -> None:
     try:
         firmware.write(board, output)
     except OSError as error:
-        raise failing.failed(f"{error.filename}: cannot be written: {error.strerror}") from None
+        raise UserError(f"{error.filename}: cannot be written: {error.strerror}") from None
 
 
 @render.command("types")
@@ -108,7 +112,7 @@ def render_types(check: bool) -> None:
         types.write()
     elif stale := types.stale():
         names = " and ".join(path.name for path in stale)
-        raise failing.failed(f"{names}: out of date with the YAML in host/kube32/contract; run make format")
+        raise UserError(f"{names}: out of date with the YAML in host/kube32/contract; run make format")
 
 
 @app.command("build")
@@ -147,33 +151,32 @@ def build_firmware(
     to build/BOARD/ or build/BOARD-VARIANT/, where --signing-key adds k32node-signed.
     """
     if chip_board and board:
-        raise failing.failed(f"give only one board: {chip_board.id}, or --board {board.id}")
-    with failing.told():
-        chosen_board = chip_board or board or build.described("native")
-        if chosen_board.id == xtensa.BOARD:
-            _refuse_key(xtensa.BOARD)
-            _need_linux(f"the build for {xtensa.BOARD}")
-            print(xtensa.build())
-        elif chip_board and chip_board.is_esp:
-            if (variant, target) != ("release", "all"):
-                raise BuildError(
-                    "--variant and --target apply only to host builds; omit them to build the chip image, "
-                    f"or use --board {chip_board.id} for a host build"
-                )
-            print(esp.build(chip_board, key=signing_key))
-        elif signing_key is not None and target in ("all", "k32node"):
-            place = build.build(signing.board_for(chosen_board, signing_key), variant, target)
-            signing.sign_file(place / "k32node", place / signing.SIGNED_K32NODE, signing_key)
-            print(place)
-        else:
-            _refuse_key(target)
-            print(build.build(chosen_board, variant, target))
+        raise UserError(f"give only one board: {chip_board.id}, or --board {board.id}")
+    chosen_board = chip_board or board or build.described("native")
+    if chosen_board.id == xtensa.BOARD:
+        _refuse_key(xtensa.BOARD)
+        _need_linux(f"the build for {xtensa.BOARD}")
+        print(xtensa.build())
+    elif chip_board and chip_board.is_esp:
+        if (variant, target) != ("release", "all"):
+            raise UserError(
+                "--variant and --target apply only to host builds; omit them to build the chip image, "
+                f"or use --board {chip_board.id} for a host build"
+            )
+        print(esp.build(chip_board, key=signing_key))
+    elif signing_key is not None and target in ("all", "k32node"):
+        place = build.build(signing.board_for(chosen_board, signing_key), variant, target)
+        signing.sign_file(place / "k32node", place / signing.SIGNED_K32NODE, signing_key)
+        print(place)
+    else:
+        _refuse_key(target)
+        print(build.build(chosen_board, variant, target))
 
 
 def _refuse_key(program: str) -> None:
     """Ends the command if --signing-key was typed. The environment variable applies only where it can."""
     if click.get_current_context().get_parameter_source("signing_key") is ParameterSource.COMMANDLINE:
-        raise failing.failed(f"--signing-key applies to k32node and to chip images, not to {program}")
+        raise UserError(f"--signing-key applies to k32node and to chip images, not to {program}")
 
 
 @app.command("toolchain")
@@ -183,8 +186,7 @@ def set_up_toolchain() -> None:
     It is unpacked from Debian packages and targets the ESP32-S3 instruction set.
     """
     _need_linux("toolchain")
-    with failing.told():
-        print(toolchain.set_up(again=True))
+    print(toolchain.set_up(again=True))
 
 
 @app.command("emulate", context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False})
@@ -201,8 +203,7 @@ def emulate_core(arguments: Sequence[str], count: bool) -> None:
     It has access to local files. `emulate help` lists its subcommands.
     """
     _need_linux("emulate")
-    with failing.told():
-        code = emulate.run(list(arguments), count=count)
+    code = emulate.run(list(arguments), count=count)
     raise SystemExit(code)
 
 
@@ -232,16 +233,13 @@ def show_sizes(
         _need_checkout("size --accept")
     if board is not None:
         if accept:
-            click.echo("kube32-build: warning: --accept has no effect with BOARD", err=True)
+            BUILD.warn("--accept has no effect with BOARD")
         chip_verbs.show_sizes(board, source, against, as_json)
         return
     if source or against or as_json:
-        click.echo(
-            "kube32-build: warning: --from, --against and --json have no effect without BOARD", err=True
-        )
+        BUILD.warn("--from, --against and --json have no effect without BOARD")
     _need_linux("size without a BOARD")
-    with failing.told():
-        _show_core(accept)
+    _show_core(accept)
 
 
 def _show_core(accept: bool) -> None:
@@ -259,7 +257,7 @@ def _show_core(accept: bool) -> None:
     elif before.get("compiler") != toolchain.version():
         print(f"no baseline sizes exist for gcc {toolchain.version()}; record them with --accept")
     elif faults := budget.grown(now, before):
-        raise failing.failed(
+        raise UserError(
             "the firmware core exceeds its size baseline; if that is intended, record it with --accept:\n"
             + "\n".join(faults)
         )
@@ -285,7 +283,7 @@ def show_partitions(
     FILE defaults to the board's table, or else the built-in one for the flash size.
     """
     if board and not board.is_esp:
-        raise failing.failed(f"board {board.id} has no flash, so it has no partition table")
+        raise UserError(f"board {board.id} has no flash, so it has no partition table")
     flash_bytes, chip = (board.flash_bytes, board.chip) if board else (8 << 20, "esp32s3")
     if flash_size:
         flash_bytes = int(flash_size.removesuffix("MB")) << 20
@@ -295,12 +293,10 @@ def show_partitions(
         layout = partitions.read(file, flash_bytes, chip, worker_only=worker_only)
         if output is not None:
             output.write_bytes(partitions.binary(layout))
-    except PartitionError as error:
-        raise failing.failed(str(error)) from None
     except OSError as error:
-        raise failing.failed(f"{output}: cannot be written: {error.strerror}") from None
+        raise UserError(f"{output}: cannot be written: {error.strerror}") from None
     for line, warning in partitions.warnings(layout):
-        click.echo(f"kube32-build: {file}:{line}: warning: {warning}", err=True)
+        BUILD.say(f"{file}:{line}: warning: {warning}")
     for one in layout:
         print(f"{one.offset:#08x}  {one.size >> 10:8} KiB  {one.name:<9} {one.kind}")
 
@@ -319,19 +315,18 @@ def make_release(output: Path) -> None:
     """Build the wheel, the container image and their checksums."""
     _need_linux("release")
     _need_checkout("release")
-    with failing.told():
-        for file in release.make(output):
-            print(f"{file.stat().st_size / 1e6:8.1f} MB  {file}")
+    for file in release.make(output):
+        print(f"{file.stat().st_size / 1e6:8.1f} MB  {file}")
 
 
 def _need_linux(what: str) -> None:
     if refusal := system.needs_linux(what):
-        raise failing.failed(refusal)
+        raise UserError(refusal)
 
 
 def _need_checkout(command: str) -> None:
     if paths.INSTALLED:
-        raise failing.failed(f"{command} works on Kube32's own source tree: run it in a git checkout")
+        raise UserError(f"{command} works on Kube32's own source tree: run it in a git checkout")
 
 
 render.add_command(chip_verbs.render_board)

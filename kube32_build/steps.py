@@ -5,9 +5,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-
-class BuildError(Exception):
-    """A build failed; str() says what is missing or went wrong."""
+from kube32.console.errors import UserError
 
 
 @contextmanager
@@ -26,7 +24,7 @@ def run(
     folder: Path | None = None,
     on_line: Callable[[str], None] | None = None,
 ) -> None:
-    """Runs a command quietly in `folder`, passing its output to `on_line`. Raises BuildError with it if it fails."""
+    """Runs a command quietly in `folder`, passing its output to `on_line`. Raises UserError with it if it fails."""
     lines = []
     with subprocess.Popen(
         command,
@@ -46,4 +44,4 @@ def run(
             process.kill()
             raise
     if process.returncode != 0:
-        raise BuildError(f"{command[0]} failed:\n{''.join(lines).rstrip()}")
+        raise UserError(f"{command[0]} failed:\n{''.join(lines).rstrip()}")

@@ -4,10 +4,10 @@ import shutil
 import subprocess
 from collections.abc import Sequence
 
-from kube32_build.steps import BuildError
+from kube32.console.errors import UserError
 
 
-class MissingPackages(BuildError):
+class MissingPackages(UserError):
     """System packages are not installed. The message has the command that installs them."""
 
     def __init__(self, packages: Sequence[str], *, conda: bool = False) -> None:

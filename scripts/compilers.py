@@ -15,9 +15,10 @@ from pathlib import Path
 
 from kube32_build import debian
 from kube32_build.generate import project
-from kube32_build.steps import BuildError, alone
+from kube32_build.steps import alone
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 from kube32.contract import paths
 
 _TOOLCHAIN = paths.build_dir() / "toolchain"
@@ -41,7 +42,7 @@ _BOARDS = ("devkit", "cardputer")
 
 
 def debian_root() -> Path:
-    """The folder with Debian 13's compiler and headers, which the first call downloads. Raises BuildError."""
+    """The folder with Debian 13's compiler and headers, which the first call downloads. Raises UserError."""
     folder = (_TOOLCHAIN / "gcc-14").resolve()
     root = folder / "root"
     complete = folder / "complete"
@@ -56,9 +57,9 @@ def debian_root() -> Path:
 
 
 def compilers() -> dict[str, list[str]]:
-    """The command of each compiler, by its name. Raises BuildError."""
+    """The command of each compiler, by its name. Raises UserError."""
     if not _NEWER.exists():
-        raise BuildError(f"{_NEWER} is missing; install micromamba, and run make deps")
+        raise UserError(f"{_NEWER} is missing; install micromamba, and run make deps")
     root = debian_root()
     headers = [f"--sysroot={root}", "-idirafter", str(root / "usr/include/x86_64-linux-gnu")]
     return {
@@ -104,7 +105,7 @@ def main() -> int:
     try:
         commands = compilers()
         sources = units()
-    except BuildError as error:
+    except UserError as error:
         print(error, file=sys.stderr)
         return 2
     flags = [*_ESP_IDF_FLAGS, *own_flags(), _HIDDEN_FUNCTIONS, *depth]

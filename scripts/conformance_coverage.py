@@ -10,10 +10,10 @@ import sys
 import tempfile
 from pathlib import Path
 
-from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 from measure.cluster import JOBS
 
+from kube32.console.errors import UserError
 from measure import build, lines, record
 
 # Percent of lines. They leave a margin, because some lines depend on timing.
@@ -77,7 +77,7 @@ def main() -> int:
     if code > 1 or is_listing:
         return code
     if not stored.exists():
-        raise BuildError(f"{options.results} has no results yet: omit --show")
+        raise UserError(f"{options.results} has no results yet: omit --show")
     files = lines.load(stored)
     if options.show is not None:
         for path in sorted(path for path in files if path.startswith(options.show)):
@@ -93,5 +93,5 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except BuildError as error:
+    except UserError as error:
         sys.exit(str(error))

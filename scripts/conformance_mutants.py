@@ -9,7 +9,6 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from kube32_build.steps import BuildError
 from measure.cluster import JOBS
 from measure.forks import forking
 from measure.parts import PARTS, PREFIXES
@@ -19,6 +18,7 @@ from measure.trials import Trials
 
 from kube32.cli.conformance import until_signal
 from kube32.conformance.scenario import all_scenarios
+from kube32.console.errors import UserError
 from measure import build, record, sandbox
 
 
@@ -87,5 +87,5 @@ def main() -> int:
 if __name__ == "__main__":
     try:
         sys.exit(main())
-    except BuildError as error:
+    except UserError as error:
         sys.exit(str(error))

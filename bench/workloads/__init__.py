@@ -21,7 +21,7 @@ _RUST_TEMPLATE = Path(compilers.__file__).parent / "templates" / "projects" / "r
 
 
 def module(source: Path) -> Path:
-    """Builds a workload unless its module is up to date. Raises SdkError if the compiler is missing."""
+    """Builds a workload unless its module is up to date. Raises UserError if the compiler is missing."""
     target = OUTPUT / "workloads" / f"{source.stem}.wasm"
     if target.exists() and target.stat().st_mtime > source.stat().st_mtime:
         return target

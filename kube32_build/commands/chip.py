@@ -1,7 +1,6 @@
 """The verbs of kube32-build about boards with a chip of Espressif, but for those that need one at a serial port."""
 
 import json
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -9,13 +8,14 @@ import click
 
 from kube32.boards import catalog
 from kube32.boards.catalog import Board, readable
+from kube32.console.errors import UserError
+from kube32.console.messages import BUILD
 from kube32.system import needs_unix
 from kube32.system.shell import pip_install
-from kube32_build.commands import chosen, failing, listing, signing
+from kube32_build.commands import chosen, listing, signing
 from kube32_build.generate import board_conflicts, project
 from kube32_build.image import images
 from kube32_build.image.signing import SigningKey
-from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 
@@ -32,11 +32,10 @@ def render_board(board: Board, output: Path | None, link: bool) -> None:
     Build it with `pio run` or `idf.py build`.
     """
     place = output or project.render_folder(board)
-    with failing.told():
-        if link and (refusal := needs_unix("--link")):
-            raise failing.failed(refusal)
-        for note in project.write(board, place, link):
-            print(f"kube32-build: {note}", file=sys.stderr)
+    if link and (refusal := needs_unix("--link")):
+        raise UserError(refusal)
+    for note in project.write(board, place, link):
+        BUILD.say(note)
     print(place)
 
 
@@ -71,12 +70,11 @@ def make_image(
     manifest. The merged image starts at 0x0, so flashing it erases the board's settings.
     """
     if not board.is_esp:
-        raise failing.failed(f"{board.id} has no flash, so it has no image")
+        raise UserError(f"{board.id} has no flash, so it has no image")
     place = output or images.default_folder(board)
-    with failing.told():
-        built = source or images.build_folder(board, project.default_folder(board))
-        for part in images.make(board, built, place, whole_flash, signing_key):
-            print(f"{part.offset:#010x}  {part.path.stat().st_size:8}  {part.sha256}  {part.path.name}")
+    built = source or images.build_folder(board, project.default_folder(board))
+    for part in images.make(board, built, place, whole_flash, signing_key):
+        print(f"{part.offset:#010x}  {part.path.stat().st_size:8}  {part.sha256}  {part.path.name}")
     print(place / images.merged_name(board))
 
 
@@ -89,18 +87,17 @@ def list_boards(context: click.Context, as_json: bool) -> None:
     found, errors = readable(own)
     for board in found:
         for conflict in board_conflicts.find(board):
-            click.echo(f"kube32-build: {conflict}", err=True)
+            BUILD.say(conflict)
     for path in catalog.skipped(own):
-        click.echo(
-            f"kube32-build: skipped {path}: a board file's name may contain only letters, digits, - and _, "
-            "and must start with a letter or digit",
-            err=True,
+        BUILD.say(
+            f"skipped {path}: a board file's name may contain only letters, digits, - and _, "
+            "and must start with a letter or digit"
         )
     print(listing.as_json(found) if as_json else listing.table(found), end="", flush=True)
     if not as_json:
         click.echo(listing._NOTE, err=True)
     if errors:  # boards that extend a faulty one may have the same error
-        raise failing.failed("\nkube32-build: ".join(dict.fromkeys(map(str, errors))))
+        raise UserError("\nkube32-build: ".join(dict.fromkeys(map(str, errors))))
 
 
 def show_sizes(board: Board, source: Path | None, against: Path | None, as_json: bool) -> None:
@@ -108,36 +105,35 @@ def show_sizes(board: Board, source: Path | None, against: Path | None, as_json:
     try:
         from kube32_build.measure import esp_sizes
     except ModuleNotFoundError as error:
-        raise failing.failed(f"{error.name} is missing: {pip_install('kube32[boards]')}") from None
+        raise UserError(f"{error.name} is missing: {pip_install('kube32[boards]')}") from None
     if not board.is_esp:
-        raise failing.failed(
+        raise UserError(
             f"{board.id} has no flash to measure. Name an ESP32 board, or omit the "
             "board to measure the Xtensa build of the portable firmware code"
         )
-    with failing.told():
-        before = _sizes_before(against) if against else None
-        built = source or images.build_folder(board, project.default_folder(board))
-        found = esp_sizes.measured(board, built)
+    before = _sizes_before(against) if against else None
+    built = source or images.build_folder(board, project.default_folder(board))
+    found = esp_sizes.measured(board, built)
     now = found.as_json()
     if as_json:
         print(json.dumps(now, indent=2))
     else:
         print(esp_sizes.report(found, None if before is None else esp_sizes.differences(now, before)), end="")
     for warning in found.warnings():
-        print(f"kube32-build: warning: {warning}", file=sys.stderr)
+        BUILD.warn(warning)
     if faults := found.faults():
-        raise failing.failed("\n".join(faults))
+        raise UserError("\n".join(faults))
 
 
 def _sizes_before(file: Path) -> dict[str, Any]:
-    """The sizes of another build. Raises BuildError, OSError."""
+    """The sizes of another build. Raises UserError, OSError."""
     try:
         before = json.loads(file.read_text(encoding="utf-8"))
     except ValueError:
         before = None
     if isinstance(before, dict) and isinstance(before.get("libraries"), dict):
         return before
-    raise BuildError(f"{file} is not a report from kube32-build size BOARD --json")
+    raise UserError(f"{file} is not a report from kube32-build size BOARD --json")
 
 
 VERBS = (list_boards, make_image)

@@ -8,7 +8,8 @@ from click.shell_completion import CompletionItem
 
 from kube32.boards import catalog
 from kube32.boards.catalog import readable, user_folder
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
+from kube32.console.messages import BUILD
 
 
 def own_folder(context: click.Context | None) -> Path | None:
@@ -21,7 +22,7 @@ def known() -> list[catalog.Board]:
     """All boards of the running command. A file with a mistake is skipped with a note."""
     found, errors = readable(own_folder(click.get_current_context()))
     for error in errors:
-        click.echo(f"kube32-build: skipped {error}", err=True)
+        BUILD.say(f"skipped {error}")
     return found
 
 
@@ -36,7 +37,7 @@ class BoardName(click.ParamType[catalog.Board]):
             return value
         try:
             return catalog.board(value, own_folder(ctx))
-        except BoardError as error:
+        except UserError as error:
             self.fail(str(error), param, ctx)
 
     def shell_complete(

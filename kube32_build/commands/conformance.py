@@ -10,8 +10,7 @@ from kube32.cli.conformance_options import OPTION_SECTIONS, shared_options
 from kube32.console.option_sections import OptionSections
 from kube32.system import shell
 from kube32_build.commands import chosen
-from kube32_build.commands.device import psram_option, sha256_option, told
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.commands.device import needing_extra, psram_option, sha256_option
 
 
 @click.command(cls=OptionSections, sections=OPTION_SECTIONS)
@@ -72,19 +71,15 @@ def conformance(
     memory figures are written beside the JUnit file. Exits with 0 if the board matches, 1 if it differs or restarts,
     and 2 without a verdict.
     """
-    with told():
+    with needing_extra():
         from kube32.cli import conformance as verb
-        from kube32.console.errors import CliError
         from kube32_build.conformance.installing import Request
         from kube32_build.conformance.run import BoardRun
 
         request = Request(board, source, sha256, take, wait_s, ignore_psram, path, mac, junit, chosen.known())
         has_default_report = context.get_parameter_source("junit") == click.core.ParameterSource.DEFAULT
         report = None if list_only and has_default_report else junit
-        try:
-            code = verb._judge(
-                verb._options(**options, _has_cable=True), report, list_only, BoardRun(request).run
-            )
-        except CliError as error:
-            raise DeviceError(str(error), Exit.INPUT) from None
+        code = verb._judge(
+            verb._options(**options, _has_cable=True), report, list_only, BoardRun(request).run
+        )
     raise SystemExit(code)

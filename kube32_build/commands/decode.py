@@ -6,10 +6,10 @@ from pathlib import Path
 import click
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, encoding_of, read_bounded
 from kube32_build.causes import cause_of
-from kube32_build.commands.device import _decoder, _symbol_options, told
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.commands.device import _decoder, _symbol_options, needing_extra
 
 _MAX_BYTES = 64 << 20
 
@@ -22,24 +22,24 @@ def decode(file: str, elf: Path | None, board: Board | None, source: str | None,
 
     FILE (default: standard input) is a console log, a board report, or the output of kubectl get events.
     """
-    with told():
+    with needing_extra():
         from kube32_build.device.console import shown
 
         decoder = _decoder(elf, board, source, sha256)
         if decoder is None:
-            raise DeviceError("name the firmware that crashed with --from, --board or --elf", Exit.INPUT)
+            raise UserError("name the firmware that crashed with --from, --board or --elf")
         name = "standard input" if file == "-" else file
         try:
             lines = _read(file).splitlines()
         except (OSError, TextError) as error:
-            raise DeviceError(f"{name}: cannot be read: {cause_of(error)}", Exit.INPUT) from None
+            raise UserError(f"{name}: cannot be read: {cause_of(error)}") from None
         explained = [(line, places) for line in lines if (places := decoder.explain(line))]
         if not explained:
-            raise DeviceError(f"{name} contains no backtrace", Exit.INPUT)
+            raise UserError(f"{name} contains no backtrace")
         for line, places in explained:
             print(*(shown(text.encode(errors="replace")) for text in (line.strip(), *places)), sep="\n   ")
         if decoder.has_seen_other_build:
-            raise DeviceError("a crash is from another build; give the image that the board ran", Exit.INPUT)
+            raise UserError("a crash is from another build; give the image that the board ran")
 
 
 def _read(file: str) -> str:

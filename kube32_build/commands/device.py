@@ -17,18 +17,18 @@ from typing import Any
 import click
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.formats.firmware_image import MAX_BYTES
 from kube32.formats.text_files import TextError, read_bounded
 from kube32.system import shell
 from kube32_build.commands import chosen, signing
 from kube32_build.device import decoding, firmware, port_names
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.generate import project
 from kube32_build.image import images
 from kube32_build.image.parts import FLASH_JSON
 from kube32_build.image.signing import SigningKey
-from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 _NEEDED = shell.pip_install("kube32[boards]")
@@ -97,7 +97,7 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
     @click.option("--mac", default="", metavar="MAC", help="Select the board by MAC address.")
     @wraps(verb)
     def chooses(path: str, mac: str, **options: Any) -> None:
-        with told():
+        with needing_extra():
             from kube32_build.device.identity import select
 
             _has_flash(options.get("board"))
@@ -107,25 +107,20 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
 
 
 def _has_flash(board: Board | None) -> None:
-    """Raises DeviceError for a board that is a process of this computer: no port leads to it."""
+    """Raises UserError for a board that is a process of this computer: no port leads to it."""
     if board is not None and not board.is_esp:
-        raise DeviceError(
+        raise UserError(
             f"{board.id} has no flash; build its program with kube32-build build --board {board.id}",
-            Exit.INPUT,
         )
 
 
 @contextmanager
-def told() -> Iterator[None]:
-    """Ends the command with one sentence and an exit code."""
+def needing_extra() -> Iterator[None]:
+    """Raises UserError if a package of the extra "boards" is not installed."""
     try:
         yield
-    except DeviceError as error:
-        print(f"kube32-build: {error}", file=sys.stderr)
-        raise SystemExit(int(error.code)) from None
     except ModuleNotFoundError as error:
-        print(f"kube32-build: {error.name} is missing: {_NEEDED}", file=sys.stderr)
-        raise SystemExit(int(Exit.INPUT)) from None
+        raise UserError(f"{error.name} is missing: {_NEEDED}") from None
 
 
 @click.command()
@@ -177,7 +172,7 @@ def flash(
     found = given_image(source, sha256, screen.say)
     board = board or (firmware.board_of(found, known) if found else None)
     if board is None:
-        raise DeviceError("name the board to flash; kube32-build boards lists them", Exit.INPUT)
+        raise UserError("name the board to flash; kube32-build boards lists them")
     found = firmware.signed(found or firmware.read(last_build(board, signing_key)), signing_key)
     if warning := firmware.check_for(board, found, known):
         screen.say(warning)
@@ -242,35 +237,32 @@ def monitor(
 
 
 def given_image(source: str | Path | None, sha256: str, say: Callable[[str], None]) -> Firmware | None:
-    """The firmware that --from names; None without that option. Raises DeviceError."""
+    """The firmware that --from names; None without that option. Raises UserError."""
     if source == "":
-        raise DeviceError("--from is empty: give an image archive or directory", Exit.INPUT)
+        raise UserError("--from is empty: give an image archive or directory")
     if firmware.is_archive(source, sha256):
         say(f"Reading and verifying {source}...")
     return None if source is None else firmware.load(source, sha256)
 
 
 def last_build(board: Board, key: SigningKey | None = None) -> Path:
-    """The images of what was built last for a board. Raises DeviceError."""
+    """The images of what was built last for a board. Raises UserError."""
     folder = images.default_folder(board)
     try:
         images.make(board, images.build_folder(board, project.default_folder(board)), folder, key=key)
-    except BuildError as error:
+    except UserError:
         if images.built_programs(board, project.default_folder(board)) or not (folder / FLASH_JSON).is_file():
-            raise DeviceError(str(error), Exit.INPUT) from None
+            raise
     except OSError as error:
-        raise DeviceError(f"{error.filename}: cannot be written: {error.strerror}", Exit.INPUT) from None
+        raise UserError(f"{error.filename}: cannot be written: {error.strerror}") from None
     return folder
 
 
 def _built_elf(board: Board) -> Path:
-    """The ELF file of a board's last build. Raises DeviceError."""
-    try:
-        built = images.build_folder(board, project.default_folder(board))
-    except BuildError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    """The ELF file of a board's last build. Raises UserError."""
+    built = images.build_folder(board, project.default_folder(board))
     if (found := images.elf_file(built)) is None:
-        raise DeviceError(f"{built} has no ELF file; use kube32-build build {board.id}", Exit.INPUT)
+        raise UserError(f"{built} has no ELF file; use kube32-build build {board.id}")
     return found
 
 
@@ -281,11 +273,11 @@ def _print(line: str) -> None:
 def _decoder(
     elf: Path | None, board: Board | None, source: str | None, sha256: str
 ) -> decoding.Decoder | None:
-    """None if no option names a firmware. Raises DeviceError."""
+    """None if no option names a firmware. Raises UserError."""
     options = {"--elf": elf, "--board": board, "--from": source}
     given = [name for name, value in options.items() if value]
     if len(given) > 1:
-        raise DeviceError(f"give either {given[0]} or {given[1]}, not both", Exit.INPUT)
+        raise UserError(f"give either {given[0]} or {given[1]}, not both")
     if source or sha256:
         return decoding.of_image(source or "", sha256)
     file = _built_elf(board) if board else elf
@@ -367,13 +359,13 @@ def provision(
     from kube32_build.device import provisioning
 
     if (plain or no_plain or file) and not control_plane:
-        raise DeviceError("--plain, --no-plain and --kubeconfig need --control-plane", Exit.INPUT)
+        raise UserError("--plain, --no-plain and --kubeconfig need --control-plane")
     if plain and no_plain:
-        raise DeviceError("give either --plain or --no-plain", Exit.INPUT)
+        raise UserError("give either --plain or --no-plain")
     if usb and network:
-        raise DeviceError("give either --wifi or --usb", Exit.INPUT)
+        raise UserError("give either --wifi or --usb")
     if change_role and not (url or control_plane):
-        raise DeviceError("--change-role needs --control-plane or the URL of a cluster to join", Exit.INPUT)
+        raise UserError("--change-role needs --control-plane or the URL of a cluster to join")
     target = contexts.target_file(file) if control_plane else None
     invited = (
         provisioning.read_invitation(_piped_invitation())
@@ -391,7 +383,7 @@ def provision(
         usb=usb,
     )
     if not wanted.commands() and not usb:
-        raise DeviceError("no settings were given; give a URL, --wifi or --name", Exit.INPUT)
+        raise UserError("no settings were given; give a URL, --wifi or --name")
     facts = provisioning.provision(port, wanted, wait)
     port = replace(port, mac=port.mac or port_names.mac_of(facts))
     if as_json:
@@ -427,24 +419,22 @@ def _piped_invitation() -> str:
     try:
         text = sys.stdin.read(_INVITATION_CHARS + 1)
     except UnicodeDecodeError:
-        raise DeviceError(f"standard input is not text (invalid {sys.stdin.encoding})", Exit.INPUT) from None
+        raise UserError(f"standard input is not text (invalid {sys.stdin.encoding})") from None
     if len(text) > _INVITATION_CHARS:
-        raise DeviceError(
-            f"standard input is too long for an invitation: over {_INVITATION_CHARS} characters", Exit.INPUT
-        )
+        raise UserError(f"standard input is too long for an invitation: over {_INVITATION_CHARS} characters")
     return text
 
 
 def wifi_password(network: str) -> str:
-    """The password from KUBE32_WIFI_PASSWORD, else as the user types it. Raises DeviceError."""
+    """The password from KUBE32_WIFI_PASSWORD, else as the user types it. Raises UserError."""
     if (known := os.environ.get("KUBE32_WIFI_PASSWORD")) is not None:
         return known
     try:
         # From the terminal, also when standard input is something else.
         return getpass(f"Wi-Fi password for {network} (empty for an open network): ")
     except EOFError:
-        raise DeviceError(
-            "a Wi-Fi password is required; set KUBE32_WIFI_PASSWORD, or run this in a terminal", Exit.INPUT
+        raise UserError(
+            "a Wi-Fi password is required; set KUBE32_WIFI_PASSWORD, or run this in a terminal"
         ) from None
 
 
@@ -469,7 +459,7 @@ def pull(file: Path, port: Any) -> None:
     from kube32_build.device.screen import Terminal
 
     if file.exists():
-        raise DeviceError(f"{file} already exists; choose another file", Exit.INPUT)
+        raise UserError(f"{file} already exists; choose another file")
     screen = Terminal()
     with connected(port) as loader:
         try:
@@ -496,9 +486,9 @@ def push(file: Path, force: bool, port: Any) -> None:
     try:
         image = read_bounded(file, MAX_BYTES)
     except TextError as error:
-        raise DeviceError(f"{file}: {error}", Exit.INPUT) from None
+        raise UserError(f"{file}: {error}") from None
     except OSError as error:
-        raise DeviceError(f"{file}: cannot be read: {error.strerror}", Exit.INPUT) from None
+        raise UserError(f"{file}: cannot be read: {error.strerror}") from None
     screen = Terminal()
     with connected(port) as loader:
         try:

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from kube32.boards.components import CONTROL_PLANE
-from kube32_build.commands.device import json_option, told
-from kube32_build.device.errors import DeviceError, Exit
+from kube32.console.errors import UserError
+from kube32_build.commands.device import json_option, needing_extra
+from kube32_build.device.errors import Exit
 
 if TYPE_CHECKING:
     from kube32_build.link.records import Record
@@ -27,7 +28,7 @@ def _with_selection(verb: Callable[..., None]) -> Callable[..., None]:
     @click.option("--mac", default="", metavar="MAC", help="Select the board by MAC address.")
     @wraps(verb)
     def selects(**options: Any) -> None:
-        with told():
+        with needing_extra():
             verb(**options)
 
     return selects
@@ -71,7 +72,7 @@ def start(path: str, mac: str, allow: Sequence[str], server: str, foreground: bo
         _record_to_start(path, mac, server)
     ]
     if len(records) > 1 and (allow or server or foreground):
-        raise DeviceError("several boards are linked; choose one with --port or --mac", Exit.PORT)
+        raise UserError("several boards are linked; choose one with --port or --mac", Exit.PORT)
     records = [_changed(record, allowed if allow else None, server) for record in records]
     for record in records:
         record.save()
@@ -133,7 +134,7 @@ def _records_of(path: str, mac: str) -> list["Record"]:
         return [record]
     port = choose(path, mac, describe)
     if (record := known(replace(port, mac=digits(mac)))) is None:
-        raise DeviceError(f"{port.path} has no link; kube32-build link status lists them", Exit.PORT)
+        raise UserError(f"{port.path} has no link; kube32-build link status lists them", Exit.PORT)
     return [record]
 
 
@@ -145,7 +146,7 @@ def _record_to_start(path: str, mac: str, server: str) -> "Record":
     try:
         port = identity.select(path, mac)
         answers = dict(monitor.ask(port, ["STATUS", "NET"]))
-    except DeviceError:  # the link will wait for its board
+    except UserError:  # the link will wait for its board
         if record := _with_mac(mac) or (lookup.known(ports.choose(path)) if path and not mac else None):
             return record
         raise
@@ -156,10 +157,10 @@ def _record_to_start(path: str, mac: str, server: str) -> "Record":
     if not provisioning.is_linked(facts):
         if record := lookup.known(port):
             return record
-        raise DeviceError("this board does not use the USB link; run kube32-build setup --usb", Exit.BOARD)
+        raise UserError("this board does not use the USB link; run kube32-build setup --usb", Exit.BOARD)
     is_worker = facts.get("role") != CONTROL_PLANE
     if is_worker and not server:
-        raise DeviceError("this board is a worker: name its control plane with --server URL", Exit.INPUT)
+        raise UserError("this board is a worker: name its control plane with --server URL")
     record = provisioning.for_board(None, port, facts)
     return provisioning.with_role(record, server if is_worker else "", control_plane=not is_worker)
 
@@ -170,11 +171,9 @@ def _changed(record: "Record", allow: tuple[str, ...] | None, server: str) -> "R
 
     is_worker = bool(record.server)
     if is_worker and allow is not None:
-        raise DeviceError(
-            "--allow is for a control plane; a worker reaches only its control plane", Exit.INPUT
-        )
+        raise UserError("--allow is for a control plane; a worker reaches only its control plane")
     if server and not is_worker:
-        raise DeviceError("--server is for a worker, and this board is a control plane", Exit.INPUT)
+        raise UserError("--server is for a worker, and this board is a control plane")
     record = with_role(record, server, control_plane=not is_worker)
     return record if allow is None else replace(record, allow=allow)
 

@@ -11,9 +11,10 @@ from typing import Any
 import click
 
 from kube32 import __version__
+from kube32.console.errors import UserError
 from kube32.system.disk import write_atomic
-from kube32_build.commands.device import told, with_port
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.commands.device import needing_extra, with_port
+from kube32_build.device.errors import Exit
 
 
 def _always_writes(verb: Callable[..., None]) -> Callable[..., None]:
@@ -21,17 +22,16 @@ def _always_writes(verb: Callable[..., None]) -> Callable[..., None]:
 
     @wraps(verb)
     def writes(file: Path, **options: Any) -> None:
-        with told():
+        with needing_extra():
             if not file.parent.is_dir():
-                raise DeviceError(f"{file}: the directory does not exist", Exit.INPUT)
+                raise UserError(f"{file}: the directory does not exist")
             found = _about_computer()
             try:
                 verb(found=found, **options)
             except BaseException as error:
                 found["incomplete"] = True
-                if (
-                    isinstance(error, SystemExit) and error.code == Exit.PORT
-                ):  # its message may have a MAC address
+                # The error's own message may have a MAC address.
+                if isinstance(error, UserError) and error.code == Exit.PORT:
                     found.setdefault("cause", "the board's serial port was not found, or could not be used")
                 raise
             finally:
@@ -77,5 +77,5 @@ def _write(file: Path, found: dict[str, Any]) -> None:
     try:
         write_atomic(file, json.dumps(found, indent=2).encode() + b"\n", mode=0o644)
     except OSError as error:
-        raise DeviceError(f"{file}: cannot be written: {error.strerror}", Exit.INPUT) from None
+        raise UserError(f"{file}: cannot be written: {error.strerror}") from None
     print(f"Wrote {file}. Read it before you attach it to an issue.")

@@ -8,8 +8,9 @@ import click
 
 from kube32.backup.model import BackupError
 from kube32.backup.options import Choices, restore_options
+from kube32.console.errors import UserError
 from kube32_build.commands.device import kubeconfig_option, wifi_password, with_port
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 
 
 @click.command()
@@ -62,7 +63,7 @@ def restore(
                 port, backup, settings.name, Choices(replace, revoke, offline, partial)
             )
     except BackupError as error:
-        raise DeviceError(f"{error}. Nothing was written", Exit.INPUT) from None
+        raise UserError(f"{error}. Nothing was written") from None
     # The role comes first: a worker would use the cluster's modules partition as its cache.
     restoring.store_settings(port, settings)
     began = time.monotonic()
@@ -70,7 +71,7 @@ def restore(
     startup.report(prepared.plan, None)
     facts = provisioning.await_result(port, began, time.monotonic() - began + wait, settings)
     if not provisioning.succeeded(settings, facts):
-        raise DeviceError(
+        raise UserError(
             f"the cluster is restored, but the board reports: {facts.get('state')}. "
             "Correct its settings with kube32-build provision --control-plane",
             Exit.NOT_SEEN,

@@ -6,8 +6,9 @@ from typing import Any
 
 import click
 
+from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
-from kube32_build.commands import chosen, failing, signing
+from kube32_build.commands import chosen, signing
 from kube32_build.commands.device import (
     control_plane_option,
     erase_option,
@@ -17,7 +18,6 @@ from kube32_build.commands.device import (
     usb_option,
     with_port,
 )
-from kube32_build.device.errors import DeviceError, Exit
 
 _PATH = click.Path(path_type=Path)
 
@@ -128,17 +128,14 @@ def setup(
     from kube32_build.setup.workflow import Setup
 
     if control_plane and (context or address or options["yes"]):
-        raise DeviceError(
-            "--context, --address and --yes apply to a worker, not to --control-plane", Exit.INPUT
-        )
+        raise UserError("--context, --address and --yes apply to a worker, not to --control-plane")
     if options["usb"] and (address or options["plain"]):
-        raise DeviceError("--address and --plain apply to Wi-Fi, not to --usb", Exit.INPUT)
-    with failing.told():
-        if control_plane:
-            status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(
-                target_file(kubeconfig)
-            )
-        else:
-            cluster = CurrentCluster(kubeconfig, context, address, usb=options["usb"])
-            status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
+        raise UserError("--address and --plain apply to Wi-Fi, not to --usb")
+    if control_plane:
+        status = ControlPlaneSetup(port, Options(**options), chosen.known(), Terminal()).run(
+            target_file(kubeconfig)
+        )
+    else:
+        cluster = CurrentCluster(kubeconfig, context, address, usb=options["usb"])
+        status = Setup(port, Options(**options), cluster, chosen.known(), Terminal()).run()
     print(json.dumps(status) if as_json else f"Node {status['node']} is Ready.")

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import click
 
+from kube32.console.errors import UserError
 from kube32.formats import firmware_image
-from kube32_build.commands import failing
 from kube32_build.image import firmware_signature, signing
 from kube32_build.image.signing import SigningKey
 
@@ -15,8 +15,7 @@ _PATH = click.Path(path_type=Path)
 def _load(context: click.Context, parameter: click.Parameter, path: Path | None) -> SigningKey | None:
     if path is None or context.resilient_parsing:
         return None
-    with failing.told():
-        return signing.load_key(path)
+    return signing.load_key(path)
 
 
 option = click.option(
@@ -37,8 +36,7 @@ def keygen(file: Path) -> None:
 
     Only you can read FILE, and an existing file is never replaced.
     """
-    with failing.told():
-        signing.create_key(file)
+    signing.create_key(file)
     print(
         f"Created {file}. Back it up: without it, boards with signed firmware can be updated only over USB."
     )
@@ -55,15 +53,11 @@ def sign(image: Path, output: Path | None, signing_key: SigningKey | None) -> No
     The signature replaces that of any other key.
     """
     if signing_key is None:
-        raise failing.failed("no signing key: give --signing-key FILE; kube32-build keygen creates one")
+        raise UserError("no signing key: give --signing-key FILE; kube32-build keygen creates one")
     output = output or image
-    with failing.told():
-        try:
-            firmware_image.read(image)
-        except firmware_image.ImageError as error:
-            raise failing.failed(str(error)) from None
-        signing.sign_file(image, output, signing_key)
-        print(f"{output}: signed with key {firmware_signature.key_digest(output.read_bytes())}")
+    firmware_image.read(image)
+    signing.sign_file(image, output, signing_key)
+    print(f"{output}: signed with key {firmware_signature.key_digest(output.read_bytes())}")
 
 
 COMMANDS = (keygen, sign)

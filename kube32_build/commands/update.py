@@ -7,12 +7,11 @@ import click
 
 from kube32.boards import catalog
 from kube32.boards.catalog import VARIABLE, Board
-from kube32.boards.fields import BoardError
 from kube32.client.cluster import Cluster, Target, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.formats import firmware_image
-from kube32.formats.firmware_image import FirmwareImage, ImageError
+from kube32.formats.firmware_image import FirmwareImage
 from kube32.operations.firmware import (
     Standing,
     _pods_to_restart,
@@ -22,17 +21,15 @@ from kube32.operations.firmware import (
     why_not,
     without_firmware,
 )
-from kube32_build.commands import chosen, failing
+from kube32_build.commands import chosen
 from kube32_build.commands import signing as signing_commands
 from kube32_build.commands.device import sha256_option
 from kube32_build.device import firmware
-from kube32_build.device.errors import DeviceError
 from kube32_build.downloads import Location
 from kube32_build.generate import project
 from kube32_build.image import images, signing
 from kube32_build.image.firmware_signature import missing_signature
 from kube32_build.image.signing import SigningKey
-from kube32_build.steps import BuildError
 
 _PATH = click.Path(path_type=Path)
 _PROGRAM = "kube32.bin"
@@ -82,10 +79,7 @@ def update_node(
     update all nodes, use kube32-cli firmware rollout.
     """
     known = _known(context)
-    try:
-        given = _given(file, sha256)
-    except (CliError, DeviceError, ImageError) as error:
-        raise failing.failed(str(error)) from None
+    given = _given(file, sha256)
 
     async def verb(cluster: Cluster) -> int:
         node = meant(name, await standings(cluster), known)
@@ -93,12 +87,12 @@ def update_node(
         if signing_key is not None:
             image = _signed(image, signing_key)
         if problem := missing_signature(image.content):
-            raise CliError(f"{image.path} {problem}")
+            raise UserError(f"{image.path} {problem}")
         if node.sha256 == image.sha256 and not node.is_on_trial:
             print(f"{node.node}: already runs this build of {image.version}")
             return 0
         if why := why_not(node, image, older=older):
-            raise CliError(why, 1)
+            raise UserError(why, 1)
         restarted = await _pods_to_restart(cluster, restart, [node.node])
         if dry_run:
             print(f"{node.node}: would update from {node.version} to {image.version}, using {image.path}")
@@ -106,29 +100,29 @@ def update_node(
         await update(cluster, node, image, lambda line: print(line, flush=True), restarted.get(node.node, ()))
         return 0
 
-    run_in_cluster(Target(kubeconfig, cluster_name, ""), verb, program="kube32-build", any_release=True)
+    try:
+        run_in_cluster(Target(kubeconfig, cluster_name, ""), verb, any_release=True)
+    except KeyboardInterrupt:
+        raise SystemExit(130) from None
 
 
 def _given(source: str | Path | None, sha256: str) -> FirmwareImage | None:
-    """The image that --image names: a program, or the one in an archive. Raises CliError, DeviceError, ImageError."""
+    """The image that --image names: a program, or the one in an archive. Raises UserError."""
     if source is None or not _is_archive(Location(str(source))):
         if sha256:
-            raise CliError("--sha256 needs an image archive to verify: give one with --image")
+            raise UserError("--sha256 needs an image archive to verify: give one with --image")
         return None if source is None else image_of(Path(source))
     found = firmware.load(source, sha256)
     slots = {one.offset for one in found.partitions if one.type == 0}
     for part, content in found.parts:
         if part.offset in slots:
             return firmware_image.parse(part.path, content)
-    raise CliError(f"{source} contains no application image for an OTA slot")
+    raise UserError(f"{source} contains no application image for an OTA slot")
 
 
 def _signed(image: FirmwareImage, key: SigningKey) -> FirmwareImage:
-    """The image with the key's signature; its file does not change. Raises CliError."""
-    try:
-        return firmware_image.parse(image.path, signing.signed(image.content, key, image.path))
-    except (BuildError, OSError) as error:
-        raise CliError(str(error)) from None
+    """The image with the key's signature; its file does not change. Raises UserError."""
+    return firmware_image.parse(image.path, signing.signed(image.content, key, image.path))
 
 
 def _is_archive(source: Location) -> bool:
@@ -139,14 +133,14 @@ def _known(context: click.Context) -> list[Board]:
     own = chosen.own_folder(context)
     try:
         return [catalog.board(each, own) for each in catalog.names(own)]
-    except BoardError as error:
+    except UserError as error:
         raise click.UsageError(str(error)) from None
 
 
 def meant(name: str, nodes: Sequence[Standing], known: Sequence[Board]) -> Standing:
     """The node of this name, the only one whose name ends in it, or the only one of this kind of board.
 
-    Raises CliError, which says what there is.
+    Raises UserError, which says what there is.
     """
     if found := [node for node in nodes if node.node == name]:
         return found[0]
@@ -161,9 +155,9 @@ def meant(name: str, nodes: Sequence[Standing], known: Sequence[Board]) -> Stand
     if len(alike) == 1 and not ending:
         return alike[0]
     if several := {node.node: node for node in (*ending, *alike)}:
-        raise CliError(f"{name} matches several nodes; choose one: {_list(several.values())}", 1)
+        raise UserError(f"{name} matches several nodes; choose one: {_list(several.values())}", 1)
     there = _list(node for node in nodes if node.kind)
-    raise CliError(
+    raise UserError(
         f"node {name} not found; nodes with firmware: {there or 'none'}",
         1,
     )
@@ -176,25 +170,25 @@ def _list(nodes: Iterable[Standing]) -> str:
 def _built(node: Standing, known: Sequence[Board], name: str) -> Path:
     """The newest build for the board that a node reports, else for the board `name`, else the only one that fits.
 
-    Raises CliError.
+    Raises UserError.
     """
     if not node.kind:
-        raise CliError(without_firmware(node), 1)
+        raise UserError(without_firmware(node), 1)
     fitting = [board for board in known if board.firmware_kind == node.kind]
     own = [board for board in fitting if board.id == node.board]
     if node.board and not own and node.kind != _LINUX:
-        raise CliError(
+        raise UserError(
             f"node {node.node} runs an image for the unknown board {node.board}: "
             f"set {VARIABLE} to the folder of its board file, or give --image FILE"
         )
     fitting = own or [board for board in fitting if board.id == name] or fitting
     built = {board.id: found for board in fitting if (found := _programs(board))}
     if not built:
-        raise CliError(
+        raise UserError(
             f"no firmware has been built for node {node.node}: run {_command(fitting)}, or give --image FILE"
         )
     if len(built) > 1:
-        raise CliError(
+        raise UserError(
             f"node {node.node} does not report its board, and builds exist for {' and '.join(built)}: give --image FILE"
         )
     return max(built.popitem()[1], key=lambda place: place.stat().st_mtime)

@@ -10,13 +10,13 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from kube32.boards import catalog
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.system import needs_unix
 from kube32_build import debian
 from kube32_build.compile import pypi_tools
 from kube32_build.generate import firmware
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages
 
 ROOT = paths.ROOT
@@ -93,23 +93,23 @@ def build(
     progress: Callable[[int], None] | None = None,
 ) -> Path:
     """Builds, and returns the folder with the result. For a chip it is what this machine can run of it: the core in 32
-    bits, with the heap that the board has. `progress` gets the percentage done. Raises BuildError, which names what is
+    bits, with the heap that the board has. `progress` gets the percentage done. Raises UserError, which names what is
     missing.
     """
     facts = described(board)
     if variant not in VARIANTS:
-        raise BuildError(f'unknown variant "{variant}"; the variants are {", ".join(VARIANTS)}')
+        raise UserError(f'unknown variant "{variant}"; the variants are {", ".join(VARIANTS)}')
     if facts.chip == "qemu":
-        raise BuildError(f"{facts.id} needs the Xtensa cross-compiler, so it has no host build")
+        raise UserError(f"{facts.id} needs the Xtensa cross-compiler, so it has no host build")
     if sys.platform != "linux" and target in ("all", "k32node"):
-        raise BuildError("k32node needs Linux; to build for a real board, run `kube32-build build BOARD`")
+        raise UserError("k32node needs Linux; to build for a real board, run `kube32-build build BOARD`")
     if refusal := needs_unix(target):
-        raise BuildError(refusal)
+        raise UserError(refusal)
     capped = facts.chip != "host"
     if variant not in ("core", "zig"):
         need_native(variant)
     elif capped or target not in ("all", "k32core"):
-        raise BuildError(f"the {variant} variant builds only k32core, for the native board")
+        raise UserError(f"the {variant} variant builds only k32core, for the native board")
     elif variant == "core" and not (shutil.which("g++") and pypi_tools.cmake()):
         raise MissingPackages(["cmake", "g++"])
     if capped:
@@ -143,13 +143,10 @@ def _shared_cache() -> list[str]:
 
 
 def described(board: catalog.Board | str) -> catalog.Board:
-    """The facts about a board. Raises BuildError if there are none."""
+    """The facts about a board. Raises UserError if there are none."""
     if isinstance(board, catalog.Board):
         return board
-    try:
-        return catalog.board(board)
-    except BoardError as error:
-        raise BuildError(str(error)) from None
+    return catalog.board(board)
 
 
 def compile_all(place: Path, target: str = "all", progress: Callable[[int], None] | None = None) -> None:
@@ -183,9 +180,9 @@ def need_native(variant: str = "release") -> None:
 
 
 def need_32_bits(board: str) -> None:
-    """Raises BuildError unless this system can build 32-bit programs."""
+    """Raises UserError unless this system can build 32-bit programs."""
     if sys.platform != "linux" or platform.machine() != "x86_64":
-        raise BuildError(
+        raise UserError(
             f"{board} needs a 32-bit build to match its chip, which requires Linux on x86-64, not "
             f"{sys.platform} on {platform.machine()}"
         )
@@ -200,7 +197,7 @@ def need_32_bits(board: str) -> None:
 def mbedtls_of_32_bits(required: bool = False) -> Path | None:
     """The folder of mbedTLS for 32-bit programs, which the first call downloads from Debian.
 
-    A failed download raises BuildError if the library is `required`. Otherwise this prints why and returns None.
+    A failed download raises UserError if the library is `required`. Otherwise this prints why and returns None.
     """
     place = paths.build_dir() / "toolchain" / "mbedtls-i386"
     with alone(place.with_name(f"{place.name}-lock")):
@@ -209,11 +206,11 @@ def mbedtls_of_32_bits(required: bool = False) -> Path | None:
             try:
                 debian.unpack(["libmbedtls-dev:i386"], "bookworm", place, "amd64,i386")
                 (library / "complete").touch()
-            except (BuildError, OSError) as error:
+            except (UserError, OSError) as error:
                 why = str(error).splitlines()[-1]
                 message = f"32-bit mbedTLS is unavailable ({why}), so k32node is not built"
                 if required:
-                    raise BuildError(message) from None
+                    raise UserError(message) from None
                 print(message, flush=True)
                 return None
         return library

@@ -5,8 +5,8 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32_build.compile import xtensa
-from kube32_build.steps import BuildError
 
 _TIMEOUT_S = 600
 # The program's name; the second makes it say at its end how many instructions ran (start.cpp).
@@ -31,15 +31,15 @@ def command(arguments: Sequence[str], *, count: bool = False, program: Path | No
 
 
 def run(arguments: Sequence[str], *, count: bool = False, timeout_s: int = _TIMEOUT_S) -> int:
-    """Runs a verb of k32core and returns its exit code. Raises BuildError if nothing is built or it takes too long."""
+    """Runs a verb of k32core and returns its exit code. Raises UserError if nothing is built or it takes too long."""
     if not xtensa.program().exists():
-        raise BuildError(
+        raise UserError(
             f"the firmware for {xtensa.BOARD} is not built; run kube32-build build --board {xtensa.BOARD}"
         )
     sys.stdout.flush()
     try:
         return subprocess.run(command(arguments, count=count), check=False, timeout=timeout_s).returncode
     except FileNotFoundError:
-        raise BuildError("qemu-system-xtensa is missing (Debian: apt install qemu-system-misc)") from None
+        raise UserError("qemu-system-xtensa is missing (Debian: apt install qemu-system-misc)") from None
     except subprocess.TimeoutExpired:
-        raise BuildError(f"the emulated program did not exit within {timeout_s} s") from None
+        raise UserError(f"the emulated program did not exit within {timeout_s} s") from None

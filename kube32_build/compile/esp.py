@@ -12,6 +12,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
+from kube32.console.messages import BUILD
 from kube32.contract import paths
 from kube32.system.disk import write_atomic
 from kube32_build import folders
@@ -22,7 +24,7 @@ from kube32_build.image import images, padding, signing
 from kube32_build.image.firmware_signature import key_digest
 from kube32_build.image.signing import SigningKey
 from kube32_build.probes import within
-from kube32_build.steps import BuildError, alone
+from kube32_build.steps import alone
 
 IDF_VERSION = "5.5.3"
 # Those whose private data structures match what the firmware expects: see platform/esp32s3/versions.cpp.
@@ -41,25 +43,24 @@ def build(
 ) -> Path:
     """Renders the board's project, builds it with the tool's words on the terminal, and returns the folder with what is
     to be flashed. With `if_needed`, a program newer than its sources is reused. With `key`, the program
-    verifies OTA updates and is signed. Raises BuildError, OSError.
+    verifies OTA updates and is signed. Raises UserError, OSError.
     """
     board = signing.board_for(board, key)
     folder = place or project.default_folder(board)
     with alone(folder.parent):
         if key is None and any(key_digest(one.read_bytes()) for one in images.built_programs(board, folder)):
-            print(
-                f"kube32-build: warning: the last build of {board.id} was signed; without --signing-key "
-                "this build is unsigned, and a board that runs it accepts unsigned OTA updates",
-                file=sys.stderr,
+            BUILD.warn(
+                f"the last build of {board.id} was signed; without --signing-key "
+                "this build is unsigned, and a board that runs it accepts unsigned OTA updates"
             )
         for note in project.write(board, folder):
-            print(f"kube32-build: {note}", file=sys.stderr)
+            BUILD.say(note)
         if not (if_needed and _is_up_to_date(board, folder)):
             _compile(board, folder)
         built = images.build_folder(board, folder)
         if elf := images.elf_file(built):
             for warning in narrow_loads.warnings(elf):
-                print(f"kube32-build: warning: {warning}", file=sys.stderr)
+                BUILD.warn(warning)
         for program in images.built_programs(board, folder):
             if key is not None and program.parent == built:  # in place, so that flashing needs no key
                 _make_room_for_signature(board, program)
@@ -99,7 +100,7 @@ def _compile(board: Board, folder: Path) -> None:
         problem += ". ESP-IDF's Python packages are incomplete; run this again to reinstall them"
     elif not str(folder).isascii() and not folders.is_safe(folder):
         problem += f". ESP-IDF may need an ASCII path; set {paths.BUILD_VARIABLE} to one"
-    raise BuildError(problem)
+    raise UserError(problem)
 
 
 def _warn_of_low_space(core: Path) -> None:
@@ -109,22 +110,21 @@ def _warn_of_low_space(core: Path) -> None:
     except OSError:
         return
     if free < _FIRST_BUILD_BYTES:
-        print(
-            f"kube32-build: warning: the first build downloads about 1 GB and may need "
+        BUILD.warn(
+            f"the first build downloads about 1 GB and may need "
             f"{_FIRST_BUILD_BYTES // 10**9} GB in {core}, but only {free / 10**9:.1f} GB is free. "
-            "Free some space, or set PLATFORMIO_CORE_DIR to a folder on another disk",
-            file=sys.stderr,
+            "Free some space, or set PLATFORMIO_CORE_DIR to a folder on another disk"
         )
 
 
 def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
-    """What builds the project. Raises BuildError, which says what to do, if nothing can."""
+    """What builds the project. Raises UserError, which says what to do, if nothing can."""
     if found := obstacles(environment, folder):
         elsewhere = (
             f"The project is in {folder}. You can also build it with `idf.py build` of ESP-IDF {IDF_VERSION}, "
             "or with `pio run` on another computer."
         )
-        raise BuildError(".\n".join([*found, elsewhere]))
+        raise UserError(".\n".join([*found, elsewhere]))
     if idf := idf_command(environment):
         return [*idf, "build"]
     program = str(platformio())
@@ -134,7 +134,7 @@ def _command(environment: Mapping[str, str], folder: Path) -> list[str]:
 
 
 def obstacles(environment: Mapping[str, str], folder: Path) -> list[str]:
-    """Everything that prevents a build in `folder`, each with its remedy. Downloads nothing. Raises BuildError."""
+    """Everything that prevents a build in `folder`, each with its remedy. Downloads nothing. Raises UserError."""
     if idf_command(environment):
         problem = unsupported_idf(environment)
         return [f"{problem}: {IDF_ADVICE}"] if problem else []
@@ -150,7 +150,7 @@ def obstacles(environment: Mapping[str, str], folder: Path) -> list[str]:
     if program := platformio():
         try:
             pio.fallback_python(program)
-        except BuildError as error:
+        except UserError as error:
             found.append(str(error))
     else:
         found.append("PlatformIO is missing. Install it: pip install platformio")
@@ -187,7 +187,7 @@ def unsupported_idf(environment: Mapping[str, str]) -> str | None:
 
 
 def _core_dir(environment: Mapping[str, str]) -> Path:
-    """PlatformIO's folder of tools, or a substitute if its default path is unsafe. Raises BuildError."""
+    """PlatformIO's folder of tools, or a substitute if its default path is unsafe. Raises UserError."""
     if chosen := environment.get("PLATFORMIO_CORE_DIR"):
         return Path(chosen).expanduser().absolute()
     usual = Path("~/.platformio").expanduser()

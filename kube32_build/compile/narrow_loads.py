@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32_build.image import symbols as image_symbols
 
 _INSTRUCTION_BUS = range(0x40000000, 0x50000000)
@@ -48,7 +49,7 @@ def warnings(elf: Path) -> list[str]:
     """A sentence for each such load in a linked program, or one that says why it was not checked."""
     try:
         loads = find(elf)
-    except (image_symbols.SymbolsError, ModuleNotFoundError) as error:
+    except (UserError, ModuleNotFoundError) as error:
         return [f"the program was not checked for a known compiler bug: {error}"]
     return [
         f"{load.function} reads the instruction bus with {load.mnemonic} at {load.address:#x}, which crashes the "
@@ -58,7 +59,7 @@ def warnings(elf: Path) -> list[str]:
 
 
 def find(elf: Path) -> list[Load]:
-    """Raises SymbolsError, or ModuleNotFoundError without the extra `boards`."""
+    """Raises UserError, or ModuleNotFoundError without the extra `boards`."""
     symbols, code = image_symbols.of_elf(elf), _read_code(elf)
     functions = sorted({(start, size) for start, size, _ in symbols.functions})
     return [
@@ -80,7 +81,7 @@ def _read_code(elf: Path) -> _Code:
                 if section["sh_flags"] & _EXECUTABLE and section["sh_addr"] in _INSTRUCTION_BUS
             }
     except (OSError, ELFError) as error:
-        raise image_symbols.SymbolsError(f"{elf} cannot be read as an ELF file: {error}") from None
+        raise UserError(f"{elf} cannot be read as an ELF file: {error}") from None
     return _Code(sections)
 
 

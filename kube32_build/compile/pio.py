@@ -17,8 +17,9 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import paths
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 
 OLDEST, NEWEST = (3, 10), (3, 13)
 _PROBE = "import sys, venv, ensurepip; print('%d.%d' % sys.version_info[:2])"
@@ -52,7 +53,7 @@ def platformio() -> str | None:
 def fallback_python(program: str) -> Python | None:
     """The Python to use instead of that of the pio `program`; None if its own will do. Downloads nothing.
 
-    Raises BuildError, with the remedy, if neither will.
+    Raises UserError, with the remedy, if neither will.
     """
     own = _python_of(program)
     if own is None or own <= NEWEST:
@@ -62,7 +63,7 @@ def fallback_python(program: str) -> Python | None:
         if version is not None and OLDEST <= version <= NEWEST:
             return Python(command, version)
     wanted = _dotted(NEWEST)
-    raise BuildError(
+    raise UserError(
         f"PlatformIO cannot build ESP-IDF projects with Python {_dotted(own)}, and PATH has no Python "
         f"{_dotted(OLDEST)} to {wanted} with venv. Install Python {wanted} beside it (for example: uv python install "
         f"{wanted}), or flash a release's image archive with --from"
@@ -70,7 +71,7 @@ def fallback_python(program: str) -> Python | None:
 
 
 def install(python: Python) -> list[str]:
-    """Installs PlatformIO for this Python in the build folder, once, and returns its command. Raises BuildError."""
+    """Installs PlatformIO for this Python in the build folder, once, and returns its command. Raises UserError."""
     try:
         wanted = f"platformio=={metadata.version('platformio')}"
     except metadata.PackageNotFoundError:

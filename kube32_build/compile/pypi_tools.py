@@ -8,7 +8,7 @@ import sysconfig
 from importlib.util import find_spec
 from pathlib import Path
 
-from kube32_build.steps import BuildError
+from kube32.console.errors import UserError
 
 # CMake variable -> Zig subcommand.
 _TOOLS = {"CMAKE_C_COMPILER": "cc", "CMAKE_CXX_COMPILER": "c++", "CMAKE_AR": "ar", "CMAKE_RANLIB": "ranlib"}
@@ -40,7 +40,7 @@ def zig_definitions(folder: Path) -> list[str]:
     """Writes compiler wrappers into `folder` and returns the CMake definitions that select them."""
     spec = find_spec("ziglang")
     if spec is None or spec.origin is None or cmake() is None:
-        raise BuildError("the zig variant needs Zig and CMake: pip install ziglang cmake")
+        raise UserError("the zig variant needs Zig and CMake: pip install ziglang cmake")
     zig = shlex.quote(str(Path(spec.origin).with_name("zig")))
     cache = shlex.quote(str(folder / "cache"))
     folder.mkdir(parents=True, exist_ok=True)

@@ -20,9 +20,10 @@ from typing import Any, cast
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32_build import debian
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages, not_installed
 
 CACHE = (paths.build_dir() / "toolchain" / "xtensa").resolve()
@@ -57,7 +58,7 @@ def missing() -> list[str]:
 
 
 def set_up(*, again: bool = False) -> Path:
-    """Sets up what the Xtensa build needs and returns its folder. Raises BuildError, which says what is missing.
+    """Sets up what the Xtensa build needs and returns its folder. Raises UserError, which says what is missing.
     `again` asks once more for a compiler that could not be had.
     """
     with alone(CACHE):
@@ -91,11 +92,11 @@ def _make() -> bool:
 
 
 def _require_packages() -> None:
-    """Raises BuildError if an installed package lacks a file that it should have."""
+    """Raises UserError if an installed package lacks a file that it should have."""
     packages: dict[str, str] = _DATA["packages"]
     lacking = [f"{package} has no {probe}" for probe, package in packages.items() if not _there(probe)]
     if lacking:
-        raise BuildError(f"{'; '.join(lacking)}: check that this system is Debian {_DATA['release']}")
+        raise UserError(f"{'; '.join(lacking)}: check that this system is Debian {_DATA['release']}")
 
 
 def _there(probe: str) -> bool:
@@ -141,12 +142,12 @@ def _extract(source: dict[str, Any]) -> None:
             name, digest = wanted.pop(path)
             data = content.read()
             if hashlib.sha256(data).hexdigest() != digest:
-                raise BuildError(_different(archive, member.name, data, digest))
+                raise UserError(_different(archive, member.name, data, digest))
             (CACHE / "sources" / name).write_bytes(data)
             if not wanted:
                 break
     if wanted:
-        raise BuildError(f"{archive} does not contain {', '.join(sorted(wanted))}")
+        raise UserError(f"{archive} does not contain {', '.join(sorted(wanted))}")
     if downloaded:
         shutil.rmtree(archive.parent)
 
@@ -164,13 +165,13 @@ def _source_package(name: str) -> Path:
     """The archive of the emulator's source package."""
     package, release = _DATA["source_package"], _DATA["release"]
     if shutil.which("apt-get") is None:
-        raise BuildError(
+        raise UserError(
             f"the source package {package} of Debian {release} is needed, and there is no apt-get: build this on "
             "Debian 12, or copy build/toolchain/xtensa from a machine that has it"
         )
     found = debian.fetch_source(package, release, CACHE / "apt")
     if CACHE / "apt" / name not in found:
-        raise BuildError(
+        raise UserError(
             f"apt-get downloaded {', '.join(path.name for path in found) or 'no archive'} for the source "
             f"package {package}, but {name} was expected: Debian {release} has a new version; put it into "
             "kube32_build/compile/toolchain.yaml with the digests of its files"
@@ -213,7 +214,7 @@ def _newer_compiler() -> Path | None:
             debian.use_own_libraries(root, [path for path in compilers if not path.is_symlink()])
             run([str(programs / "xtensa-lx106-elf-g++"), "--version"])
             complete.write_text(place, encoding="utf-8")
-    except (BuildError, OSError) as error:
+    except (UserError, OSError) as error:
         shutil.rmtree(folder, ignore_errors=True)
         why = str(error).splitlines()[-1]
         print(
@@ -283,7 +284,7 @@ def size_of(path: Path) -> dict[str, int]:
     """Section -> bytes of an object or program, those that are loaded."""
     done = subprocess.run([tool("size"), "-A", path], capture_output=True, text=True, check=False)
     if done.returncode != 0:
-        raise BuildError(f"{path}: cannot be measured: {done.stderr.strip()}")
+        raise UserError(f"{path}: cannot be measured: {done.stderr.strip()}")
     rows = [line.split() for line in done.stdout.splitlines()]
     unloaded = (".comment", ".xt", ".note", ".debug", ".stack", ".heap")
     return {

@@ -2,9 +2,10 @@
 
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32_build.compile import toolchain
 from kube32_build.compile.build import ROOT, compile_all, configure, described, folder
-from kube32_build.steps import BuildError, alone
+from kube32_build.steps import alone
 
 BOARD = "qemu-xtensa"
 _FIRMWARE = ROOT / "firmware"
@@ -25,7 +26,7 @@ def objects() -> Path:
 
 
 def build() -> Path:
-    """Builds what has changed and returns the ELF file. Raises BuildError with the compiler's output."""
+    """Builds what has changed and returns the ELF file. Raises UserError with the compiler's output."""
     toolchain.set_up()
     target = folder(BOARD)
     with alone(target):
@@ -62,15 +63,15 @@ def sizes() -> dict[str, int]:
 
 
 def need_program() -> None:
-    """Raises BuildError if nothing is built."""
+    """Raises UserError if nothing is built."""
     if not program().exists():
-        raise BuildError(f"no {program().name} is built for {BOARD}; use kube32-build build --board {BOARD}")
+        raise UserError(f"no {program().name} is built for {BOARD}; use kube32-build build --board {BOARD}")
 
 
 def code_bytes(name: str) -> int:
     """The instructions of a source file and their literals, wherever they go: flash or IRAM."""
     compiled = next((objects() / "src").glob(f"{name}.cpp.obj"), None)
     if compiled is None:
-        raise BuildError(f"{name} is not compiled yet; use kube32-build build --board {BOARD}")
+        raise UserError(f"{name} is not compiled yet; use kube32-build build --board {BOARD}")
     sections = toolchain.size_of(compiled)
     return sum(size for name, size in sections.items() if name.startswith((".text", ".iram", ".literal")))

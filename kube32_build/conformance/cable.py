@@ -1,14 +1,15 @@
-"""What a run does through the board's serial port. Everything here blocks, and raises DeviceError."""
+"""What a run does through the board's serial port. Everything here blocks, and raises UserError."""
 
 import time
 from collections.abc import Callable
 from contextlib import closing, suppress
 
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.contract import text
 from kube32_build.device import identity, provisioning
 from kube32_build.device.diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.loader import _has_lines
 from kube32_build.device.ports import Port, open_port
 
@@ -18,21 +19,21 @@ Facts = dict[str, str]
 
 
 def ask(port: Port, *commands: str) -> dict[str, Facts]:
-    """The facts of each command. Raises DeviceError if the board does not carry one out."""
+    """The facts of each command. Raises UserError if the board does not carry one out."""
     found = {}
     with _connection(port) as console:
         for command in commands:
             answer = provisioning._ask(console, command, provisioning.ANSWER_S)
             if answer is None:
-                raise DeviceError(f"the board at {port.path} is not responding on its console", Exit.BOARD)
+                raise UserError(f"the board at {port.path} is not responding on its console", Exit.BOARD)
             if answer.refused:
-                raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
+                raise UserError(f"the board rejected {answer.text}", Exit.BOARD)
             found[command] = answer.facts
     return found
 
 
 def store(port: Port, *settings: str) -> None:
-    """Raises DeviceError unless the board has stored them all."""
+    """Raises UserError unless the board has stored them all."""
     with _connection(port) as console:
         provisioning.store_commands(
             console, settings, provisioning.await_status(console, provisioning.ANSWER_S)
@@ -73,14 +74,14 @@ def release(port: Port, patience_s: float) -> None:
             "REBOOT:force", provisioning.ANSWER_S
         )  # the chip's own USB port is gone before it answers
     if _await_status(port, patience_s, has_left) is None:
-        raise DeviceError(f"the board at {port.path} has not restarted without its settings", Exit.NOT_SEEN)
+        raise UserError(f"the board at {port.path} has not restarted without its settings", Exit.NOT_SEEN)
 
 
 def _await_status(port: Port, patience_s: float, holds: Callable[[Facts], bool]) -> Facts | None:
     """The first STATUS of which `holds` is true; None after the timeout."""
     deadline = time.monotonic() + patience_s
     while time.monotonic() < deadline:
-        with suppress(DeviceError), _connection(port) as console:
+        with suppress(UserError), _connection(port) as console:
             if (status := console.status(1)) is not None and holds(status):
                 return status
         time.sleep(_POLL_S)

@@ -13,12 +13,13 @@ from kube32.conformance.reference import INGRESS
 from kube32.conformance.runner import uninterrupted
 from kube32.conformance.side import connected
 from kube32.conformance.simulator import NodeProcess
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.objects import annotation
 from kube32.system.tether import tether_to
 from kube32_build.conformance.ownership import NODE_NAME
 from kube32_build.device import kubeconfig, provisioning
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.ports import Port
 from kube32_build.link import control
 from kube32_build.setup.cluster import CurrentCluster
@@ -40,7 +41,7 @@ async def blocking(work: Callable[..., T], *arguments: Any) -> T:
 
 
 async def start(board: Board, port: Port, folder: Path, wait_s: float, stack: AsyncExitStack) -> Path:
-    """Returns the cluster's kubeconfig. The simulated node ends with `stack`. Raises DeviceError, CannotRun."""
+    """Returns the cluster's kubeconfig. The simulated node ends with `stack`. Raises UserError, CannotRun."""
     peer = NodeProcess(PEER_NAME, folder)
     stack.push_async_callback(peer.stop)
     if is_control_plane(board):
@@ -62,19 +63,17 @@ async def start(board: Board, port: Port, folder: Path, wait_s: float, stack: As
 
 
 async def check_build(config: Path, digest: str, wait_s: float) -> None:
-    """Waits until both nodes take pods. Raises DeviceError unless the board runs the image with this SHA-256."""
+    """Waits until both nodes take pods. Raises UserError unless the board runs the image with this SHA-256."""
     deadline = time.monotonic() + wait_s
     async with connected("tested", config) as side:
         while waiting := sorted({NODE_NAME, PEER_NAME} - {node.name for node in side.schedulable}):
             if time.monotonic() > deadline:
-                raise DeviceError(
-                    f"node {waiting[0]} is not Ready after {wait_s:g} s (--wait)", Exit.NOT_SEEN
-                )
+                raise UserError(f"node {waiting[0]} is not Ready after {wait_s:g} s (--wait)", Exit.NOT_SEEN)
             await asyncio.sleep(0.5)
             await side.survey()
     node = next(node for node in side.nodes if node.name == NODE_NAME)
     if annotation(node.obj, NAMES.ann_firmware_sha256) != digest:
-        raise DeviceError(
+        raise UserError(
             f"node {NODE_NAME} runs another build than the one that was flashed (SHA-256 {digest}): {node.software}",
             Exit.NOT_SEEN,
         )
@@ -91,6 +90,6 @@ async def _provision(
     for link in control.process_ids():  # the run's own KUBE32_HOME has no other
         stack.callback(tether_to(link))
     if not provisioning.succeeded(settings, status):
-        raise DeviceError(
+        raise UserError(
             f"node {NODE_NAME} has not started. The board reports: {status['state']}", Exit.NOT_SEEN
         )

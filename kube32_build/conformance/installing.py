@@ -6,12 +6,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.system import files
 from kube32_build.commands.device import given_image
 from kube32_build.compile import esp
 from kube32_build.conformance import cable, ownership
 from kube32_build.device import firmware, flashing, identity, matching, port_names, provisioning, stored_data
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import connected
 from kube32_build.device.ports import Port
@@ -38,7 +38,7 @@ class Request:
 
 
 def image_for(request: Request, screen: flashing.Screen) -> Firmware:
-    """The image of --from, or a new build. Raises DeviceError, BuildError."""
+    """The image of --from, or a new build. Raises UserError."""
     board, known = request.board, request.known
     image = given_image(request.source, request.sha256, screen.say)
     if image is None:
@@ -50,12 +50,12 @@ def image_for(request: Request, screen: flashing.Screen) -> Firmware:
 
 
 def digest_of(image: Firmware) -> str:
-    """The SHA-256 that a node reports while it runs this image. Raises DeviceError."""
+    """The SHA-256 that a node reports while it runs this image. Raises UserError."""
     slots = {one.offset for one in image.partitions if one.type == _APP}
     for part, data in image.parts:
         if part.offset in slots:
             return hashlib.sha256(data).hexdigest()
-    raise DeviceError(f"{image.source} has no application image", Exit.INPUT)
+    raise UserError(f"{image.source} has no application image")
 
 
 def check_owner(request: Request, port: Port) -> tuple[Port, dict[str, str]]:

@@ -1,11 +1,12 @@
-"""Decides whether a run may use a board. Each check raises DeviceError for one that is somebody's."""
+"""Decides whether a run may use a board. Each check raises UserError for one that is somebody's."""
 
 from pathlib import Path
 
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, text
 from kube32_build.device import journals, stored_data
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.loader import Loader
 from kube32_build.link.provisioning import is_linked
 
@@ -13,8 +14,8 @@ NODE_NAME = "conformance-board"
 """A board has this name only during a run, or after a run that did not finish."""
 
 
-def refusal(cause: str, state: str = "Nothing was written") -> DeviceError:
-    return DeviceError(
+def refusal(cause: str, state: str = "Nothing was written") -> UserError:
+    return UserError(
         f"this board {cause}. Use another board, or erase this one with --take. {state}", Exit.BOARD
     )
 

@@ -5,11 +5,10 @@ from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
 from functools import cache
 
-from kube32.boards.fields import BoardError
-from kube32.boards.partition_table import PartitionError
 from kube32.conformance import suite
 from kube32.conformance.errors import CannotRun, Skipped
 from kube32.conformance.runner import Result
+from kube32.console.errors import UserError
 from kube32_build.commands.device import _has_flash
 from kube32_build.conformance import cable, cluster, installing, workspace
 from kube32_build.conformance.cluster import blocking
@@ -17,12 +16,10 @@ from kube32_build.conformance.installing import Request
 from kube32_build.conformance.logbook import Logbook
 from kube32_build.conformance.ownership import NODE_NAME
 from kube32_build.device import decoding, identity
-from kube32_build.device.errors import DeviceError
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
 from kube32_build.link import control, records
-from kube32_build.steps import BuildError
 
 
 class BoardRun:
@@ -40,7 +37,7 @@ class BoardRun:
             async with AsyncExitStack() as stack:
                 cabled = await self._prepare(stack)
                 await suite.run(replace(options, _cabled=cabled), results)
-        except (DeviceError, BoardError, BuildError, PartitionError) as error:
+        except UserError as error:
             raise CannotRun(str(error)) from None
         except BrokenPipeError:
             raise
@@ -91,7 +88,7 @@ class BoardRun:
         await blocking(self._read_memory)
         try:
             has_restarted = await blocking(cable.reset, self._port, self._request.wait_s)
-        except DeviceError as error:
+        except UserError as error:
             raise CannotRun(f"cannot reset node {NODE_NAME}: {error}") from None
         if not has_restarted:
             raise Skipped("needs a port that can reset the board, and this board has ignored its RTS line")
@@ -101,7 +98,7 @@ class BoardRun:
         return self._logbook.read(links[0] / control.LOG, title) if links else ""
 
     def _read_memory(self) -> None:
-        with suppress(DeviceError):
+        with suppress(UserError):
             facts = cable.ask(self._port, "HEAP", "TASKS")
             self._logbook.note_memory(facts["HEAP"], facts["TASKS"])
 
@@ -118,7 +115,7 @@ class BoardRun:
         def load() -> Callable[[str], list[str]]:
             try:
                 return decoding.of_image(image.source, self._request.sha256).explain
-            except DeviceError as error:
+            except UserError as error:
                 cause = f"not decoded: {error}"
                 return lambda _: [cause]
 
@@ -128,5 +125,5 @@ class BoardRun:
         """A failure changes no verdict, because the next run recognizes the board."""
         try:
             cable.release(self._port, self._request.wait_s)
-        except DeviceError as error:
+        except UserError as error:
             self._screen.say(f"Note: the board keeps this run's settings until the next run: {error}")

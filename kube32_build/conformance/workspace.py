@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.system import files
 from kube32.system.home import home
-from kube32_build.device.errors import DeviceError
 from kube32_build.link import control, records
 
 _PREFIX, _LOCK = "run-", "lock"
@@ -23,7 +23,7 @@ def parent() -> Path:
 def remove_dead() -> None:
     """Removes the folders of killed runs. One of them may still have a link that holds the board's port."""
     for folder in parent().glob(f"{_PREFIX}*"):
-        with suppress(OSError, DeviceError):
+        with suppress(OSError, UserError):
             with _locked(folder, os.O_RDWR):  # a live run holds the lock
                 pass
             _remove(folder)

@@ -6,18 +6,14 @@ from pathlib import Path
 from elftools.elf.elffile import ELFFile
 
 from kube32_build.device.decoding import Decoder
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.image import symbols
 
 
 class Program(Decoder):
-    """An ELF file with its symbols. Raises DeviceError if it is none."""
+    """An ELF file with its symbols. Raises UserError if it is none."""
 
     def __init__(self, path: Path) -> None:
-        try:
-            super().__init__(symbols.of_elf(path))
-        except symbols.SymbolsError as error:
-            raise DeviceError(str(error), Exit.INPUT) from None
+        super().__init__(symbols.of_elf(path))
         self._elf = ELFFile(BytesIO(path.read_bytes()))
 
     def place(self, address: int) -> str:

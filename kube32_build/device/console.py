@@ -11,11 +11,11 @@ from dataclasses import dataclass, field
 
 import serial
 
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.formats.link_frames import NAMES, WHOLE_FRAME
 from kube32_build.device import _status
 from kube32_build.device.diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError
 from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import control
@@ -55,7 +55,7 @@ class Answer:
 
 
 class Console:
-    """An open console, whose lines all pass through `diagnosis`. Raises DeviceError when the board is gone."""
+    """An open console, whose lines all pass through `diagnosis`. Raises UserError when the board is gone."""
 
     def __init__(self, port: Port, device: serial.Serial, diagnosis: Diagnosis | None = None) -> None:
         self.diagnosis = diagnosis or Diagnosis()
@@ -164,7 +164,7 @@ class Console:
                 others.append(line)
         return None
 
-    def _gone(self) -> DeviceError:
+    def _gone(self) -> UserError:
         return PortGone(f"the board at {self._port.path} was disconnected")
 
 
@@ -185,7 +185,7 @@ def shown(raw: bytes) -> str:
 
 @contextmanager
 def opened(port: Port, diagnosis: Diagnosis | None = None) -> Iterator[Console]:
-    """The console at a port. Opening it disturbs neither the board nor its USB link. Raises DeviceError."""
+    """The console at a port. Opening it disturbs neither the board nor its USB link. Raises UserError."""
     device = control.console(port) or open_port(port)
     try:
         yield Console(port, device, diagnosis)
@@ -213,7 +213,7 @@ def _discard_output(device: serial.Serial) -> None:
 
 def describe(port: Port, patience_s: float = 1) -> str:
     """What runs at a port, for a list of ports: a node's name, or "". Never raises."""
-    with suppress(DeviceError), opened(port, Diagnosis(lambda _: None)) as console:
+    with suppress(UserError), opened(port, Diagnosis(lambda _: None)) as console:
         if facts := console.status(patience_s / 2) or console.status(patience_s / 2):
             return " ".join(f"{name} {facts[name]}" for name in ("node", "version", "mac") if name in facts)
     return ""

@@ -4,8 +4,8 @@ import re
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from kube32.console.errors import UserError
 from kube32_build.device import firmware
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import Location
 from kube32_build.image import archives
 from kube32_build.image import symbols as image_symbols
@@ -59,13 +59,12 @@ class Decoder:
 
 
 def of_image(source: str, sha256: str) -> Decoder:
-    """The decoder for an image folder, or for an image archive at a path or URL. Raises DeviceError."""
-    try:
-        if not firmware.is_archive(source, sha256):
-            return Decoder(image_symbols.of_image(Path(source)))
-        with TemporaryDirectory(prefix="kube32-") as folder:
-            return Decoder(image_symbols.of_image(archives.unpack(Location(source), sha256, Path(folder))))
-    except archives.ArchiveError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
-    except image_symbols.SymbolsError as error:
-        raise DeviceError(f"{source}: {error}", Exit.INPUT) from None
+    """The decoder for an image folder, or for an image archive at a path or URL. Raises UserError."""
+    with TemporaryDirectory(prefix="kube32-") as scratch:
+        folder = Path(source)
+        if firmware.is_archive(source, sha256):
+            folder = archives.unpack(Location(source), sha256, Path(scratch))
+        try:
+            return Decoder(image_symbols.of_image(folder))
+        except UserError as error:
+            raise UserError(f"{source}: {error}") from None

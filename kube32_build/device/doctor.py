@@ -8,9 +8,9 @@ from importlib import metadata
 from pathlib import Path
 
 from kube32.boards.catalog import board
+from kube32.console.errors import UserError
 from kube32_build.compile import esp, pio
 from kube32_build.generate import project
-from kube32_build.steps import BuildError
 
 _ESPTOOL = (5, 7)
 _BUILDERS = ("ESP-IDF", "PlatformIO")
@@ -70,7 +70,6 @@ def _meddlers() -> Iterator[Finding]:
 def _ports() -> Iterator[Finding]:
     try:
         from kube32_build.device import ports
-        from kube32_build.device.errors import DeviceError
     except ModuleNotFoundError:
         return
     boards = ports.boards()
@@ -85,7 +84,7 @@ def _ports() -> Iterator[Finding]:
         try:
             ports.look(port)
             yield Finding(port.path, f"{port.kind}, {port.serial or 'without a serial number'}")
-        except DeviceError as error:
+        except UserError as error:
             yield Finding(port.path, port.kind, str(error))
 
 
@@ -98,7 +97,7 @@ def _builder() -> Finding:
     program = pio.platformio()
     try:
         obstacles = esp.obstacles(os.environ, project.default_folder(board("devkit")).parent)
-    except BuildError as error:
+    except UserError as error:
         obstacles = [str(error)]
     if obstacles or program is None:
         found = f"{program} cannot build the firmware" if program else "not installed"

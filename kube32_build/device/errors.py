@@ -16,11 +16,3 @@ class Exit(IntEnum):
     """Writing began and did not end."""
     NOT_SEEN = 6
     """Written and verified, but the board was not seen to run."""
-
-
-class DeviceError(Exception):
-    """str() is for people: what happened, and what to do."""
-
-    def __init__(self, message: str, code: Exit) -> None:
-        super().__init__(message)
-        self.code = code

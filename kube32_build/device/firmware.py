@@ -7,13 +7,12 @@ from tempfile import TemporaryDirectory
 
 from kube32.boards.catalog import Board
 from kube32.boards.partition_table import TABLE_AT, Partition
-from kube32_build.device.errors import DeviceError, Exit
+from kube32.console.errors import UserError
 from kube32_build.downloads import Location
 from kube32_build.generate.partitions import from_binary
 from kube32_build.image import archives, images
-from kube32_build.image.parts import Part, PartsError, listed_board, listed_version, parts
+from kube32_build.image.parts import Part, listed_board, listed_version, parts
 from kube32_build.image.signing import SigningKey
-from kube32_build.steps import BuildError
 
 _OTA_DATA = (1, 0x00)
 
@@ -62,42 +61,39 @@ class Firmware:
 
 
 def read(folder: Path, *, from_archive: bool = False) -> Firmware:
-    """The firmware in a folder. Raises DeviceError."""
-    try:
-        found = [(part, part.read()) for part in parts(folder, from_archive=from_archive)]
-    except PartsError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    """The firmware in a folder. Raises UserError."""
+    found = [(part, part.read()) for part in parts(folder, from_archive=from_archive)]
     table = next((data for part, data in found if part.offset == TABLE_AT), b"")
     partitions = from_binary(table)
     if not partitions:
-        raise DeviceError(f"{folder} has no partition table at offset {TABLE_AT:#x}", Exit.INPUT)
+        raise UserError(f"{folder} has no partition table at offset {TABLE_AT:#x}")
     for part, data in found:
         if fault := _fault(part, len(data), partitions):
-            raise DeviceError(f"{part.path}: {fault}", Exit.INPUT)
+            raise UserError(f"{part.path}: {fault}")
     return Firmware(
         found, partitions, str(folder), listed_board(folder), listed_version(folder), from_archive
     )
 
 
 def is_archive(source: str | Path | None, sha256: str = "") -> bool:
-    """Whether `source` is given and is not a folder. Raises DeviceError for a checksum that nothing would check."""
+    """Whether `source` is given and is not a folder. Raises UserError for a checksum that nothing would check."""
     if source and (Location(str(source)).is_url or not Path(source).is_dir()):
         return True
     if sha256:
-        raise DeviceError("--sha256 needs an image archive to verify: give one with --from", Exit.INPUT)
+        raise UserError("--sha256 needs an image archive to verify: give one with --from")
     return False
 
 
 def load(source: str | Path, sha256: str = "") -> Firmware:
-    """The firmware in a folder, or in a verified image archive at a path or URL. Raises DeviceError."""
+    """The firmware in a folder, or in a verified image archive at a path or URL. Raises UserError."""
     if not is_archive(source, sha256):
         return read(Path(source))
     archive = Location(str(source))
     with TemporaryDirectory(prefix="kube32-") as folder:
         try:
             found = read(archives.unpack(archive, sha256, Path(folder)), from_archive=True)
-        except (archives.ArchiveError, DeviceError) as error:
-            raise DeviceError(str(error).replace(folder, str(archive)), Exit.INPUT) from None
+        except UserError as error:
+            raise UserError(str(error).replace(folder, str(archive))) from None
     # Later messages name the archive instead of the deleted folder.
     named = [
         (replace(part, path=archive.name / part.path.relative_to(folder)), data) for part, data in found.parts
@@ -106,48 +102,43 @@ def load(source: str | Path, sha256: str = "") -> Firmware:
 
 
 def signed(found: Firmware, key: SigningKey | None) -> Firmware:
-    """The firmware with its program signed, if there is a key. Its files do not change. Raises DeviceError."""
+    """The firmware with its program signed, if there is a key. Its files do not change. Raises UserError."""
     if key is None:
         return found
-    try:
-        return replace(found, parts=list(images.with_signature(dict(found.parts), key).items()))
-    except (BuildError, OSError) as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    return replace(found, parts=list(images.with_signature(dict(found.parts), key).items()))
 
 
 def board_of(found: Firmware, known: Sequence[Board]) -> Board | None:
-    """The board that a firmware was built for; None if it does not say. Raises DeviceError for an unknown one."""
+    """The board that a firmware was built for; None if it does not say. Raises UserError for an unknown one."""
     board = next((one for one in known if one.id == found.board and one.is_esp), None)
     if found.board and board is None:
-        raise DeviceError(
+        raise UserError(
             f'{found.source} was built for the unknown board "{found.board}": set KUBE32_BOARDS to the '
             "folder of its board file, or use the Kube32 version that built it",
-            Exit.INPUT,
         )
     return board
 
 
 def check_for(board: Board, found: Firmware, known: Sequence[Board]) -> str:
-    """Raises DeviceError unless a firmware is intact and runs on this board. Returns a warning, or ""."""
+    """Raises UserError unless a firmware is intact and runs on this board. Returns a warning, or ""."""
     other = f"{found.source} was built for {found.board}, not {board.id}"
     is_other = found.board not in ("", board.id)
     if is_other and found.is_archive:
-        raise DeviceError(f"{other}: use kube32-{board.id}.zip. Nothing was written", Exit.INPUT)
+        raise UserError(f"{other}: use kube32-{board.id}.zip. Nothing was written")
     try:
         images.check(board, dict(found.parts))
-    except BuildError as error:
-        raise DeviceError(f"{error}. Nothing was written", Exit.INPUT) from None
+    except UserError as error:
+        raise UserError(f"{error}. Nothing was written") from None
     if any(one.id == found.board and one.firmware_kind != board.firmware_kind for one in known):
-        raise DeviceError(
+        raise UserError(
             f"{found.source} was built for {found.board}, whose image is incompatible with {board.id}. "
             "Nothing was written",
-            Exit.INPUT,
         )
     return f"warning: {other}, so it uses the drivers and pins of {found.board}" if is_other else ""
 
 
 def read_for(board: Board, folder: Path, known: Sequence[Board]) -> Firmware:
-    """The firmware in a folder. Raises DeviceError unless it is intact and built for this board's hardware."""
+    """The firmware in a folder. Raises UserError unless it is intact and built for this board's hardware."""
     found = read(folder)
     check_for(board, found, known)
     return found

@@ -7,8 +7,9 @@ from typing import Protocol
 
 from kube32.boards.catalog import Board
 from kube32.boards.partition_table import Partition
+from kube32.console.errors import UserError
 from kube32_build.device import identity, journals, matching, stored_data
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.firmware import Firmware
 from kube32_build.device.loader import Facts, Loader, Progress, connected
 from kube32_build.device.ports import Port
@@ -63,14 +64,14 @@ class Result:
 def flash(
     board: Board, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen, known: Sequence[Board] = ()
 ) -> Result:
-    """Writes a firmware. A refusal names those of the `known` boards that fit. Raises DeviceError."""
+    """Writes a firmware. A refusal names those of the `known` boards that fit. Raises UserError."""
     with connected(port, board.download_mode, wishes.patience_s) as loader:
         with restarted_on_error(loader):
             if warning := check_board(board, loader.facts, wishes, known):
                 screen.say(warning)
             check_size(firmware.flash_bytes, loader.facts)
             if not wishes.erase and (loss := stored_data.loss(loader, firmware.partitions)):
-                raise DeviceError(
+                raise UserError(
                     f"this image has another partition table, so the board would lose {loss}. Save what you need, "
                     f"and add --erase to erase the whole flash. {_UNTOUCHED}",
                     Exit.BOARD,
@@ -93,7 +94,7 @@ def restarted_on_error(loader: Loader) -> Iterator[None]:
 
 
 def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, screen: Screen) -> Result:
-    """Writes a firmware, and resets the chip. Check the chip and `stored_data.loss` first. Raises DeviceError."""
+    """Writes a firmware, and resets the chip. Check the chip and `stored_data.loss` first. Raises UserError."""
     facts = loader.facts
     result = Result(port.path, facts.chip, facts.mac)
     there = [] if wishes.erase else journals.layout(loader)
@@ -118,51 +119,51 @@ def install(loader: Loader, firmware: Firmware, port: Port, wishes: Wishes, scre
 
 
 def await_firmware(port: Port, wishes: Wishes) -> dict[str, str]:
-    """Returns the STATUS of a board that was just flashed. Raises DeviceError if it does not start."""
+    """Returns the STATUS of a board that was just flashed. Raises UserError if it does not start."""
     start = await_start(port, wishes.patience_s)
     if not start.facts:
         problem = f"the firmware is written and verified, but the board did not respond: {start.why_not}"
         if not start.has_remedy:
             problem += ". Unplug it, plug it in again, and check its output with kube32-build monitor"
             problem += identity.wsl_advice()
-        raise DeviceError(problem, Exit.NOT_SEEN)
+        raise UserError(problem, Exit.NOT_SEEN)
     return start.facts
 
 
 def check_board(board: Board, facts: Facts, wishes: Wishes, known: Sequence[Board]) -> str:
-    """Raises DeviceError if this board's firmware is not for this chip or port. Returns a warning, or ""."""
+    """Raises UserError if this board's firmware is not for this chip or port. Returns a warning, or ""."""
     if facts.chip != board.chip:
-        raise DeviceError(
+        raise UserError(
             f"this chip is an {facts.chip}, but {board.id} has an {board.chip}. {_UNTOUCHED}", Exit.BOARD
         )
     check_unlocked(facts)
     if not wishes.ignore_psram and (mismatch := matching.psram_mismatch(board, facts, known)):
-        raise DeviceError(f"{mismatch}. {_UNTOUCHED}", Exit.BOARD)
+        raise UserError(f"{mismatch}. {_UNTOUCHED}", Exit.BOARD)
     package = matching.package_mismatch(board, facts)
     if mismatch := matching.port_mismatch(board, facts) or ("" if wishes.board_is_named else package):
-        raise DeviceError(f"{mismatch}{matching.advice(facts, known)}. {_UNTOUCHED}", Exit.BOARD)
+        raise UserError(f"{mismatch}{matching.advice(facts, known)}. {_UNTOUCHED}", Exit.BOARD)
     return package and f"warning: {package}"
 
 
 def check_unlocked(facts: Facts) -> None:
-    """Raises DeviceError if the chip's security settings keep it from running Kube32."""
+    """Raises UserError if the chip's security settings keep it from running Kube32."""
     if facts.is_signed or facts.is_locked:
         what = (
             "boots only signed firmware (secure boot)"
             if facts.is_signed
             else "is locked (secure download mode)"
         )
-        raise DeviceError(f"this chip {what}, so it cannot run Kube32. {_UNTOUCHED}", Exit.BOARD)
+        raise UserError(f"this chip {what}, so it cannot run Kube32. {_UNTOUCHED}", Exit.BOARD)
     if facts.is_encrypted:
-        raise DeviceError(
+        raise UserError(
             f"the flash of this chip is encrypted, so it cannot run Kube32. {_UNTOUCHED}", Exit.BOARD
         )
 
 
 def check_size(needed_bytes: int, facts: Facts) -> None:
-    """Raises DeviceError if the flash is too small."""
+    """Raises UserError if the flash is too small."""
     if facts.flash_bytes < needed_bytes:
-        raise DeviceError(
+        raise UserError(
             f"this board has {facts.flash_bytes >> 20} MB of flash, and the firmware needs "
             f"{-(-needed_bytes >> 20)} MB. {_UNTOUCHED}",
             Exit.BOARD,
@@ -207,13 +208,13 @@ def _interrupted_state(wishes: Wishes, result: Result) -> str:
 
 @contextmanager
 def _guarded(state: str) -> Iterator[None]:
-    """If the block is interrupted, raises a DeviceError that includes the `state` of the board."""
+    """If the block is interrupted, raises a UserError that includes the `state` of the board."""
     try:
         yield
     except KeyboardInterrupt:
-        raise DeviceError(f"interrupted. {state}", Exit.BROKEN_OFF) from None
-    except DeviceError as error:
-        raise DeviceError(f"{error}. {state}", Exit.BROKEN_OFF) from error
+        raise UserError(f"interrupted. {state}", Exit.BROKEN_OFF) from None
+    except UserError as error:
+        raise UserError(f"{error}. {state}", Exit.BROKEN_OFF) from error
 
 
 def _write(

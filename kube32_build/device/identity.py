@@ -13,11 +13,12 @@ from typing import Self, TypeVar
 
 import serial
 
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS
 from kube32_build.device import port_names, ports
 from kube32_build.device.console import Answer, Console, _close, describe
 from kube32_build.device.diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone, mac_of, shown_mac
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import control, lookup
@@ -33,7 +34,7 @@ T = TypeVar("T")
 
 
 def select(path: str = "", mac: str = "") -> Port:
-    """The usable port that --port and --mac mean, or that of the only board. Raises DeviceError."""
+    """The usable port that --port and --mac mean, or that of the only board. Raises UserError."""
 
     def attempt(_waited_s: float) -> Port:
         linked = lookup.served_port(port_names.digits(mac)) if mac and not path else None
@@ -42,7 +43,7 @@ def select(path: str = "", mac: str = "") -> Port:
         return port
 
     if path and mac and not port_names.is_mac(mac):
-        raise DeviceError(f'--mac "{mac}": give a MAC address, such as f4:12:fa:01:02:03', Exit.INPUT)
+        raise UserError(f'--mac "{mac}": give a MAC address, such as f4:12:fa:01:02:03')
     found = _waiting(attempt, RETURN_S)
     meant = replace(found, mac=port_names.digits(mac) or port_names.usb_mac(found))
     check_mac(meant, port_names.usb_mac(found))
@@ -50,7 +51,7 @@ def select(path: str = "", mac: str = "") -> Port:
 
 
 def with_port(port: Port, use: Callable[[Port], T], patience_s: float | None = None) -> T:
-    """Calls `use` with the port's present place, and waits if it has vanished. Raises DeviceError."""
+    """Calls `use` with the port's present place, and waits if it has vanished. Raises UserError."""
     limit_s = RETURN_S if patience_s is None else patience_s
 
     def attempt(waited_s: float) -> T:
@@ -69,7 +70,7 @@ def _waiting(attempt: Callable[[float], T], patience_s: float) -> T:
         waited_s = time.monotonic() - began
         try:
             return attempt(waited_s)
-        except DeviceError as error:
+        except UserError as error:
             was_gone = was_gone or isinstance(error, PortGone)
             if not was_gone or error.code != Exit.PORT or waited_s >= patience_s:
                 raise
@@ -84,9 +85,9 @@ def wsl_advice() -> str:
 
 
 def check_mac(port: Port, mac: str) -> None:
-    """Raises DeviceError if `mac`, which the board at this port reports, is not that of the board that is meant."""
+    """Raises UserError if `mac`, which the board at this port reports, is not that of the board that is meant."""
     if port.mac and mac and port_names.digits(mac) != port.mac:
-        raise DeviceError(
+        raise UserError(
             f"another board ({shown_mac(mac)}) is at {port.path} instead of {shown_mac(port.mac)}; {_AGAIN}",
             Exit.BOARD,
         )
@@ -96,7 +97,7 @@ class Connection(Console):
     """The console of one board. When the port vanishes, a command gets no response, and the next one reopens it."""
 
     def __init__(self, port: Port, diagnosis: Diagnosis | None = None, *, direct: bool = False) -> None:
-        """`direct` bypasses the USB link, from which the port must be borrowed. Raises DeviceError."""
+        """`direct` bypasses the USB link, from which the port must be borrowed. Raises UserError."""
         self.port = port
         """Where the board is, and its MAC address once that is known."""
         self.losses = 0
@@ -116,7 +117,7 @@ class Connection(Console):
 
     def _open(self, found: Port) -> serial.Serial:
         if not found.mac and not port_names.is_same_place(self.port, found):
-            raise DeviceError(
+            raise UserError(
                 f"{found.path} was reconnected, and may now be another board; {_AGAIN}", Exit.BOARD
             )
         shared = None if self._is_direct else control.console(found)
@@ -126,7 +127,7 @@ class Connection(Console):
         return device
 
     def ask(self, command: str, patience_s: float, others: list[str] | None = None) -> Answer | None:
-        """Only STATUS is sent before the board is known to be the right one. Raises DeviceError."""
+        """Only STATUS is sent before the board is known to be the right one. Raises UserError."""
         if self._is_lost:
             self._resume(with_port(self.port, self._open))
         if command != "STATUS" and not self._is_checked and self.status(patience_s) is None:
@@ -140,7 +141,7 @@ class Connection(Console):
             return None
 
     def status(self, patience_s: float, others: list[str] | None = None) -> dict[str, str] | None:
-        """Raises DeviceError if another board responds."""
+        """Raises UserError if another board responds."""
         facts = super().status(patience_s, others)
         if facts is not None and not port_names.usb_mac(self.port):
             check_mac(self.port, mac_of(facts))
@@ -150,7 +151,7 @@ class Connection(Console):
 
 
 def inspect(port: Port, timeout_s: float, *, direct: bool = False) -> tuple[Port, dict[str, str]]:
-    """The board's port, and its STATUS and NET, without a reset. Raises DeviceError.
+    """The board's port, and its STATUS and NET, without a reset. Raises UserError.
 
     The facts are empty only if the board is in a boot loop, or has shown no sign of Kube32 for `timeout_s`.
     """
@@ -162,7 +163,7 @@ def inspect(port: Port, timeout_s: float, *, direct: bool = False) -> tuple[Port
     if console.diagnosis.is_looping:
         return console.port, {}
     if console.shows_kube32:
-        raise DeviceError(
+        raise UserError(
             f"the board at {console.port.path} runs Kube32, but gave no complete STATUS, so it may run pods. "
             "Check the cable and run this again, or discard its pods' state with kube32-build flash BOARD",
             Exit.BOARD,
@@ -192,7 +193,7 @@ def _await_status(console: Connection, timeout_s: float) -> dict[str, str] | Non
 
 
 def check_before_reset(meant: Port, found: Port, timeout_s: float) -> None:
-    """Raises DeviceError if another Kube32 board has taken the place of `meant`. The port must be borrowed."""
+    """Raises UserError if another Kube32 board has taken the place of `meant`. The port must be borrowed."""
     if usb_mac := port_names.usb_mac(found):
         check_mac(replace(meant, path=found.path), usb_mac)
         if meant.mac:
@@ -207,21 +208,21 @@ def check_before_reset(meant: Port, found: Port, timeout_s: float) -> None:
     check_mac(replace(meant, path=found.path), mac_of(facts))
     is_recognized = bool(meant.mac) and mac_of(facts) == meant.mac
     if facts.get("pods", "0") != "0" and not is_recognized:
-        raise DeviceError(
+        raise UserError(
             f"{there.path} was reconnected, and now has the node {facts['node']}, which runs pods; {_AGAIN}",
             Exit.BOARD,
         )
 
 
 def reset(port: Port) -> None:
-    """Resets the board through DTR and RTS, as its button would. Raises DeviceError."""
+    """Resets the board through DTR and RTS, as its button would. Raises UserError."""
     with control.borrowed(port):
         with_port(port, lambda found: _pulse_reset(port, found))
 
 
 def _pulse_reset(meant: Port, found: Port) -> None:
     check_before_reset(meant, found, RETURN_S)
-    refusal = DeviceError(f"{found.path} has no DTR and RTS lines, so it cannot reset the board", Exit.PORT)
+    refusal = UserError(f"{found.path} has no DTR and RTS lines, so it cannot reset the board", Exit.PORT)
     if not port_names.can_have_lines(found):
         raise refusal
     device = open_port(found)

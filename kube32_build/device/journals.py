@@ -6,10 +6,11 @@ from itertools import count
 from pathlib import Path
 
 from kube32.boards.partition_table import TABLE_AT, Partition
+from kube32.console.errors import UserError
 from kube32.contract import K32L
 from kube32.formats.k32l import Geometry, resolve, scan
 from kube32.system.files import open_fd
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.loader import Loader, Progress
 from kube32_build.device.old_storage import NoFileSystem, read_file
 from kube32_build.generate.partitions import TABLE_BYTES, from_binary
@@ -49,7 +50,7 @@ def in_storage(loader: Loader, partitions: list[Partition]) -> bytes | None:
 
 
 def size(loader: Loader) -> int:
-    """The bytes of the board's journal. Raises DeviceError if it has none."""
+    """The bytes of the board's journal. Raises UserError if it has none."""
     return _place(loader).size
 
 
@@ -64,28 +65,24 @@ def read_within(loader: Loader, partition: Partition, at: int, size: int) -> byt
 
 
 def pull(loader: Loader, progress: Progress) -> bytes:
-    """The board's journal. Raises DeviceError."""
+    """The board's journal. Raises UserError."""
     place = _place(loader)
     return loader.read(place.offset, place.size, progress)
 
 
 def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> None:
-    """Writes a journal into the board. Raises DeviceError, also if the board has a newer one and `force` is not set."""
+    """Writes a journal into the board. Raises UserError, also if the board has a newer one and `force` is not set."""
     place = _place(loader)
     if len(image) != place.size:
-        raise DeviceError(
+        raise UserError(
             f"the journal has {len(image)} bytes, but the board's partition has {place.size}; "
             "for a 1 MiB partition, convert it with kube32-cli journal salvage FILE --to NEW --profile board",
-            Exit.INPUT,
         )
     if not revision(image):
-        raise DeviceError(
-            "the file is not a journal; run kube32-cli journal check FILE for details", Exit.INPUT
-        )
+        raise UserError("the file is not a journal; run kube32-cli journal check FILE for details")
     if not force and revision(loader.read(place.offset, place.size)) > revision(image):
-        raise DeviceError(
+        raise UserError(
             "the board's journal is newer than the file. Nothing was written; use --force to overwrite it",
-            Exit.INPUT,
         )
     loader.write(place.offset, image, progress)
 
@@ -93,9 +90,7 @@ def push(loader: Loader, image: bytes, progress: Progress, *, force: bool) -> No
 def _place(loader: Loader) -> Partition:
     place = journal_of(layout(loader))
     if place is None:
-        raise DeviceError(
-            "the board has no journal partition: run kube32-build flash BOARD first", Exit.BOARD
-        )
+        raise UserError("the board has no journal partition: run kube32-build flash BOARD first", Exit.BOARD)
     return place
 
 
@@ -110,7 +105,7 @@ def saved_files(mac: str) -> list[Path]:
 
 
 def save(image: bytes, mac: str) -> Path:
-    """Writes a journal to a new file in the current folder, and returns that. Raises DeviceError."""
+    """Writes a journal to a new file in the current folder, and returns that. Raises UserError."""
     stem = saved_name(mac)
     names = (stem.with_stem(f"{stem.stem}{f'-{number}' if number else ''}") for number in count())
     path = next(name for name in names if not name.exists())
@@ -119,9 +114,9 @@ def save(image: bytes, mac: str) -> Path:
 
 
 def write_file(path: Path, image: bytes) -> None:
-    """Writes a journal to a new file, for its owner alone: it may hold Secrets. Raises DeviceError."""
+    """Writes a journal to a new file, for its owner alone: it may hold Secrets. Raises UserError."""
     try:
         with os.fdopen(open_fd(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL), "wb") as file:
             file.write(image)
     except OSError as error:
-        raise DeviceError(f"{path} cannot be written: {error.strerror}", Exit.INPUT) from None
+        raise UserError(f"{path} cannot be written: {error.strerror}") from None

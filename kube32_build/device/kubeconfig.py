@@ -13,13 +13,13 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Target, connected
 from kube32.client.kubeconfig import KubeconfigError, render_kubeconfig
 from kube32.client.kubeconfig_file import check_change, file_to_change, put_context
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.net.hosts import is_loopback
 from kube32.system import shell
 from kube32_build.device import provisioning
 from kube32_build.device.console import Console
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.identity import Connection
 from kube32_build.device.ports import Port
 from kube32_build.link.records import readable
@@ -54,17 +54,14 @@ class Access:
 
 
 def target_file(given: Path | None) -> Path:
-    """The kubeconfig that gets the context. Raises DeviceError if it cannot be changed."""
+    """The kubeconfig that gets the context. Raises UserError if it cannot be changed."""
     target = file_to_change(given)
-    try:
-        check_change(target)
-    except KubeconfigError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    check_change(target)
     return target
 
 
 def install(port: Port, target: Path) -> Access:
-    """Sets the board's clock, adds its context to `target` and tries that. Raises DeviceError."""
+    """Sets the board's clock, adds its context to `target` and tries that. Raises UserError."""
     with Connection(port) as console:
         access = read(console)
         status = provisioning.await_status(console, provisioning.ANSWER_S)
@@ -74,13 +71,13 @@ def install(port: Port, target: Path) -> Access:
         asyncio.run(
             connected(Target(target, access.context, ""), lambda cluster: cluster.client.list("Node"))
         )
-    except KubeconfigError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
-    except (CliError, ApiError) as error:
+    except KubeconfigError:
+        raise
+    except (UserError, ApiError) as error:
         remedy = "Check that this computer is on the board's network"
         if is_loopback(urlsplit(access.server).hostname or "") and any(readable()):
             remedy = "Check the USB cable, and run kube32-build link start"
-        raise DeviceError(
+        raise UserError(
             f"context {access.context} was saved in {target}, but a test request failed: {error}. {remedy}",
             Exit.NOT_SEEN,
         ) from None
@@ -96,7 +93,7 @@ def summary(access: Access, target: Path) -> str:
 
 
 def read(console: Console) -> Access:
-    """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises DeviceError."""
+    """Asks until an answer is intact: a UART loses bytes, and log lines interleave. Raises UserError."""
     problem = "the board is not responding on its console; check the cable"
     refusals = set()
     for _ in range(_ATTEMPTS):
@@ -108,11 +105,11 @@ def read(console: Console) -> Access:
             continue
         if answer.refused:
             cause = answer.text.removeprefix("KUBECONFIG: ")
-            raise DeviceError(provisioning.OLD_FIRMWARE if cause == answer.text else cause, Exit.BOARD)
+            raise UserError(provisioning.OLD_FIRMWARE if cause == answer.text else cause, Exit.BOARD)
         if access := _decode(dict(answer.facts)):
             return access
         problem = "the board's response to KUBECONFIG is corrupted; check the cable"
-    raise DeviceError(problem, Exit.BOARD)
+    raise UserError(problem, Exit.BOARD)
 
 
 def _decode(facts: dict[str, str]) -> Access | None:

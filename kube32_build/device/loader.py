@@ -20,8 +20,9 @@ from esp_pylib.logger import EspLog, EspLogBase
 from esptool import cmds, reset
 from esptool.util import flash_size_bytes, strip_chip_name
 
+from kube32.console.errors import UserError
 from kube32_build.device import identity, port_names
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import _FAILURES, ESPRESSIF, Port, open_port
 from kube32_build.link.control import borrowed
@@ -115,7 +116,7 @@ class Loader:
                 if self._esp is None or _has_vanished(self._port):
                     raise
                 self._is_careful = True
-        raise DeviceError(f"{self._failing}. Nothing was written", Exit.BOARD)
+        raise UserError(f"{self._failing}. Nothing was written", Exit.BOARD)
 
     @property
     def _failing(self) -> str:
@@ -175,7 +176,7 @@ class Loader:
         )
 
     def read(self, offset: int, size: int, progress: Progress = lambda count: None) -> bytes:
-        """Returns what the flash holds. What is blank is not sent. Raises DeviceError."""
+        """Returns what the flash holds. What is blank is not sent. Raises UserError."""
         done = bytearray()
         while len(done) < size:
             piece = min(_BLOCK, size - len(done))
@@ -185,7 +186,7 @@ class Loader:
 
     def write(self, offset: int, data: bytes, progress: Progress = lambda count: None) -> int:
         """Writes what the flash does not have already, and verifies all. Returns how many bytes were written. `offset`
-        is that of a sector. Raises DeviceError.
+        is that of a sector. Raises UserError.
         """
         written = 0
         for at in range(0, len(data), REGION):
@@ -195,7 +196,7 @@ class Loader:
         return written
 
     def erase(self, offset: int, size: int) -> None:
-        """Erases whole sectors, unless they are blank. Raises DeviceError."""
+        """Erases whole sectors, unless they are blank. Raises UserError."""
         blank = _digest(b"\xff" * size)
 
         def erase() -> None:
@@ -205,7 +206,7 @@ class Loader:
         self._again(erase)
 
     def erase_all(self) -> None:
-        """Erases the whole flash. Raises DeviceError."""
+        """Erases the whole flash. Raises UserError."""
         self._again(lambda: self._esp.erase_flash())
 
     def start(self) -> None:
@@ -254,10 +255,10 @@ class Loader:
             except _Corrupted as error:
                 if not tries_left:
                     text = f"flash verification failed between {error}"
-                    raise DeviceError(text, Exit.BROKEN_OFF) from None
+                    raise UserError(text, Exit.BROKEN_OFF) from None
             except _LOST as error:
                 if not tries_left:
-                    raise DeviceError(self._failing, Exit.BROKEN_OFF) from error
+                    raise UserError(self._failing, Exit.BROKEN_OFF) from error
             if len(self._bauds) > 1:
                 self._bauds.pop(0)
             self._is_careful = self._is_careful or tries_left == 1
@@ -278,13 +279,13 @@ class Loader:
 
         try:
             facts = identity.with_port(meant, reconnect, self._patience_s)
-        except DeviceError as error:
+        except UserError as error:
             text = f"the board at {meant.path} disconnected and did not reconnect{identity.wsl_advice()}"
-            raise DeviceError(text if error.code == Exit.PORT else str(error), Exit.BROKEN_OFF) from error
+            raise UserError(text if error.code == Exit.PORT else str(error), Exit.BROKEN_OFF) from error
         if facts.mac != self.facts.mac:
             self.start()
             text = f"the board {self.facts.mac} disconnected, and another board ({facts.mac}) is at {self._port.path}"
-            raise DeviceError(text, Exit.BROKEN_OFF)
+            raise UserError(text, Exit.BROKEN_OFF)
 
 
 def _refuse_reopening() -> None:
@@ -332,7 +333,7 @@ def _hush() -> None:
 def waits(port: Port) -> bool:
     """Whether the chip is in its loader. It stays as it is."""
     _hush()
-    with suppress(DeviceError, *_LOST), borrowed(port), closing(open_port(port)) as device:
+    with suppress(UserError, *_LOST), borrowed(port), closing(open_port(port)) as device:
         esptool.loader.ESPLoader(device).connect("no-reset", attempts=1, detecting=True)
         return True
     return False
@@ -340,7 +341,7 @@ def waits(port: Port) -> bool:
 
 @contextmanager
 def connected(port: Port, recipe: str = "", patience_s: float = 10) -> Iterator[Loader]:
-    """The loader of the chip at a port. `recipe` says how a person gets this board into it. Raises DeviceError."""
+    """The loader of the chip at a port. `recipe` says how a person gets this board into it. Raises UserError."""
     _hush()
     with borrowed(port):
         try:
@@ -348,18 +349,18 @@ def connected(port: Port, recipe: str = "", patience_s: float = 10) -> Iterator[
         except _NotEntered as error:
             how = recipe or "unplug it, hold BOOT, plug it in, release the button"
             text = f"the board at {port.path} did not enter download mode: {how}, then run this again"
-            raise DeviceError(f"{text}. Nothing was written", Exit.BOARD) from error
+            raise UserError(f"{text}. Nothing was written", Exit.BOARD) from error
         with closing(loader):
             try:
                 identity.check_mac(replace(loader.port, mac=port.mac), loader.port.mac)
-            except DeviceError:
+            except UserError:
                 loader.start()
                 raise
             yield loader
 
 
 def _entered(port: Port, patience_s: float) -> Loader:
-    """Tries again if the port vanishes before the chip is in its loader. Raises DeviceError or _NotEntered."""
+    """Tries again if the port vanishes before the chip is in its loader. Raises UserError or _NotEntered."""
     deadline = time.monotonic() + _VANISHING_S
 
     def attempt(found: Port) -> Loader | None:

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.contract import text as texts
 from kube32_build.device import identity, port_names, provisioning, storing
 from kube32_build.device.console import Answer, Console, opened
 from kube32_build.device.diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.ports import Port
 
 PREFIX = "K32_CMD:"
@@ -24,15 +25,15 @@ Show = Callable[[str], None]
 def ask(
     port: Port, commands: list[str], diagnosis: Diagnosis | None = None
 ) -> Iterator[tuple[str, dict[str, str]]]:
-    """Yields each command's verb and the facts that the board answers. Raises DeviceError."""
+    """Yields each command's verb and the facts that the board answers. Raises UserError."""
     with identity.Connection(port, diagnosis) as console:
         for command in commands:
             name = command.removeprefix(PREFIX)
             answer = _response(console, name)
             if answer is None:
-                raise DeviceError(console.diagnosis.explained(_silence(console, name)), Exit.BOARD)
+                raise UserError(console.diagnosis.explained(_silence(console, name)), Exit.BOARD)
             if answer.refused:
-                raise DeviceError(f"the board reports: {answer.text}", Exit.BOARD)
+                raise UserError(f"the board reports: {answer.text}", Exit.BOARD)
             yield name.partition(":")[0], answer.facts
 
 
@@ -60,7 +61,7 @@ def _response(console: identity.Connection, command: str) -> Answer | None:
 
 def _check_role(role: str, status: dict[str, str]) -> None:
     if role not in ("worker", CONTROL_PLANE):
-        raise DeviceError(texts.roles.unknown(), Exit.INPUT)
+        raise UserError(texts.roles.unknown())
     provisioning.check_role(role == CONTROL_PLANE, status)
 
 
@@ -87,7 +88,7 @@ class Follower:
         self._ends = threading.Event()
 
     def run(self) -> None:
-        """Shows lines until `stop`. Raises DeviceError if the port could not be opened even once."""
+        """Shows lines until `stop`. Raises UserError if the port could not be opened even once."""
         was_open, lost_at = False, time.monotonic()
         while not self._ends.is_set():
             is_overdue = time.monotonic() - lost_at >= identity.RETURN_S
@@ -99,7 +100,7 @@ class Follower:
                         self._show("-- reconnected")
                     was_open = True
                     self._follow(self._console)
-            except DeviceError as error:
+            except UserError as error:
                 if not was_open and (is_overdue or not isinstance(error, port_names.PortGone)):
                     raise
                 if self._console is not None:
@@ -120,7 +121,7 @@ class Follower:
         if self._console is None:
             self._show("-- the board is not connected")
             return
-        with suppress(DeviceError):
+        with suppress(UserError):
             self._console.send(text if text.startswith(PREFIX) else PREFIX + text)
 
     def stop(self) -> None:
@@ -144,12 +145,12 @@ def talk(port: Port, show: Show, explain: Callable[[str], list[str]]) -> None:
 
     commands = known_commands(port)
     follower = Follower(port, show, explain)
-    faults: list[DeviceError] = []
+    faults: list[UserError] = []
 
     def run() -> None:
         try:
             follower.run()
-        except DeviceError as error:
+        except UserError as error:
             faults.append(error)
 
     thread = threading.Thread(target=run, daemon=True)

@@ -5,8 +5,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from kube32.console.errors import UserError
 from kube32.system.serial_names import ARE_FILES, real_name
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 
 if TYPE_CHECKING:
     from kube32_build.device.ports import Port
@@ -16,7 +17,7 @@ _USB_SERIAL_JTAG = (0x303A, 0x1001)
 _MAC_DIGITS = 12
 
 
-class PortGone(DeviceError):
+class PortGone(UserError):
     """The port is not there at the moment, but may return."""
 
     def __init__(self, message: str) -> None:

@@ -13,10 +13,11 @@ import serial
 from serial.tools import list_ports
 from serial.urlhandler import protocol_socket
 
+from kube32.console.errors import UserError
 from kube32.system.sockets import unix_socket
 from kube32.system.unix_paths import short_path
 from kube32_build.device import port_names
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone
 
 ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
@@ -97,7 +98,7 @@ def boards() -> list[Port]:
 
 def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lambda port: "") -> Port:
     """The port that is named, or the one with this MAC address, or the only one with a board. Nothing is guessed.
-    `describe` says more of a port where several are listed. Raises DeviceError.
+    `describe` says more of a port where several are listed. Raises UserError.
     """
     listed = all_ports()
     if path:
@@ -114,7 +115,7 @@ def choose(path: str = "", mac: str = "", describe: Callable[[Port], str] = lamb
             f"{_DRIVER if sys.platform != 'linux' else ''}and run kube32-build doctor{others}"
         )
     if len(found) > 1:
-        raise DeviceError(
+        raise UserError(
             f"several boards are connected; choose one with --port or --mac{_list(found, describe)}",
             Exit.PORT,
         )
@@ -183,7 +184,7 @@ class _UnixSocket(protocol_socket.Serial):
 
 
 def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
-    """Opens a port without resetting the board. Raises DeviceError; `look` would have said more."""
+    """Opens a port without resetting the board. Raises UserError; `look` would have said more."""
     made: serial.Serial
     if sys.platform != "win32" and Path(port.path).is_socket():
         made = cast(serial.Serial, _UnixSocket())
@@ -204,7 +205,7 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
         made.open()
     except _REFUSALS as error:
         problem = f"{port.path} cannot be opened: {_cause(error)}"
-        raise (PortGone(problem) if _may_pass(port, error) else DeviceError(problem, Exit.PORT)) from None
+        raise (PortGone(problem) if _may_pass(port, error) else UserError(problem, Exit.PORT)) from None
     try:
         made.dsrdtr = False
         made.dtr = False
@@ -231,7 +232,7 @@ def _cause(error: Exception) -> str:
 
 
 def look(port: Port) -> None:
-    """Raises DeviceError if somebody uses the port, or it may not be used, with words that tell what to do.
+    """Raises UserError if somebody uses the port, or it may not be used, with words that tell what to do.
 
     The process of a USB link shares the port, and so does not count.
     """
@@ -243,13 +244,13 @@ def look(port: Port) -> None:
     if not path.exists():
         raise PortGone(f"{path} does not exist; is the board still connected?")
     if not _is_serial(path):
-        raise DeviceError(
+        raise UserError(
             f"{path} is not a serial port; list the connected boards with kube32-build doctor", Exit.PORT
         )
     if not os.access(path, os.R_OK | os.W_OK, effective_ids=os.access in os.supports_effective_ids):
-        raise DeviceError(f"permission denied for {path}: {_remedy(path)}", Exit.PORT)
+        raise UserError(f"permission denied for {path}: {_remedy(path)}", Exit.PORT)
     if users := _users(path, process_ids()):
-        raise DeviceError(f"{path} is in use by {' and '.join(users)}; close it first", Exit.PORT)
+        raise UserError(f"{path} is in use by {' and '.join(users)}; close it first", Exit.PORT)
 
 
 def _is_serial(path: Path) -> bool:

@@ -7,12 +7,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, limits_for
 from kube32.system import shell
 from kube32_build.device import storing
 from kube32_build.device.console import Answer, Console, shown
 from kube32_build.device.diagnosis import Diagnosis, is_safe_boot
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.identity import Connection, wsl_advice
 from kube32_build.device.ports import Port
 from kube32_build.link import control, lookup, provisioning
@@ -93,7 +94,7 @@ def _wifi_command(settings: Settings) -> str:
 
 
 def check(settings: Settings) -> None:
-    """Raises DeviceError if a board could not take these settings as they are."""
+    """Raises UserError if a board could not take these settings as they are."""
     limits = limits_for("board")
     if _UNTYPABLE.search(settings.name + settings.url + settings.token):
         raise _wrong(
@@ -153,12 +154,12 @@ def _check_cluster(url: str, token: str) -> None:
         raise _wrong("invalid token: use the one that kube32-sim invite or kube32-cli node add prints")
 
 
-def _wrong(text: str) -> DeviceError:
-    return DeviceError(text, Exit.INPUT)
+def _wrong(text: str) -> UserError:
+    return UserError(text)
 
 
 def read_invitation(text: str) -> Settings:
-    """What `kube32-sim invite` or `kube32-cli node add` printed. Raises DeviceError if neither did."""
+    """What `kube32-sim invite` or `kube32-cli node add` printed. Raises UserError if neither did."""
     url, token, name = _URL.search(text), _TOKEN.search(text), _NAME.search(text)
     if url is None or token is None:
         raise _wrong(
@@ -169,7 +170,7 @@ def read_invitation(text: str) -> Settings:
 
 
 def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, str]:
-    """Stores the settings, restarts the board and returns its STATUS: see `succeeded`. Raises DeviceError.
+    """Stores the settings, restarts the board and returns its STATUS: see `succeeded`. Raises UserError.
 
     Returns as soon as the board has succeeded or cannot succeed, and after `patience_s` at the latest.
     """
@@ -179,7 +180,7 @@ def provision(port: Port, settings: Settings, patience_s: float) -> dict[str, st
         port, facts = _apply(port, settings, patience_s)
         if not settings.name or facts.get("node", settings.name) == settings.name:
             return facts
-    raise DeviceError(
+    raise UserError(
         f'the board has the name "{facts["node"]}" instead of "{settings.name}"; check its USB cable, '
         "and run this again",
         Exit.NOT_SEEN,
@@ -209,7 +210,7 @@ def _reboot(console: Connection) -> None:
     for _ in range(_ATTEMPTS):
         answer = console.ask("REBOOT", ANSWER_S)
         if answer is not None and answer.refused:
-            raise DeviceError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
+            raise UserError(f"the settings are stored, but the board rejected {answer.text}", Exit.NOT_SEEN)
         if answer is not None or console.losses > losses:  # the chip's own USB is gone before it answers
             return
         status = _status_unless_lost(console)
@@ -244,7 +245,7 @@ def _await_link(link: Record, timeout_s: float) -> None:
     facts = control.await_up(link, timeout_s)
     if link.main_port not in facts.get("listening", ()):
         problem = facts.get("problem") or "see kube32-build link status"
-        raise DeviceError(f"the board is ready, but its USB link is not: {problem}", Exit.NOT_SEEN)
+        raise UserError(f"the board is ready, but its USB link is not: {problem}", Exit.NOT_SEEN)
 
 
 def _store_with_link(console: Connection, settings: Settings) -> Record | None:
@@ -263,7 +264,7 @@ def _store_with_link(console: Connection, settings: Settings) -> Record | None:
         return None
     _check_link(settings)
     if not is_linked and not _knows(console, "LINK"):
-        raise DeviceError(_NO_LINK, Exit.BOARD)
+        raise UserError(_NO_LINK, Exit.BOARD)
     facts = _network(console) | status
     control_plane = settings.control_plane or not is_worker
     link = provisioning.planned(console.port, facts, settings.url, control_plane=control_plane)
@@ -287,7 +288,7 @@ def _network(console: Console) -> dict[str, str]:
 
 
 def store(console: Console, settings: Settings) -> None:
-    """Stores the settings, which apply after a restart. Raises DeviceError."""
+    """Stores the settings, which apply after a restart. Raises UserError."""
     _store_checked(console, settings, await_status(console, ANSWER_S))
 
 
@@ -303,17 +304,17 @@ def _store_checked(
 
 
 def check_role(control_plane: bool, status: dict[str, str]) -> None:
-    """Raises DeviceError if the wanted role would delete the cluster or the pods of a board with this STATUS."""
+    """Raises UserError if the wanted role would delete the cluster or the pods of a board with this STATUS."""
     if (status.get("role") == CONTROL_PLANE) == control_plane:
         return
     if not control_plane:
-        raise DeviceError(
+        raise UserError(
             "this board is a control plane, and making it a worker deletes its cluster; to confirm, run "
             "kube32-build provision URL --token TOKEN --change-role",
             Exit.BOARD,
         )
     if status.get("pods", "0") != "0":
-        raise DeviceError(
+        raise UserError(
             "this board runs pods as a worker: first run "
             f"kubectl drain {status.get('node', 'NODE')} in its cluster, "
             "or discard the pods with kube32-build provision --control-plane --change-role",
@@ -337,19 +338,19 @@ def _ask(console: Console, command: str, timeout_s: float) -> Answer | None:
 
 
 def await_status(console: Console, patience_s: float) -> dict[str, str]:
-    """The board's STATUS. Raises DeviceError if it gives none."""
+    """The board's STATUS. Raises UserError if it gives none."""
     for _ in range(2 * _ATTEMPTS):
         if (status := console.status(patience_s / 2)) is not None:
             return status
     if console.diagnosis.cause:
-        raise DeviceError(console.diagnosis.explained("the board is not responding"), Exit.BOARD)
+        raise UserError(console.diagnosis.explained("the board is not responding"), Exit.BOARD)
     if console.shows_kube32 or console.unreadable:
-        raise DeviceError(
+        raise UserError(
             "the board gave no complete STATUS. Check the cable and run this again, "
             "or replace its firmware with kube32-build flash BOARD",
             Exit.BOARD,
         )
-    raise DeviceError(
+    raise UserError(
         "the board is not responding on its console. If it does not run Kube32 yet, run kube32-build flash BOARD",
         Exit.BOARD,
     )
@@ -358,10 +359,10 @@ def await_status(console: Console, patience_s: float) -> dict[str, str]:
 def _check_firmware(console: Console, settings: Settings) -> None:
     """Refuses settings that the board's firmware cannot store, before anything is written."""
     if settings.control_plane and not _knows(console, "KUBECONFIG"):
-        raise DeviceError(OLD_FIRMWARE, Exit.BOARD)
+        raise UserError(OLD_FIRMWARE, Exit.BOARD)
     is_unusual = settings.network and (_needs_hex(settings) or _RAW_KEY.fullmatch(settings.password))
     if is_unusual and not _knows(console, "WIFIHEX"):
-        raise DeviceError(
+        raise UserError(
             "this board's firmware cannot store a key of 64 hex digits, an SSID with a colon, or "
             "unprintable bytes in an SSID or password; update it with kube32-build flash BOARD",
             Exit.BOARD,
@@ -377,13 +378,13 @@ def _knows(console: Console, command: str) -> bool:
         if f"K32_CMD:{command}" in known.text or known.text in lists:
             return f"K32_CMD:{command}" in known.text
         lists.add(known.text)
-    raise DeviceError(
+    raise UserError(
         "the board gave no intact list of its commands; check the cable, and run this again", Exit.BOARD
     )
 
 
 def store_commands(console: Console, commands: Sequence[str], status: dict[str, str]) -> None:
-    """Stores settings on the board with this STATUS. Raises DeviceError."""
+    """Stores settings on the board with this STATUS. Raises UserError."""
     stored: list[str] = []
     try:
         for command in commands:
@@ -391,16 +392,16 @@ def store_commands(console: Console, commands: Sequence[str], status: dict[str, 
             answer = storing.store(console, command, status, ANSWER_S)
             if answer is None:
                 problem = f"the board did not confirm {verb} in several attempts; check its USB cable"
-                raise DeviceError(problem, Exit.BOARD)
+                raise UserError(problem, Exit.BOARD)
             if answer.refused:
-                raise DeviceError(f"the board rejected {answer.text}", Exit.BOARD)
+                raise UserError(f"the board rejected {answer.text}", Exit.BOARD)
             stored.append(verb)
             if answer.restarts:
                 await_status(console, 2 * ANSWER_S)
-    except DeviceError as error:
+    except UserError as error:
         if not stored:
             raise
-        raise DeviceError(
+        raise UserError(
             f"{error}; the board has stored only {', '.join(stored)}, so run the command again",
             Exit.BROKEN_OFF,
         ) from None
@@ -440,16 +441,16 @@ def await_result(port: Port, began: float, patience_s: float, settings: Settings
                         if succeeded(settings, facts) or (final_since and now - final_since >= CONFIRM_S):
                             return facts
                     time.sleep(0.2)
-        except DeviceError as error:
+        except UserError as error:
             if error.code != Exit.PORT:
-                raise DeviceError(f"the settings are stored, but {error}", Exit.NOT_SEEN) from None
+                raise UserError(f"the settings are stored, but {error}", Exit.NOT_SEEN) from None
         time.sleep(0.2)
     if diagnosis.is_looping or (diagnosis.cause and not facts):
-        raise DeviceError(
+        raise UserError(
             diagnosis.explained("the settings are stored, but the board does not start"), Exit.NOT_SEEN
         )
     if not facts:
-        raise DeviceError(
+        raise UserError(
             "the settings are stored, but the board did not respond after rebooting; check its output with "
             f"kube32-build monitor{wsl_advice()}",
             Exit.NOT_SEEN,

@@ -13,7 +13,7 @@ from typing import Any
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster, Target, connected
 from kube32.client.kubeconfig import KubeconfigError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.model.objects import Obj, is_true, labels_of, name_of
 from kube32_build.commands.report import _about_computer
@@ -43,18 +43,18 @@ _NUMBER = re.compile(r"-?[0-9]+(\.[0-9]+)?")
 _MODULE = paths.ROOT / "examples/counter/counter.wasm"
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _START_S = 60
-_FAILURES = (CliError, KubeconfigError, ApiError, OSError)
+_FAILURES = (UserError, KubeconfigError, ApiError, OSError)
 
 
 def collect(port: Port, target: Target, warn: Callable[[str], None]) -> dict[str, Any]:
-    """Raises DeviceError if the board does not answer. `warn` gets the cluster's errors, which may contain names."""
+    """Raises UserError if the board does not answer. `warn` gets the cluster's errors, which may contain names."""
     report = _about_computer()
     _fill(report, port, target, warn)
     return report
 
 
 def _read_board(port: Port, report: dict[str, Any]) -> dict[str, str]:
-    """Returns the board's STATUS. Raises DeviceError."""
+    """Returns the board's STATUS. Raises UserError."""
     diagnosis = Diagnosis()
     status: dict[str, str] = {}
     report["board"] = {}
@@ -114,7 +114,7 @@ async def _measure(cluster: Cluster, target: Target, board: str, report: dict[st
     nodes = (await cluster.client.list("Node")).items
     others = [node for node in nodes if name_of(node) != board and is_true(node, "Ready")]
     if not others:
-        raise CliError("a migration needs a second Ready node", 1)
+        raise UserError("a migration needs a second Ready node", 1)
     home = name_of(max(others, key=lambda node: _CONTROL_PLANE in labels_of(node)))
     pod = f"board-report-{secrets.token_hex(3)}"
     results = report["move"] = {}
@@ -135,7 +135,7 @@ async def _until_ready(cluster: Cluster, pod: str) -> None:
     deadline = time.monotonic() + _START_S
     while not is_true(await cluster.client.get("Pod", pod, cluster.namespace), "Ready"):
         if time.monotonic() > deadline:
-            raise CliError(f"the test pod was not Ready after {_START_S} s", 1)
+            raise UserError(f"the test pod was not Ready after {_START_S} s", 1)
         await asyncio.sleep(0.2)
 
 
@@ -162,5 +162,5 @@ async def _cli(target: Target, *words: str) -> float:
         errors="replace",
     )
     if done.returncode != 0:
-        raise CliError(done.stderr.strip() or f"kube32-cli {words[0]} failed", 1)
+        raise UserError(done.stderr.strip() or f"kube32-cli {words[0]} failed", 1)
     return round(time.monotonic() - began, 2)

@@ -9,8 +9,9 @@ from kube32.backup.options import Choices
 from kube32.boards.components import CONTROL_PLANE
 from kube32.boards.partition_table import Partition
 from kube32.client.mdns import host_of
+from kube32.console.errors import UserError
 from kube32_build.device import identity, journals, provisioning
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.flashing import check_unlocked
 from kube32_build.device.loader import SECTOR, Loader, connected
 from kube32_build.device.ports import Port, whereabouts
@@ -34,35 +35,35 @@ class Prepared:
 
 
 def check_running_board(port: Port, wanted: provisioning.Settings) -> None:
-    """Raises DeviceError for what the console already tells, because a reset into the loader ends the board's pods."""
+    """Raises UserError for what the console already tells, because a reset into the loader ends the board's pods."""
     _, status = identity.inspect(port, provisioning.ANSWER_S)
     if not wanted.change_role:  # an interrupted restore may have left it in its loader, with no status
         if status.get("role") == CONTROL_PLANE and status.get("state") == "ready":
-            raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
+            raise UserError(_HAS_CLUSTER, Exit.BOARD)
         if status.get("pods", "0") != "0":
-            raise DeviceError(
+            raise UserError(
                 "the board is running pods. Nothing was written; add --replace to discard the pods",
                 Exit.BOARD,
             )
     if status.get("networkState") == "unconfigured" and not wanted.network:
-        raise DeviceError("the board has no Wi-Fi settings: add --wifi NETWORK", Exit.INPUT)
+        raise UserError("the board has no Wi-Fi settings: add --wifi NETWORK")
 
 
 def store_settings(port: Port, wanted: provisioning.Settings) -> None:
-    """Waits for the port, which a chip's own USB withdraws during a reset. Raises DeviceError."""
+    """Waits for the port, which a chip's own USB withdraws during a reset. Raises UserError."""
     deadline = time.monotonic() + _PORT_RETURNS_S
     while True:
         try:
             with identity.Connection(port) as console:
                 return provisioning.store(console, wanted)
-        except DeviceError as error:
+        except UserError as error:
             if error.code != Exit.PORT or time.monotonic() > deadline:
                 raise
         time.sleep(0.2)
 
 
 def prepare(port: Port, backup: Backup, name: str, choices: Choices) -> Prepared:
-    """Reads the board and checks that the backup fits. Writes nothing. Raises DeviceError or BackupError."""
+    """Reads the board and checks that the backup fits. Writes nothing. Raises UserError or BackupError."""
     with connected(port) as loader:
         try:
             return _prepare(loader, backup, name, choices)
@@ -76,10 +77,10 @@ def _prepare(loader: Loader, backup: Backup, name: str, choices: Choices) -> Pre
     journal = journals.journal_of(layout)
     modules = next((one for one in layout if (one.type, one.subtype) == _MODULES), None)
     if journal is None or modules is None:
-        raise DeviceError("the board has no Kube32 firmware: run kube32-build flash BOARD first", Exit.BOARD)
+        raise UserError("the board has no Kube32 firmware: run kube32-build flash BOARD first", Exit.BOARD)
     before = loader.read(journal.offset, journal.size)
     if images.has_cluster(before) and not choices.replace:
-        raise DeviceError(_HAS_CLUSTER, Exit.BOARD)
+        raise UserError(_HAS_CLUSTER, Exit.BOARD)
     target = plan.Target(
         (name,),
         plan.board_limits(loader.facts.psram_bytes or 0),
@@ -111,7 +112,7 @@ def _unreachable(backup: Backup, name: str) -> list[str]:
 
 
 def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
-    """Writes both partitions, and starts the board. Raises DeviceError.
+    """Writes both partitions, and starts the board. Raises UserError.
 
     If it is interrupted, the board serves no part of either cluster with a CA that the workers trust.
     """
@@ -119,7 +120,7 @@ def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
     with connected(whereabouts(port)) as loader:
         try:
             if loader.facts.mac != prepared.mac:
-                raise DeviceError(
+                raise UserError(
                     f"another board ({loader.facts.mac}) is now connected at {port.path} instead of {prepared.mac}",
                     Exit.BOARD,
                 )
@@ -134,8 +135,8 @@ def write(port: Port, prepared: Prepared, screen: Terminal) -> None:
                 loader.write(journal.offset, made.journal[:last], progress)
                 loader.write(prepared.modules.offset, made.modules, progress)
                 loader.write(journal.offset + last, made.journal[last:], progress)
-        except DeviceError as error:
-            raise DeviceError(f"{error}. The restore is incomplete: run it again", error.code) from None
+        except UserError as error:
+            raise UserError(f"{error}. The restore is incomplete: run it again", error.code) from None
         finally:
             loader.start()
 

@@ -18,7 +18,7 @@ _NAMED_FILES = 3
 
 
 def loss(loader: Loader, table: Iterable[Partition]) -> str:
-    """What a flash with this table would destroy, as a noun phrase; "" if nothing. Raises DeviceError."""
+    """What a flash with this table would destroy, as a noun phrase; "" if nothing. Raises UserError."""
     kept = {_place(one) for one in table}
     there = journals.layout(loader)
     dropped = [one for one in there if _place(one) not in kept]

@@ -3,9 +3,10 @@
 import time
 from dataclasses import dataclass
 
+from kube32.console.errors import UserError
 from kube32_build.device.console import Console
 from kube32_build.device.diagnosis import Diagnosis
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.identity import Connection
 from kube32_build.device.loader import waits
 from kube32_build.device.port_names import PortGone
@@ -37,7 +38,7 @@ def await_start(port: Port, patience_s: float) -> Start:
                         return found
                     why_not = found.why_not or why_not
                     time.sleep(0.1)
-        except DeviceError as error:
+        except UserError as error:
             if error.code != Exit.PORT:
                 return Start({}, str(error), has_remedy=True)
             why_not = "its port did not return" if isinstance(error, PortGone) else str(error)

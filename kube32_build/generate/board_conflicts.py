@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from kube32.boards.catalog import QEMU_SUFFIX, Board
-from kube32.boards.partition_table import TABLE_AT, Partition, PartitionError
+from kube32.boards.partition_table import TABLE_AT, Partition
+from kube32.console.errors import UserError
 from kube32_build.generate import partitions
 
 _Value = bool | int | str
@@ -36,7 +37,7 @@ def find(board: Board) -> list[Conflict]:
         return []
     try:
         table = partitions.of_board(board)
-    except PartitionError:
+    except UserError:
         table = []
     found = [Conflict(board.id, text) for text in _unused(board, table)]
     for option, value in sorted(board.sdkconfig.items()):

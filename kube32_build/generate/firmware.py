@@ -11,6 +11,7 @@ import yaml
 
 from kube32 import __version__
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 from kube32.contract import (
     ABI,
     HEADERS,
@@ -32,7 +33,6 @@ from kube32.contract.texts import areas, sections
 from kube32.net import certificates
 from kube32_build.generate import hardware, message_arguments, message_fragments, tcp
 from kube32_build.generate.templating import environment
-from kube32_build.steps import BuildError
 
 TASKS = paths.FIRMWARE / "tasks.yaml"
 # What only builds for this machine read: they have the heap of one board.
@@ -221,7 +221,7 @@ def _event(name: str, row: dict[str, str]) -> dict[str, Any]:
 
 def _text(name: str, value: str, section: str = "") -> TextOfContract:
     if not value.isascii():
-        raise BuildError(
+        raise UserError(
             f"the message {section}.{name} must be ASCII, because the firmware shortens its messages"
         )
     places = message_arguments.parameters(f"{section}.{name}", value)

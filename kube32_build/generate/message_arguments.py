@@ -8,9 +8,9 @@ import string
 from functools import cache
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract.data import load, load_file
 from kube32.contract.texts import sections
-from kube32_build.steps import BuildError
 
 FILE = Path(__file__).with_suffix(".yaml")
 _HEADER = """\
@@ -30,11 +30,11 @@ def _listed() -> dict[str, list[str]]:
 
 
 def parameters(key: str, message: str) -> list[str]:
-    """The C++ parameters of the message `section.name`. Raises BuildError if they differ from its placeholders."""
+    """The C++ parameters of the message `section.name`. Raises UserError if they differ from its placeholders."""
     found = placeholders(message)
     listed = _listed().get(key, found)
     if sorted(listed) != sorted(found):
-        raise BuildError(
+        raise UserError(
             f"{key} has the placeholders {', '.join(found) or '(none)'}, but C++ passes {', '.join(listed)}; "
             f"update {FILE} and the callers"
         )

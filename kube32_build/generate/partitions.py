@@ -1,7 +1,7 @@
 """The flash layout of the boards: partitions.csv, checked, and as the binary table that the bootloader reads.
 
 The format and its rules are those of gen_esp32part.py in ESP-IDF 5.5; the table must also have the partitions that the
-firmware opens. A PartitionError names file, line and rule.
+firmware opens. A UserError names file, line and rule.
 """
 
 import struct
@@ -13,7 +13,8 @@ from pathlib import Path
 from kube32.boards import partition_table
 from kube32.boards.catalog import Board, default_table
 from kube32.boards.components import CONTROL_PLANE
-from kube32.boards.partition_table import SECTOR, Partition, PartitionError
+from kube32.boards.partition_table import SECTOR, Partition
+from kube32.console.errors import UserError
 from kube32.contract import limits_for, paths
 from kube32.formats.text_files import read_text
 from kube32_build.generate import missing_rows
@@ -33,7 +34,7 @@ _WORKER_JOURNAL_MIN_BYTES = 0x20000
 
 
 def of_board(board: Board) -> list[Partition]:
-    """The partitions of a board's table. Raises PartitionError."""
+    """The partitions of a board's table. Raises UserError."""
     worker_only = CONTROL_PLANE not in board.components
     return read(board.partition_table, board.flash_bytes, board.chip, worker_only=worker_only)
 
@@ -41,16 +42,16 @@ def of_board(board: Board) -> list[Partition]:
 def read(
     path: Path = FILE, flash_bytes: int = 8 << 20, chip: str = "esp32s3", *, worker_only: bool = False
 ) -> list[Partition]:
-    """The partitions of a file, for a flash of so many bytes. Raises PartitionError.
+    """The partitions of a file, for a flash of so many bytes. Raises UserError.
 
     With `worker_only`, the journal may be smaller and at any offset.
     """
     found = partition_table.rows(path, chip)
     for line_number, fault in _faults(found, flash_bytes):
-        raise PartitionError(f"{path}:{line_number}: {fault}")
+        raise UserError(f"{path}:{line_number}: {fault}")
     if needs := list(_missing(found, worker_only)):
         problems = "; ".join(need for _, need in needs)
-        raise PartitionError(f"{path}:{needs[0][0]}: {problems}{_remedy(found, flash_bytes, worker_only)}")
+        raise UserError(f"{path}:{needs[0][0]}: {problems}{_remedy(found, flash_bytes, worker_only)}")
     return found
 
 

@@ -14,12 +14,12 @@ from pathlib import Path, PurePosixPath
 from kube32 import __version__, caches
 from kube32.boards.catalog import Board
 from kube32.boards.components import all_components, is_selected
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.system.disk import write_atomic
 from kube32_build import folders
 from kube32_build.generate import board_conflicts, firmware, link_order, partitions, tcp
 from kube32_build.generate.templating import environment
-from kube32_build.steps import BuildError
 
 SOURCES = paths.FIRMWARE
 COMPONENT = PurePosixPath("components", "kube32")
@@ -83,7 +83,7 @@ _PSRAM_PROBE = (
 def default_folder(board: Board) -> Path:
     """Where a board's project is built and looked for: one rendered in the current folder, else the build folder.
 
-    If PlatformIO cannot build in that path, another folder takes its place. Raises BuildError.
+    If PlatformIO cannot build in that path, another folder takes its place. Raises UserError.
     """
     rendered = render_folder(board)
     usual = rendered if (rendered / RECORD).is_file() else paths.build_dir() / "firmware" / board.id
@@ -101,12 +101,12 @@ def render_folder(board: Board) -> Path:
 
 
 def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
-    """All files of the project by their paths. Raises BuildError if ESP-IDF does not build for this board."""
+    """All files of the project by their paths. Raises UserError if ESP-IDF does not build for this board."""
     if not board.is_esp:
-        raise BuildError(f"{board.id} has no ESP chip; build it with kube32-build build {board.id}")
+        raise UserError(f"{board.id} has no ESP chip; build it with kube32-build build {board.id}")
     partitions.of_board(board)
     if fatal := [str(conflict) for conflict in board_conflicts.find(board) if conflict.is_fatal]:
-        raise BuildError("; ".join(fatal))
+        raise UserError("; ".join(fatal))
     jinja, facts = environment(), _facts(board)
     found = {name: jinja.get_template(f"project/{name}.j2").render(**facts).encode() for name in TEMPLATES}
     found["partitions.csv"] = partitions.for_esp_idf(board.partition_table)
@@ -128,7 +128,7 @@ def files(board: Board, with_sources: bool = True) -> dict[str, bytes]:
 
 def write(board: Board, folder: Path, link: bool = False) -> list[str]:
     """Writes the project, and returns what the user should know. Files that would not change keep their time: a build
-    goes on where it was. With `link` the sources are links to those of this clone. Raises BuildError, OSError.
+    goes on where it was. With `link` the sources are links to those of this clone. Raises UserError, OSError.
     """
     before = _record(folder)
     wanted = files(board, with_sources=not link)
@@ -152,7 +152,7 @@ def write(board: Board, folder: Path, link: bool = False) -> list[str]:
 
 
 def last_change(folder: Path) -> float:
-    """The modification time of the newest rendered file. Raises BuildError, OSError."""
+    """The modification time of the newest rendered file. Raises UserError, OSError."""
     return max((folder / name).stat().st_mtime for name in _record(folder))
 
 
@@ -283,7 +283,7 @@ def _unity_files(board: Board) -> dict[str, list[str]]:
 
 
 def _record(folder: Path) -> dict[str, str]:
-    """The files that were rendered there before, with their digests. Raises BuildError if the folder is not ours."""
+    """The files that were rendered there before, with their digests. Raises UserError if the folder is not ours."""
     try:
         found = json.loads((folder / RECORD).read_text(encoding="utf-8"))["files"]
         # Listed files are moved or deleted, so none may lie outside the project.
@@ -296,7 +296,7 @@ def _record(folder: Path) -> dict[str, str]:
             return {}
     except (ValueError, KeyError, TypeError, OSError):
         pass
-    raise BuildError(
+    raise UserError(
         f"{folder} is not empty, and is not a kube32-build project: move its files elsewhere, "
         "or run kube32-build render board with -o and another directory"
     )
@@ -351,12 +351,12 @@ def _put(path: Path, content: bytes) -> None:
         try:
             path.write_bytes(content)
         except OSError as error:  # which names no file when the disk is full
-            raise BuildError(f"{path}: cannot be written: {error.strerror}") from None
+            raise UserError(f"{path}: cannot be written: {error.strerror}") from None
 
 
 def _link(place: Path, target: Path) -> None:
     if any(path.is_file() for path in place.rglob("*")):
-        raise BuildError(f"cannot replace {place} with a link to Kube32's sources: move its files elsewhere")
+        raise UserError(f"cannot replace {place} with a link to Kube32's sources: move its files elsewhere")
     if place.is_dir():
         shutil.rmtree(place)
     place.parent.mkdir(parents=True, exist_ok=True)

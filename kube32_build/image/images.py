@@ -13,13 +13,13 @@ from pathlib import Path
 from kube32 import __version__
 from kube32.boards.catalog import Board
 from kube32.boards.partition_table import TABLE_AT, Partition
+from kube32.console.errors import UserError
 from kube32.formats import firmware_image
 from kube32_build.generate import partitions, project
 from kube32_build.image import padding, signing, symbols
 from kube32_build.image.firmware_signature import missing_signature
-from kube32_build.image.parts import FLASH_JSON, Part, PartsError, parts
+from kube32_build.image.parts import FLASH_JSON, Part, parts
 from kube32_build.image.signing import SigningKey
-from kube32_build.steps import BuildError
 
 MANIFEST = "manifest.json"
 FAMILIES = {"esp32s3": "ESP32-S3", "esp32": "ESP32"}
@@ -53,27 +53,24 @@ def elf_file(built: Path) -> Path | None:
 
 
 def build_folder(board: Board, place: Path) -> Path:
-    """Where the tool that built a project last has left its files. Raises BuildError if nothing is built."""
+    """Where the tool that built a project last has left its files. Raises UserError if nothing is built."""
     built = built_programs(board, place)
     if not built:
-        raise BuildError(f"nothing is built in {place}; use kube32-build build {board.id}")
+        raise UserError(f"nothing is built in {place}; use kube32-build build {board.id}")
     return max(built, key=lambda program: program.stat().st_mtime).parent
 
 
 def make(
     board: Board, built: Path, folder: Path, whole_flash: bool = False, key: SigningKey | None = None
 ) -> list[Part]:
-    """Writes the images of a build into a folder and returns the parts. Raises BuildError, OSError."""
-    try:
-        found = _of_platformio(board, built) if (built / "firmware.bin").is_file() else parts(built)
-        contents = {part: part.read() for part in found}
-    except PartsError as error:
-        raise BuildError(str(error)) from None
+    """Writes the images of a build into a folder and returns the parts. Raises UserError, OSError."""
+    found = _of_platformio(board, built) if (built / "firmware.bin").is_file() else parts(built)
+    contents = {part: part.read() for part in found}
     if key is not None:
         contents = with_signature(contents, key)
     check(board, contents)
     if folder.exists() and any(folder.iterdir()) and not (folder / FLASH_JSON).is_file():
-        raise BuildError(
+        raise UserError(
             f"{folder} is not empty, and was not written by kube32-build image: move its files elsewhere, "
             "or run kube32-build image with -o and another directory"
         )
@@ -99,7 +96,7 @@ def _write_symbols(built: Path, file: Path) -> None:
             file.write_text(symbols.of_elf(elf).as_json(), encoding="utf-8")
         elif (built / file.name).is_file():
             shutil.copyfile(built / file.name, file)
-    except (symbols.SymbolsError, ModuleNotFoundError) as error:
+    except (UserError, ModuleNotFoundError) as error:
         print(f"warning: the image has no symbols for decoding crashes: {error}", file=sys.stderr)
 
 
@@ -110,7 +107,7 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
             one.kind: one.offset for one in partitions.from_binary((built / "partitions.bin").read_bytes())
         }
         if not {"data, ota", "app, ota_0"} <= offsets.keys():
-            raise BuildError(f"{built / 'partitions.bin'} is not a partition table with OTA slots")
+            raise UserError(f"{built / 'partitions.bin'} is not a partition table with OTA slots")
         files = {
             "bootloader": ("bootloader.bin", BOOTLOADER_AT[board.chip]),
             "partition-table": ("partitions.bin", TABLE_AT),
@@ -122,7 +119,7 @@ def _of_platformio(board: Board, built: Path) -> list[Part]:
             for name, (file, offset) in files.items()
         ]
     except OSError as error:
-        raise BuildError(f"{error.filename}: cannot be read: {error.strerror}") from None
+        raise UserError(f"{error.filename}: cannot be read: {error.strerror}") from None
 
 
 def _app_slots(contents: dict[Part, bytes]) -> dict[int, Partition]:
@@ -132,7 +129,7 @@ def _app_slots(contents: dict[Part, bytes]) -> dict[int, Partition]:
 
 
 def with_signature(contents: dict[Part, bytes], key: SigningKey) -> dict[Part, bytes]:
-    """The parts with their program signed. Raises BuildError, OSError."""
+    """The parts with their program signed. Raises UserError, OSError."""
     slots, result = _app_slots(contents), {}
     for part, content in contents.items():
         data = content
@@ -143,21 +140,21 @@ def with_signature(contents: dict[Part, bytes], key: SigningKey) -> dict[Part, b
 
 
 def check(board: Board, contents: dict[Part, bytes]) -> None:
-    """Raises BuildError if the parts are not a firmware for this board."""
+    """Raises UserError if the parts are not a firmware for this board."""
     slots = _app_slots(contents)
     if not slots:
-        raise BuildError(
+        raise UserError(
             f"the supplied firmware's partition table at offset {TABLE_AT:#x} is missing "
             "or has no app partition"
         )
     programs = {part: content for part, content in contents.items() if part.offset in slots}
     if (end := max(part.offset + len(content) for part, content in contents.items())) > board.flash_bytes:
-        raise BuildError(
+        raise UserError(
             f"the firmware does not fit in the flash of {board.id}: it ends at offset {end:#x}, "
             f"but the flash size is {board.flash_bytes:#x}"
         )
     if not programs:
-        raise BuildError(
+        raise UserError(
             "the supplied firmware has no application image at the offset of an app partition: "
             f"rebuild it with kube32-build build {board.id}"
         )
@@ -165,20 +162,20 @@ def check(board: Board, contents: dict[Part, bytes]) -> None:
         if part not in programs and part.offset >= TABLE_AT:
             continue
         if len(content) <= _CHIP_AT or content[0] != _MAGIC:
-            raise BuildError(f"{part.path} is not an ESP application image")
+            raise UserError(f"{part.path} is not an ESP application image")
         if (chip := _CHIPS.get(content[_CHIP_AT], f"chip {content[_CHIP_AT]}")) != board.chip:
-            raise BuildError(f"{part.path} is for {chip}, but {board.id} has {board.chip}")
+            raise UserError(f"{part.path} is for {chip}, but {board.id} has {board.chip}")
         if part not in programs and part.offset != BOOTLOADER_AT[chip]:
-            raise BuildError(
+            raise UserError(
                 f"{part.path} is listed at {part.offset:#x}, but an {chip} boots from {BOOTLOADER_AT[chip]:#x}"
             )
         if problem := firmware_image.damage(content) or missing_signature(content):
-            raise BuildError(f"{part.path} {problem}")
+            raise UserError(f"{part.path} {problem}")
         if (kind := firmware_image.kind_of(content)) not in ("", board.firmware_kind):
-            raise BuildError(f"{part.path} was built for {kind}, but {board.id} needs {board.firmware_kind}")
+            raise UserError(f"{part.path} was built for {kind}, but {board.id} needs {board.firmware_kind}")
         if part in programs and (more := len(content) - slots[part.offset].size) > 0:
             slot = slots[part.offset]
-            raise BuildError(
+            raise UserError(
                 f"{part.path} has {len(content)} bytes, which exceeds its partition {slot.name} by {more} bytes"
             )
 

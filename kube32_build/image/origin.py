@@ -11,6 +11,7 @@ from urllib.parse import urlsplit
 from urllib.request import url2pathname
 
 from kube32 import __version__
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32_build.downloads import DownloadError, Location, NotFoundError
 from kube32_build.image import archives
@@ -45,8 +46,8 @@ def released_images(*, is_required: bool = False) -> dict[str, str]:
 def _listed_files(checksums: Location) -> list[str] | DownloadError:
     try:
         return list(archives.read_checksums(checksums))
-    except archives.ArchiveError as error:
-        return [] if isinstance(error.__cause__, NotFoundError) else DownloadError(str(error))
+    except UserError as error:
+        return [] if isinstance(error, NotFoundError) else DownloadError(str(error))
 
 
 def repository() -> str:

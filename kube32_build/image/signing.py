@@ -13,12 +13,12 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, encoding_of, read_bounded
 from kube32.system.disk import write_atomic
 from kube32.system.files import open_fd
 from kube32.system.shell import pip_install
 from kube32_build.image import firmware_signature
-from kube32_build.steps import BuildError
 
 VARIABLE = "KUBE32_SIGNING_KEY"
 SIGNED_K32NODE = "k32node-signed"
@@ -35,14 +35,14 @@ class SigningKey:
 
 
 def create_key(path: Path) -> None:
-    """Writes a new key that only its owner can read. Raises BuildError if the file exists, and OSError."""
+    """Writes a new key that only its owner can read. Raises UserError if the file exists, and OSError."""
     pem = rsa.generate_private_key(public_exponent=65537, key_size=_KEY_BITS).private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     )
     try:
         os.close(open_fd(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL))
     except FileExistsError:
-        raise BuildError(
+        raise UserError(
             f"{path} exists and was not replaced, because boards may depend on it; choose another file name"
         ) from None
     try:
@@ -53,40 +53,38 @@ def create_key(path: Path) -> None:
 
 
 def load_key(path: Path) -> SigningKey:
-    """Checks a key file, so that a mistake shows before a long build. Raises BuildError."""
+    """Checks a key file, so that a mistake shows before a long build. Raises UserError."""
     if find_spec("espsecure") is None:
-        raise BuildError(f"signing needs espsecure: {pip_install('kube32[boards]')}")
+        raise UserError(f"signing needs espsecure: {pip_install('kube32[boards]')}")
     if not path.is_file():
-        raise BuildError(f"the signing key {path} is not a file; kube32-build keygen creates one")
+        raise UserError(f"the signing key {path} is not a file; kube32-build keygen creates one")
     try:
         pem = read_bounded(path, _MAX_KEY_BYTES)
         if (encoding := encoding_of(pem)) != "utf-8":
-            raise BuildError(
-                f"{path} is in {encoding.upper()}, which espsecure cannot read; save it as UTF-8"
-            )
+            raise UserError(f"{path} is in {encoding.upper()}, which espsecure cannot read; save it as UTF-8")
         # Validation tests the primes, which is slow. espsecure does it when it signs.
         key = serialization.load_pem_private_key(pem, None, unsafe_skip_rsa_key_validation=True)
     except OSError as error:
-        raise BuildError(f"{path}: cannot be read: {error.strerror}") from None
+        raise UserError(f"{path}: cannot be read: {error.strerror}") from None
     except TypeError:
-        raise BuildError(
+        raise UserError(
             f"{path} has a passphrase, which espsecure does not support; use an unencrypted key"
         ) from None
     except (TextError, ValueError, UnsupportedAlgorithm):
-        raise BuildError(f"{path} is not a private key in PEM format") from None
+        raise UserError(f"{path} is not a private key in PEM format") from None
     if not isinstance(key, rsa.RSAPrivateKey) or key.key_size != _KEY_BITS:
-        raise BuildError(f"{path} is not an RSA-{_KEY_BITS} key; kube32-build keygen creates one")
+        raise UserError(f"{path} is not an RSA-{_KEY_BITS} key; kube32-build keygen creates one")
     return SigningKey(path.absolute(), key.public_key().public_numbers().n)
 
 
 def board_for(board: Board, key: SigningKey | None) -> Board:
-    """The board as it is built with or without a key. Raises BuildError if its file demands a missing key."""
+    """The board as it is built with or without a key. Raises UserError if its file demands a missing key."""
     if key is not None:
         return replace(
             board, components=tuple(sorted({*board.components, firmware_signature.SIGNED_UPDATES}))
         )
     if firmware_signature.SIGNED_UPDATES in board.components:
-        raise BuildError(
+        raise UserError(
             f"{board.id} needs signed firmware, because its board file lists the component "
             f"{firmware_signature.SIGNED_UPDATES}: give --signing-key FILE"
         )
@@ -94,12 +92,12 @@ def board_for(board: Board, key: SigningKey | None) -> Board:
 
 
 def signed(content: bytes, key: SigningKey, name: Path) -> bytes:
-    """The image with the signature of `key` in place of any other. Raises BuildError, OSError.
+    """The image with the signature of `key` in place of any other. Raises UserError, OSError.
 
     An image that this key has signed is returned unchanged, because each signing gives another SHA-256.
     """
     if not firmware_signature.can_verify(content):
-        raise BuildError(
+        raise UserError(
             f"{name} was built without signature verification, so a node that runs it would accept any firmware: "
             "build it with kube32-build build BOARD --signing-key FILE"
         )
@@ -113,12 +111,12 @@ def signed(content: bytes, key: SigningKey, name: Path) -> bytes:
         done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False)
         if done.returncode != 0:
             cause = (done.stdout + done.stderr).strip().rpartition("\n")[2]
-            raise BuildError(f"espsecure could not sign {name} with {key.path}: {cause}")
+            raise UserError(f"espsecure could not sign {name} with {key.path}: {cause}")
         return target.read_bytes()
 
 
 def sign_file(source: Path, target: Path, key: SigningKey) -> None:
-    """Writes the signed `source` to `target`, unless that has it already. Raises BuildError, OSError."""
+    """Writes the signed `source` to `target`, unless that has it already. Raises UserError, OSError."""
     content = source.read_bytes()
     if target.is_file():
         existing = target.read_bytes()

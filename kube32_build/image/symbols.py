@@ -10,16 +10,13 @@ from dataclasses import dataclass
 from io import BytesIO
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, read_text
 from kube32_build.causes import cause_of
 from kube32_build.measure import stacks
 
 FILE = "symbols.json"
 _MAX_BYTES = 32 << 20
-
-
-class SymbolsError(Exception):
-    """The symbols cannot be read; str() is one line."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,7 +40,7 @@ class Symbols:
 
 
 def of_elf(path: Path) -> Symbols:
-    """Raises SymbolsError, or ModuleNotFoundError without the extra `boards`."""
+    """Raises UserError, or ModuleNotFoundError without the extra `boards`."""
     from elftools.common.exceptions import ELFError
     from elftools.elf.elffile import ELFFile
     from elftools.elf.sections import SymbolTableSection
@@ -58,22 +55,22 @@ def of_elf(path: Path) -> Symbols:
             if symbol["st_info"]["type"] == "STT_FUNC" and symbol["st_size"]
         ]
     except (OSError, ELFError) as error:
-        raise SymbolsError(f"{path} cannot be read as an ELF file: {error}") from None
+        raise UserError(f"{path} cannot be read as an ELF file: {error}") from None
     return Symbols(hashlib.sha256(content).hexdigest(), sorted(functions))
 
 
 def of_image(folder: Path) -> Symbols:
-    """Raises SymbolsError, whose message does not name the folder."""
+    """Raises UserError, whose message does not name the folder."""
     try:
         content = json.loads(read_text(folder / FILE, _MAX_BYTES))
         functions = [(int(start), int(size), str(name)) for start, size, name in content["functions"]]
         return Symbols(bytes.fromhex(content["build"]).hex(), functions)
     except FileNotFoundError:
-        raise SymbolsError(f"it has no {FILE}; give the ELF file of its build with --elf") from None
+        raise UserError(f"it has no {FILE}; give the ELF file of its build with --elf") from None
     except (OSError, TextError) as error:
-        raise SymbolsError(f"{FILE} cannot be read: {cause_of(error)}") from None
+        raise UserError(f"{FILE} cannot be read: {cause_of(error)}") from None
     except (ValueError, TypeError, KeyError, OverflowError, RecursionError):
-        raise SymbolsError(f"{FILE} is damaged; download or package the image again") from None
+        raise UserError(f"{FILE} is damaged; download or package the image again") from None
 
 
 def _demangled(symbol: str) -> str:

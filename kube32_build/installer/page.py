@@ -14,12 +14,12 @@ from pathlib import Path
 
 from kube32 import __version__
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.system.disk import write_atomic
 from kube32_build.device.firmware import Firmware
 from kube32_build.generate import templating
 from kube32_build.image import images
 from kube32_build.installer import web_tools
-from kube32_build.steps import BuildError
 
 INDEX = "index.html"
 _GENERATOR = "kube32-build installer"
@@ -41,10 +41,10 @@ class Offer:
 
 
 def write(offers: Sequence[Offer], folder: Path) -> Path:
-    """Writes the page and returns its index.html. Other files in `folder` are kept. Raises BuildError, OSError."""
+    """Writes the page and returns its index.html. Other files in `folder` are kept. Raises UserError, OSError."""
     index = folder / INDEX
     if index.exists() and _GENERATOR.encode() not in index.read_bytes():
-        raise BuildError(f"{index} was not written by {_GENERATOR}: name another folder with -o")
+        raise UserError(f"{index} was not written by {_GENERATOR}: name another folder with -o")
     templates = templating.environment().overlay(autoescape=True)
     files = {f"esp-web-tools/{name}": content for name, content in web_tools.files().items()}
     for name in ("installer.js", "installer.css"):

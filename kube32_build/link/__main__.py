@@ -3,11 +3,11 @@
 import sys
 from pathlib import Path
 
-from kube32_build.device.errors import DeviceError
+from kube32.console.errors import UserError
 from kube32_build.link._process import run
 
 if __name__ == "__main__":
     try:
         run(Path(sys.argv[1]))
-    except DeviceError as error:
+    except UserError as error:
         sys.exit(str(error))

@@ -3,9 +3,9 @@
 import asyncio
 from contextlib import suppress
 
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import NAMES, PURPOSE
 from kube32.net import local_kubelets
-from kube32_build.device.errors import DeviceError
 from kube32_build.link import control, records
 from kube32_build.link.records import Record, address
 
@@ -32,7 +32,7 @@ async def _is_kubelet(api_port: int, port: int) -> bool:
 def _is_of_linked_board(api_port: int, port: int) -> bool:
     """While a board is unplugged, another program may have its port."""
     for folder in records.folders():
-        with suppress(DeviceError):
+        with suppress(UserError):
             worker = records.read(folder)
             if worker is None or not worker.server:
                 continue

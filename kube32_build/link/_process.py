@@ -19,11 +19,12 @@ from typing import Any
 import serial
 
 from kube32.boards.linked import LOCK
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, NAMES
 from kube32.system import files, loop
 from kube32.system.disk import write_atomic
 from kube32_build.device.console import shown
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import has_unique_serial, is_url, mac_of, real_path
 from kube32_build.device.ports import Port, open_port
 from kube32_build.link import records
@@ -84,7 +85,7 @@ class _Process:
         write_atomic(self._last_record.folder / RUNNING, json.dumps(facts).encode(), durable=False)
 
     def _record(self) -> Record:
-        with suppress(DeviceError):
+        with suppress(UserError):
             self._last_record = records.read(self._last_record.folder) or self._last_record
         return self._last_record
 
@@ -105,7 +106,7 @@ class _Process:
         self._is_closed.clear()
         try:
             await self._hold(port, await asyncio.to_thread(open_port, port))
-        except DeviceError as error:
+        except UserError as error:
             self._search.note_failure(port)
             self._report(str(error))
         finally:
@@ -153,7 +154,7 @@ class _Process:
         port = replace(record.port, mac=mac_of(facts) or record.port.mac, location=held.port.location)
         learned = replace(record, port=port, node=facts.get("node", record.node))
         if learned != record:
-            with suppress(DeviceError):  # it is tried again at the next contact
+            with suppress(UserError):  # it is tried again at the next contact
                 learned.save()
         self._publish()
         held.line.greet()
@@ -285,10 +286,10 @@ def _respond(writer: asyncio.StreamWriter, facts: dict[str, Any]) -> None:
 
 
 def run(folder: Path, *, is_foreground: bool = False) -> None:
-    """Serves the board of this folder until it is stopped. Raises DeviceError."""
+    """Serves the board of this folder until it is stopped. Raises UserError."""
     record = records.read(folder)
     if record is None:
-        raise DeviceError(f"{folder} has no link", Exit.INPUT)
+        raise UserError(f"{folder} has no link")
     lock = files.open_fd(folder / LOCK, os.O_RDWR | os.O_CREAT)
     try:
         _lock(lock, record)
@@ -312,4 +313,4 @@ def _lock(lock: int, record: Record) -> None:
             files.remove(record.folder / RUNNING)
             return
         time.sleep(0.05)
-    raise DeviceError(f"the link of {record.port.path} is already running", Exit.PORT)
+    raise UserError(f"the link of {record.port.path} is already running", Exit.PORT)

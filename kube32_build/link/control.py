@@ -16,11 +16,12 @@ import serial
 from serial.urlhandler import protocol_socket
 
 from kube32.boards.linked import is_running
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import NAMES
 from kube32.net import local_kubelets
 from kube32.system import files, processes
 from kube32_build.device import port_names
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone
 from kube32_build.device.ports import Port, canonical
 from kube32_build.link.records import Record, folder_of, folders, readable
@@ -82,7 +83,7 @@ def held_paths(besides: Record) -> set[str]:
 def _request(
     record: Record, verb: str, port: Port | None = None
 ) -> tuple[socket.socket, dict[str, Any]] | None:
-    """The connection and the link's status; None if it is not running. Raises DeviceError."""
+    """The connection and the link's status; None if it is not running. Raises UserError."""
     if (running := _running(record.folder)) is None:
         return None
     if port is not None and not _is_of_070(running):
@@ -96,7 +97,7 @@ def _request(
             return connection, json.loads(response.readline())
     except (OSError, ValueError):
         connection.close()
-        raise DeviceError(
+        raise UserError(
             f"the link of {record.port.path} is not responding; end its process {running['pid']}", Exit.PORT
         ) from None
 
@@ -126,7 +127,7 @@ def _interested(port: Port) -> list[Record]:
 
 
 def status(record: Record, verb: str = "status") -> dict[str, Any]:
-    """Its "state" is stopped, unplugged, lent, waiting or up. Raises DeviceError."""
+    """Its "state" is stopped, unplugged, lent, waiting or up. Raises UserError."""
     if (answered := _request(record, verb)) is None:
         return {"state": "stopped"}
     answered[0].close()
@@ -134,7 +135,7 @@ def status(record: Record, verb: str = "status") -> dict[str, Any]:
 
 
 def console(port: Port) -> serial.Serial | None:
-    """The console at this port, if a link holds the port or is about to. Raises DeviceError."""
+    """The console at this port, if a link holds the port or is about to. Raises UserError."""
     for record in _interested(port):
         if (answered := _request(record, "console", port)) is None:
             continue
@@ -143,7 +144,7 @@ def console(port: Port) -> serial.Serial | None:
             return cast(serial.Serial, _SharedConsole(connection))
         connection.close()
         if facts["state"] == "lent":
-            raise DeviceError(f"{port.path} is in use by another kube32-build", Exit.PORT)
+            raise UserError(f"{port.path} is in use by another kube32-build", Exit.PORT)
         if facts["state"] == "unplugged":
             raise PortGone(facts["problem"] or f"the board at {port.path} is not connected")
     return None
@@ -151,7 +152,7 @@ def console(port: Port) -> serial.Serial | None:
 
 @contextmanager
 def borrowed(port: Port) -> Iterator[None]:
-    """No link has the port open for this time. Raises DeviceError."""
+    """No link has the port open for this time. Raises UserError."""
     with ExitStack() as stack:
         for record in _interested(port):
             if (answered := _request(record, "borrow", port)) is not None:
@@ -160,7 +161,7 @@ def borrowed(port: Port) -> Iterator[None]:
 
 
 def start(record: Record) -> None:
-    """Starts the process of a saved record. One that runs tries its released ports again. Raises DeviceError."""
+    """Starts the process of a saved record. One that runs tries its released ports again. Raises UserError."""
     if _running(record.folder):
         status(record, "search")
         return
@@ -185,13 +186,13 @@ def start(record: Record) -> None:
             process.wait()
             said = (record.folder / _ERRORS).read_text(encoding="utf-8", errors="replace").strip()
             cause = said.rpartition("\n")[2] or "timed out"
-            raise DeviceError(f"the link of {record.port.path} did not start: {cause}", Exit.PORT)
+            raise UserError(f"the link of {record.port.path} did not start: {cause}", Exit.PORT)
         time.sleep(_POLL_S)
     process.returncode = 0  # it outlives this command, which Popen would warn of
 
 
 def await_up(record: Record, timeout_s: float) -> dict[str, Any]:
-    """The status once the board's main port is open on this computer, or after the timeout. Raises DeviceError."""
+    """The status once the board's main port is open on this computer, or after the timeout. Raises UserError."""
     deadline = time.monotonic() + timeout_s
     while record.main_port not in (facts := status(record)).get("listening", ()):
         if time.monotonic() > deadline:
@@ -201,18 +202,18 @@ def await_up(record: Record, timeout_s: float) -> dict[str, Any]:
 
 
 def stop(record: Record) -> None:
-    """Returns once the port and the link's files are free. Raises DeviceError."""
+    """Returns once the port and the link's files are free. Raises UserError."""
     pid = (_running(record.folder) or {}).get("pid", 0)
     status(record, "stop")
     deadline = time.monotonic() + _TIMEOUT_S
     while is_running(record.folder) or (pid and processes.blocks_its_files(pid)):
         if time.monotonic() > deadline:
-            raise DeviceError(f"the link of {record.port.path} did not stop", Exit.PORT)
+            raise UserError(f"the link of {record.port.path} did not stop", Exit.PORT)
         time.sleep(_POLL_S)
 
 
 def forget(record: Record) -> None:
-    """For a board that has left the link. Raises DeviceError."""
+    """For a board that has left the link. Raises UserError."""
     stop(record)
     files.remove_tree(record.folder)
     if not folders():

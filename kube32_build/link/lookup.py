@@ -31,7 +31,7 @@ def served_port(mac: str) -> Port | None:
 
 
 def _possible(port: Port) -> list[Record]:
-    """All records but those whose link serves a board at another port. Raises DeviceError."""
+    """All records but those whose link serves a board at another port. Raises UserError."""
     link_records.read(
         link_records.folder_of(canonical(port))
     )  # its damage is reported; that of others is not
@@ -55,7 +55,7 @@ def _at_port(records: list[Record], port: Port) -> list[Record]:
 
 
 def known(port: Port) -> Record | None:
-    """The record of the board at this port, without asking the board. Raises DeviceError."""
+    """The record of the board at this port, without asking the board. Raises UserError."""
     records = _possible(port)
     if port.mac:
         if own := next((one for one in records if one.port.mac == port.mac), None):
@@ -65,7 +65,7 @@ def known(port: Port) -> Record | None:
 
 
 def own(port: Port, facts: Mapping[str, str]) -> Record | None:
-    """The record of the board that reported this STATUS and NET. Raises DeviceError."""
+    """The record of the board that reported this STATUS and NET. Raises UserError."""
     records = _possible(port)
     mac = port_names.mac_of(facts)
     # A name or port numbers are weaker evidence than an address, and count only for ports that a link may open.
@@ -75,7 +75,7 @@ def own(port: Port, facts: Mapping[str, str]) -> Record | None:
 
 
 def replaced(port: Port) -> Record | None:
-    """The record of the board that was at this port, unless it may still be connected. Raises DeviceError."""
+    """The record of the board that was at this port, unless it may still be connected. Raises UserError."""
     record = next(iter(_at_port(_possible(port), port)), None)
     if record is None or not (record.port.mac or record.node):
         return record

@@ -11,15 +11,15 @@ from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS
 from kube32.formats.link_frames import DEFAULT_PORTS, NAMES
-from kube32.formats.text_files import TextError, read_bounded
+from kube32.formats.text_files import read_bounded
 from kube32.net import local_kubelets
-from kube32.sim.options import StartError, default_data_dir, parse_listen
+from kube32.sim.options import default_data_dir, parse_listen
 from kube32.system import files, sockets
 from kube32.system.disk import write_atomic
 from kube32_build.device import port_names
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.device.ports import Port
 
 _FILE = "link.json"
@@ -77,7 +77,7 @@ class Record:
         return {port for port in listening if port in self.numbers or port in _NODE_PORTS}
 
     def save(self) -> None:
-        """A running link follows it from its next connection on. Raises DeviceError."""
+        """A running link follows it from its next connection on. Raises UserError."""
         port = asdict(self.port)
         del port["device"], port["appearance"]  # these hold only until the board is unplugged
         mac, location = port.pop("mac"), port.pop("location")
@@ -97,17 +97,14 @@ class Record:
                 files.make_private_folder(local_kubelets.folder())
             write_atomic(self.folder / _FILE, json.dumps(stored).encode())
         except OSError as error:
-            raise DeviceError(f"{self.folder}: cannot be written: {error.strerror}", Exit.INPUT) from None
+            raise UserError(f"{self.folder}: cannot be written: {error.strerror}") from None
 
 
 def address(text: str, flag: str = "--allow") -> tuple[str, int]:
-    """Parses HOST:PORT. Raises DeviceError."""
-    try:
-        host, port = parse_listen(text, flag, "127.0.0.1:1883")
-    except StartError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    """Parses HOST:PORT. Raises UserError."""
+    host, port = parse_listen(text, flag, "127.0.0.1:1883")
     if not port or text.startswith(":"):
-        raise DeviceError(f"{flag} {text}: give a host and a port, such as 127.0.0.1:1883", Exit.INPUT)
+        raise UserError(f"{flag} {text}: give a host and a port, such as 127.0.0.1:1883")
     return host.lower(), port
 
 
@@ -124,7 +121,7 @@ def folder_of(port: Port) -> Path:
 
 
 def read(folder: Path) -> Record | None:
-    """None if there is none. Raises DeviceError if it is damaged."""
+    """None if there is none. Raises UserError if it is damaged."""
     file = folder / _FILE
     if not file.exists():
         return None
@@ -141,9 +138,9 @@ def read(folder: Path) -> Record | None:
             address(text)
         if found.folder.name != folder.name or key not in ("", folder.name):
             raise ValueError
-    except (OSError, TextError, DeviceError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
-        raise DeviceError(
-            f"{file} is damaged; delete it, and run kube32-build link start --port PORT", Exit.INPUT
+    except (OSError, UserError, ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        raise UserError(
+            f"{file} is damaged; delete it, and run kube32-build link start --port PORT"
         ) from None
     return found
 
@@ -154,7 +151,7 @@ def folders() -> list[Path]:
 
 
 def all_records() -> Iterator[Record]:
-    """Raises DeviceError."""
+    """Raises UserError."""
     for folder in folders():
         if found := read(folder):
             yield found
@@ -164,7 +161,7 @@ def readable() -> list[Record]:
     """All records but the damaged ones."""
     found = []
     for folder in folders():
-        with suppress(DeviceError):
+        with suppress(UserError):
             found.append(read(folder))
     return [record for record in found if record is not None]
 
@@ -182,4 +179,4 @@ def _free_port(first: int, taken: set[int]) -> int:
             sockets.bind_as_server(probe, (NAMES.address, port))
             if port not in taken:
                 return port
-    raise DeviceError(f"no port from {first} to {first + _PORTS_TRIED - 1} is free on loopback", Exit.INPUT)
+    raise UserError(f"no port from {first} to {first + _PORTS_TRIED - 1} is free on loopback")

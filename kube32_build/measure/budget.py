@@ -12,10 +12,10 @@ from typing import Any
 
 import yaml
 
+from kube32.console.errors import UserError
 from kube32_build.compile import toolchain, xtensa
 from kube32_build.compile.build import ROOT
 from kube32_build.measure import stacks
-from kube32_build.steps import BuildError
 
 FILE = ROOT / "firmware" / "sizes.yaml"
 # What may come and go with any change: a share of what was accepted, and some bytes more.
@@ -47,7 +47,7 @@ def accepted(path: Path = FILE) -> dict[str, Any]:
 
 
 def measured(entries: dict[str, list[str]]) -> Sizes:
-    """The sizes of the program that is built. Raises BuildError if there is none, or a function is not there."""
+    """The sizes of the program that is built. Raises UserError if there is none, or a function is not there."""
     xtensa.need_program()
     code, ram, functions = _symbols(xtensa.objects() / "src")
     known = stacks.functions(xtensa.objects())
@@ -115,7 +115,7 @@ def _stack(known: dict[str, stacks.Function], name: str, way: list[str]) -> stac
     for entry in way:
         found = stacks.worst(known, entry)
         if found is None:
-            raise BuildError(
+            raise UserError(
                 f"{FILE.name}: stacks: {name}: there is no function {entry}; update the `from` list"
             )
         total += found.bytes
@@ -130,7 +130,7 @@ def _symbols(objects: Path) -> tuple[dict[str, int], dict[str, int], dict[str, i
         capture_output=True, text=True, check=False,
     )  # fmt: skip
     if done.returncode != 0:
-        raise BuildError(f"nm cannot read the object files in {objects}: {done.stderr.strip()}")
+        raise UserError(f"nm cannot read the object files in {objects}: {done.stderr.strip()}")
     code: Counter[str] = Counter()
     ram: Counter[str] = Counter()
     each: Counter[str] = Counter()

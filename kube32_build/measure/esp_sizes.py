@@ -18,11 +18,11 @@ from elftools.elf.elffile import ELFFile
 from elftools.elf.sections import SymbolTableSection
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32_build.generate import firmware, partitions
 from kube32_build.image import images
 from kube32_build.image import padding as image_padding
 from kube32_build.measure import stacks
-from kube32_build.steps import BuildError
 
 LARGEST = 25
 # Of a task's stack, what its worst path may take: interrupts and calls by pointer come on top.
@@ -139,11 +139,11 @@ class Sizes:
 
 
 def measured(board: Board, built: Path, tasks: Path = firmware.TASKS) -> Sizes:
-    """The sizes of the program in a build folder. Raises BuildError if there is none."""
+    """The sizes of the program in a build folder. Raises UserError if there is none."""
     program = images.elf_file(built)
     image = program.with_suffix(".bin") if program else None
     if program is None or image is None or not image.is_file():
-        raise BuildError(f"{built} has no built firmware; run: kube32-build build {board.id}")
+        raise UserError(f"{built} has no built firmware; run: kube32-build build {board.id}")
     layout = {one.kind: one for one in partitions.of_board(board)}
     regions, symbols = _read(program, _REGIONS[board.chip])
     return Sizes(
@@ -189,7 +189,7 @@ def _read(program: Path, regions: dict[str, tuple[int, int]]) -> tuple[dict[str,
                             place = (one["st_value"], one["st_size"])
                             symbols[place] = Symbol(one.name, one["st_size"], region)
     except (ELFError, OSError) as error:
-        raise BuildError(f"{program} cannot be read as an ELF file: {error}") from None
+        raise UserError(f"{program} cannot be read as an ELF file: {error}") from None
     return dict(sorted(sizes.items())), list(symbols.values())
 
 
@@ -235,7 +235,7 @@ def _stacks(board: Board, built: Path, tasks: Path) -> dict[str, Stack]:
             continue
         starts = [key for key, one in known.items() if one.name == task["from"] and task["file"] in key]
         if not starts:
-            raise BuildError(
+            raise UserError(
                 f"{tasks.name}: {name}: {task['file']} has no function {task['from']} in this program"
             )
         way = stacks.worst_of(known, starts)

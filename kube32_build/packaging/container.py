@@ -24,7 +24,8 @@ from zipfile import ZipFile
 import orjson
 
 from kube32 import caches
-from kube32_build.steps import BuildError, run
+from kube32.console.errors import UserError
+from kube32_build.steps import run
 from kube32_build.system_packages import MissingPackages
 
 SUITE = "bookworm"
@@ -57,10 +58,10 @@ _LOADED = "import kube32.cli.command, kube32.sim.command, kube32.sim.control_pla
 
 
 def make(wheel: Path, folder: Path, epoch: int) -> Path:
-    """Makes the image of a wheel and returns the archive in `folder`. Raises BuildError."""
+    """Makes the image of a wheel and returns the archive in `folder`. Raises UserError."""
     machine = platform.machine()
     if sys.platform != "linux" or machine not in ARCHITECTURES:
-        raise BuildError(
+        raise UserError(
             f"the container image must be built on Linux for {' or '.join(ARCHITECTURES)}, "
             f"not on {sys.platform} {machine}"
         )
@@ -168,7 +169,7 @@ def _compile(root: Path, epoch: int) -> None:
     """
     loader = next(iter([*root.glob("lib64/ld-linux*"), *root.glob("lib/ld-linux*")]), None)
     if loader is None:
-        raise BuildError(f"Debian's {', '.join(PACKAGES)} contain no dynamic loader")
+        raise UserError(f"Debian's {', '.join(PACKAGES)} contain no dynamic loader")
     libraries = ":".join(
         str(path) for path in [*root.glob("lib/*-linux-gnu"), *root.glob("usr/lib/*-linux-gnu")]
     )

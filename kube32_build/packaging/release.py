@@ -12,13 +12,13 @@ import sys
 import tempfile
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.python import runtime
-from kube32.sdk.errors import SdkError
 from kube32_build.compile.build import ROOT
 from kube32_build.image import origin
 from kube32_build.image.archives import CHECKSUMS
 from kube32_build.packaging import container
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 
 # Everything that the wheel is made of.
 _SOURCES = ("pyproject.toml", "README.md", "LICENSE", "host", "kube32_build")
@@ -27,7 +27,7 @@ _SOME_DAY = 1_577_836_800  # 2020-01-01, where there is no commit
 
 
 def make(folder: Path) -> list[Path]:
-    """Makes the release in `folder` and returns its files. Raises BuildError."""
+    """Makes the release in `folder` and returns its files. Raises UserError."""
     with alone(folder):
         for old in folder.glob("kube32-*"):
             old.unlink()
@@ -39,7 +39,7 @@ def make(folder: Path) -> list[Path]:
 
 
 def make_wheel(folder: Path) -> Path:
-    """Builds the wheel from a copy of the sources, since setuptools leaves files among them. Raises BuildError."""
+    """Builds the wheel from a copy of the sources, since setuptools leaves files among them. Raises UserError."""
     with tempfile.TemporaryDirectory() as temporary:
         sources, made = Path(temporary, "kube32"), Path(temporary, "made")
         sources.mkdir()
@@ -71,10 +71,7 @@ def make_wheel(folder: Path) -> Path:
 
 def _add_python_runtime(sources: Path) -> None:
     """A wheel that pip builds from a checkout lacks it, because that build has no compiler."""
-    try:
-        shutil.copytree(runtime.runtime().file.parent, sources / runtime.PREBUILT.name)
-    except SdkError as error:
-        raise BuildError(str(error)) from None
+    shutil.copytree(runtime.runtime().file.parent, sources / runtime.PREBUILT.name)
 
 
 def _same_modes(folder: Path) -> None:
@@ -84,7 +81,7 @@ def _same_modes(folder: Path) -> None:
 
 
 def epoch() -> int:
-    """The time of all files of the release, in Unix seconds. Raises BuildError if SOURCE_DATE_EPOCH is no number."""
+    """The time of all files of the release, in Unix seconds. Raises UserError if SOURCE_DATE_EPOCH is no number."""
     wanted = os.environ.get("SOURCE_DATE_EPOCH", "")
     if not wanted:
         asked = ["git", "-C", str(ROOT), "log", "-1", "--format=%ct"]
@@ -93,7 +90,7 @@ def epoch() -> int:
         except (OSError, subprocess.CalledProcessError):
             return _SOME_DAY
     if not wanted.isascii() or not wanted.isdigit():
-        raise BuildError(f'SOURCE_DATE_EPOCH "{wanted}" is not a number of seconds')
+        raise UserError(f'SOURCE_DATE_EPOCH "{wanted}" is not a number of seconds')
     return int(wanted)
 
 

@@ -9,13 +9,10 @@ import sys
 from pathlib import Path
 
 from kube32.boards import catalog
-from kube32.boards.fields import BoardError
-from kube32.boards.partition_table import PartitionError
+from kube32.console.errors import UserError
 from kube32_build.compile import esp
-from kube32_build.device.errors import DeviceError
 from kube32_build.image import signing
 from kube32_build.qemu import machine
-from kube32_build.steps import BuildError
 
 
 def _arguments() -> argparse.Namespace:
@@ -56,6 +53,6 @@ if __name__ == "__main__":
     except ModuleNotFoundError as error:
         print(f"--qemu needs {error.name}: {sys.executable} -m pip install 'kube32[boards]'")
         sys.exit(2)
-    except (BoardError, BuildError, DeviceError, PartitionError, OSError) as error:
+    except (UserError, OSError) as error:
         print(error)
         sys.exit(2)

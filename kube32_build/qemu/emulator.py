@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32_build.qemu import machine
 from kube32_build.qemu.uart import Uart
-from kube32_build.steps import BuildError
 
 CONSOLE = Path("console")  # relative, because a socket's path is limited to 107 bytes
 _ERRORS = Path("qemu.txt")
@@ -22,7 +22,7 @@ _MONITOR_S = 60
 
 
 class Emulator:
-    """Its methods raise BuildError once QEMU has exited."""
+    """Its methods raise UserError once QEMU has exited."""
 
     def __init__(self, process: subprocess.Popen[bytes], uart: Uart, monitor: socket.socket) -> None:
         self.uart = uart
@@ -37,13 +37,13 @@ class Emulator:
         return self._process.poll() is None
 
     def check(self) -> None:
-        """Raises BuildError, with QEMU's last message, if it has exited."""
+        """Raises UserError, with QEMU's last message, if it has exited."""
         if not self.runs:
             raise self._exited()
 
-    def _exited(self) -> BuildError:
+    def _exited(self) -> UserError:
         last = _ERRORS.read_text(errors="replace").strip().rpartition("\n")[2]
-        return BuildError(f"QEMU exited with code {self._process.returncode}" + (f": {last}" if last else ""))
+        return UserError(f"QEMU exited with code {self._process.returncode}" + (f": {last}" if last else ""))
 
     def execute(self, command: str, arguments: dict[str, str] | None = None) -> Any:
         """Returns the result of a QMP command."""
@@ -57,11 +57,9 @@ class Emulator:
                 if "return" in message:
                     return message["return"]
                 if "error" in message:
-                    raise BuildError(
-                        f"QEMU rejected {command}: {message['error']['desc']}. {machine.INSTALL}"
-                    )
+                    raise UserError(f"QEMU rejected {command}: {message['error']['desc']}. {machine.INSTALL}")
         except TimeoutError:
-            raise BuildError(f"QEMU did not respond to {command} within {_MONITOR_S} s") from None
+            raise UserError(f"QEMU did not respond to {command} within {_MONITOR_S} s") from None
         except OSError:
             pass  # it is exiting
         self._process.wait()
@@ -86,7 +84,7 @@ class Emulator:
 def running(board: Board, ports: Iterable[tuple[int, int]], lock_fd: int) -> Iterator[Emulator]:
     """Runs QEMU in the current folder, whose lock it shares. It is killed with this process, as by a power cut.
 
-    Call it before any thread starts. Raises BuildError, OSError.
+    Call it before any thread starts. Raises UserError, OSError.
     """
     program = machine.find(board.chip)
     monitor, its_monitor = socket.socketpair()

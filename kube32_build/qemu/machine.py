@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from kube32.boards.catalog import Board
-from kube32_build.steps import BuildError
+from kube32.console.errors import UserError
 
 PROGRAM = "qemu-system-xtensa"
 INSTALL = (
@@ -27,26 +27,26 @@ _PROBE_S = 60
 
 
 def check(board: Board) -> None:
-    """Raises BuildError if QEMU has no such flash or PSRAM."""
+    """Raises UserError if QEMU has no such flash or PSRAM."""
     for what, size, known in (
         ("flash", board.flash_bytes, _FLASH_MIB),
         ("PSRAM", board.psram_bytes, _PSRAM_MIB[board.chip]),
     ):
         if size not in [each * _MIB for each in known]:
-            raise BuildError(
+            raise UserError(
                 f"{board.id} has {size / _MIB:g} MB of {what}, but QEMU's {board.chip} can have only "
                 f"{', '.join(map(str, known))} MB"
             )
 
 
 def find(chip: str) -> Path:
-    """The first QEMU that emulates this chip: on PATH, then among ESP-IDF's tools. Raises BuildError."""
+    """The first QEMU that emulates this chip: on PATH, then among ESP-IDF's tools. Raises UserError."""
     problems = []
     for program in _candidates():
         if not (problem := _problem(program, chip)):
             return program
         problems.append(f"{program} {problem}")
-    raise BuildError(f"{'; '.join(problems) or f'{PROGRAM} is not installed'}. {INSTALL}")
+    raise UserError(f"{'; '.join(problems) or f'{PROGRAM} is not installed'}. {INSTALL}")
 
 
 def _candidates() -> Iterator[Path]:

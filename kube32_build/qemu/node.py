@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.system.disk import write_atomic
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.console import Console, opened
@@ -20,7 +21,6 @@ from kube32_build.device.ports import Port
 from kube32_build.qemu import flash
 from kube32_build.qemu.emulator import CONSOLE, Emulator, running
 from kube32_build.qemu.machine import LOOPBACK
-from kube32_build.steps import BuildError
 
 _API_PORT, _INGRESS_PORT = 6443, 80  # on the chip
 _PROVISIONED, _READY, _KUBECONFIG = Path("provisioned.txt"), Path("ready.json"), Path("kubeconfig")
@@ -49,7 +49,7 @@ class Node:
 
 
 def run(node: Node, lock_fd: int) -> None:
-    """Returns after SIGTERM, when the board has saved its pods. Raises BuildError, DeviceError, OSError."""
+    """Returns after SIGTERM, when the board has saved its pods. Raises UserError, OSError."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # until it is Ready, there is nothing to save
     if flash.prepare(node.board, node.image, Path.cwd()):
         print(f"kube32-sim: flashed {node.image}", flush=True)
@@ -71,7 +71,7 @@ def _await_boot(emulator: Emulator) -> None:
     while not emulator.uart.booted.wait(_POLL_S):
         emulator.check()
         if time.monotonic() > deadline:
-            raise BuildError(f"the firmware did not boot in QEMU within {_START_S:.0f} s")
+            raise UserError(f"the firmware did not boot in QEMU within {_START_S:.0f} s")
 
 
 def _provision(node: Node, console: Console) -> None:
@@ -101,9 +101,9 @@ def _await_ready(node: Node, emulator: Emulator, console: Console) -> None:
         time.sleep(_POLL_S)
 
 
-def _not_ready(node: Node, status: dict[str, str]) -> BuildError:
+def _not_ready(node: Node, status: dict[str, str]) -> UserError:
     state = status.get("state", "its console is not responding")
-    return BuildError(f"node {node.settings.name} did not become Ready in QEMU: {state}")
+    return UserError(f"node {node.settings.name} did not become Ready in QEMU: {state}")
 
 
 def _attend(emulator: Emulator, console: Console) -> None:
@@ -138,7 +138,7 @@ def _stop(emulator: Emulator, console: Console) -> None:
     command = "REBOOT"
     while emulator.runs:
         if time.monotonic() > deadline:
-            raise BuildError(f"the board did not stop within {_STOP_S:.0f} s, so its pods may not be saved")
+            raise UserError(f"the board did not stop within {_STOP_S:.0f} s, so its pods may not be saved")
         answer = console.ask(command, provisioning.ANSWER_S) if command else None
         if answer is not None and answer.refused:
             print(f"kube32-sim: not all pods can be saved; stopping anyway: {answer.text}", flush=True)

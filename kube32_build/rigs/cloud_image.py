@@ -11,8 +11,9 @@ import sys
 import tempfile
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import paths
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages
 
 _RELEASE = "bookworm"
@@ -86,7 +87,7 @@ rm -r EFI early.cfg
 
 
 def cloud_image(uefi: bool = False) -> Path:
-    """Returns the raw disk, which is built again only when this file changes. Raises BuildError.
+    """Returns the raw disk, which is built again only when this file changes. Raises UserError.
 
     With `uefi`, it has no BIOS boot code and is compressed with xz.
     """
@@ -112,7 +113,7 @@ def _check_host() -> None:
         if shutil.which(program) is None:
             raise MissingPackages([package])
     if os.geteuid() != 0:
-        raise BuildError("building the cloud image requires root")
+        raise UserError("building the cloud image requires root")
 
 
 def _install(root: Path) -> None:
@@ -150,5 +151,5 @@ def _write_file_system(root: Path, disk: Path, offset: int, size: int) -> None:
 if __name__ == "__main__":
     try:
         print(os.path.relpath(cloud_image()))
-    except BuildError as error:
+    except UserError as error:
         sys.exit(str(error))

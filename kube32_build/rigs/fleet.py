@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any, Self, TypeVar
 
 import requests
+from kube32.console.errors import UserError
 from kube32.model.objects import is_true
 from kube32_build.rigs.kubernetes import HOST, Kubernetes, free_port, program
-from kube32_build.steps import BuildError
 
 T = TypeVar("T")
 BIN = Path(sys.executable).parent
@@ -22,7 +22,7 @@ PUBLISHED = "192.0.2.1"
 
 
 class Fleet:
-    """A context manager that stops every process that it has started. Failures raise BuildError."""
+    """A context manager that stops every process that it has started. Failures raise UserError."""
 
     def __init__(self, folder: Path, ports: Callable[[], int] = free_port, flags: Sequence[str] = ()) -> None:
         self.folder = folder
@@ -68,9 +68,9 @@ class Fleet:
         while not (found := check()):
             for name, process in self.processes.items():
                 if process.poll() is not None:
-                    raise BuildError(f"{name} exited with status {process.returncode}:\n{self.log(name)}")
+                    raise UserError(f"{name} exited with status {process.returncode}:\n{self.log(name)}")
             if time.monotonic() > deadline:
-                raise BuildError(f"timed out after {timeout_s:g} s waiting for this condition: {what}")
+                raise UserError(f"timed out after {timeout_s:g} s waiting for this condition: {what}")
             time.sleep(pause_s)
             pause_s = min(pause_s * 1.2, 0.5)
         return found
@@ -89,7 +89,7 @@ class Fleet:
             check=False,
         )
         if done.returncode:
-            raise BuildError(
+            raise UserError(
                 f"{tool} {arguments[0]} exited with status {done.returncode}:\n{done.stdout}{done.stderr}"
             )
         return done.stdout
@@ -100,7 +100,7 @@ class Fleet:
         url = f"https://{HOST}:{self.kubernetes.port}{path}"
         response = self._session.request(method, url, json=body, headers=headers, timeout=120)
         if not response.ok and (method, response.status_code) != ("GET", 404):
-            raise BuildError(f"{method} {path}: {response.text}")
+            raise UserError(f"{method} {path}: {response.text}")
         return response.json() if response.ok else None
 
     def registry(self, name: str = "registry", htpasswd: str = "") -> str:

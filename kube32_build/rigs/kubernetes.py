@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Self
 
 from kube32.api.identity import pki
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS, paths
-from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 
 HOST = "127.0.0.1"
@@ -162,11 +162,11 @@ class Kubernetes:
             for name, process in self.processes.items():
                 if process.poll() is not None:
                     log = (self.folder / f"{name}.log").read_text(encoding="utf-8", errors="replace")
-                    raise BuildError(f"{name} exited with status {process.returncode}:\n{log[-2000:]}")
+                    raise UserError(f"{name} exited with status {process.returncode}:\n{log[-2000:]}")
             connection = HTTPSConnection(HOST, self.port, context=context, timeout=10)
             with suppress(OSError, HTTPException), closing(connection):
                 connection.request("GET", "/readyz", headers={"Authorization": f"Bearer {self.token}"})
                 if connection.getresponse().status == 200:
                     return
             time.sleep(0.05)
-        raise BuildError(f"kube-apiserver was not ready after {_START_S} s; its log is in {self.folder}")
+        raise UserError(f"kube-apiserver was not ready after {_START_S} s; its log is in {self.folder}")

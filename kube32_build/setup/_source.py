@@ -9,8 +9,8 @@ import click
 from kube32 import __version__
 from kube32.boards import catalog
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32_build.compile import esp
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.downloads import DownloadError
 from kube32_build.generate import project
 from kube32_build.image import images, origin
@@ -19,7 +19,7 @@ _Say = Callable[[str], None]
 
 
 def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[str, str]:
-    """Returns the released images to use, by board ID, or nothing for a build. Raises DeviceError.
+    """Returns the released images to use, by board ID, or nothing for a build. Raises UserError.
 
     `possible` are the boards that may be connected, and `release` is the flag --release, if it was given.
     """
@@ -27,7 +27,7 @@ def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[s
         released = {} if release is False else _released(possible, is_required=bool(release))
     except DownloadError as error:
         if release:
-            raise DeviceError(f"--release: {error}. Nothing was written", Exit.INPUT) from None
+            raise UserError(f"--release: {error}. Nothing was written") from None
         say(f"warning: cannot look for a released image, so the firmware will be built: {error}")
         released = {}
     if release and not released:
@@ -38,14 +38,14 @@ def choose(possible: Sequence[Board], release: bool | None, say: _Say) -> dict[s
     return {}
 
 
-def no_release(possible: Sequence[Board]) -> DeviceError:
+def no_release(possible: Sequence[Board]) -> UserError:
     """The error for --release without an image."""
     if address := origin.repository():
         which = f" for this definition of {possible[0].id}" if len(possible) == 1 else ""
         cause = f"no image of version {__version__}{which} was found at {address}"
     else:
         cause = f"the repository of this installation is unknown; set {origin.VARIABLE}"
-    return DeviceError(f"--release: {cause}. Nothing was written", Exit.INPUT)
+    return UserError(f"--release: {cause}. Nothing was written")
 
 
 def _released(possible: Sequence[Board], *, is_required: bool) -> dict[str, str]:
@@ -71,5 +71,5 @@ def _check_tools(possible: Sequence[Board], say: _Say) -> None:
         return
     problem = "this computer cannot build the firmware:" + "".join(f"\n- {one}" for one in obstacles)
     if not any(map(images.built_programs, possible, folders)):
-        raise DeviceError(f"{problem}\nThe board was not changed. --from IMAGE needs no build", Exit.INPUT)
+        raise UserError(f"{problem}\nThe board was not changed. --from IMAGE needs no build")
     say(f"warning: {problem}\nAn earlier build will be used if it is up to date.")

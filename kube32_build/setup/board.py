@@ -7,10 +7,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32_build.commands.device import given_image, wifi_password
 from kube32_build.compile import esp
 from kube32_build.device import firmware, flashing, identity, matching, provisioning, stored_data
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.loader import Facts, Loader, connected
 from kube32_build.device.ports import Port
 from kube32_build.generate import partitions
@@ -64,10 +65,10 @@ class BoardSetup(ABC):
 
     def _check_arguments(self) -> None:
         if not self._options.wifi and not self._options.usb:
-            raise DeviceError("--wifi is empty: give the name of the network", Exit.INPUT)
+            raise UserError("--wifi is empty: give the name of the network")
         provisioning.check(self._settings)
         if self._options.release and (self._options.source or self._options.signing_key):
-            raise DeviceError("--release cannot be combined with --from or --signing-key", Exit.INPUT)
+            raise UserError("--release cannot be combined with --from or --signing-key")
         self._image = given_image(self._options.source, self._options.sha256, self._screen.say)
         if self._image is not None:
             self._image = firmware.signed(self._image, self._options.signing_key)
@@ -111,7 +112,7 @@ class BoardSetup(ABC):
         if not self._options.erase:
             provisioning.check_role(self._settings.control_plane, status)
         elif has_pods(status):
-            raise DeviceError(
+            raise UserError(
                 f"the board runs pods, so setup does not erase it. First run kubectl drain {status['node']} "
                 "in its cluster, or discard them with kube32-build flash BOARD --erase",
                 Exit.BOARD,
@@ -175,7 +176,7 @@ class BoardSetup(ABC):
         board = self._board or matching.identified(facts, self._known)
         if board is None:
             if not (fitting := matching.candidates(facts, self._known)):
-                raise DeviceError(
+                raise UserError(
                     f"no board definition matches this hardware ({matching.describe(facts)}); "
                     "kube32-build boards lists the supported boards. Nothing was written",
                     Exit.BOARD,

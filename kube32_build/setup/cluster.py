@@ -13,11 +13,10 @@ from urllib.parse import urlsplit
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster, Target, connected
 from kube32.client.kubeconfig import KubeconfigError, NoCurrentContext, load_kubeconfig
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import NAMES
 from kube32.net.hosts import is_loopback
 from kube32.operations.nodes import joining
-from kube32_build.device.errors import DeviceError, Exit
 from kube32_build.link.provisioning import server_of
 
 T = TypeVar("T")
@@ -59,7 +58,7 @@ class Change:
 
 
 class CurrentCluster:
-    """The cluster of a kubeconfig context. Every method raises DeviceError."""
+    """The cluster of a kubeconfig context. Every method raises UserError."""
 
     def __init__(self, kubeconfig: Path | None, context: str, address: str, *, usb: bool = False) -> None:
         self._target = Target(kubeconfig, context, "")
@@ -69,7 +68,7 @@ class CurrentCluster:
         except KubeconfigError as error:
             local = _find_local("", "") if isinstance(error, NoCurrentContext) and not context else None
             if local is None:
-                raise DeviceError(str(error), Exit.INPUT) from None
+                raise
             self._local: _Local | None = local
             self.is_up = False
         else:
@@ -90,22 +89,18 @@ class CurrentCluster:
         if not lacks_network and not lacks_plain:
             return None
         if local is None and invitation.get("host"):
-            raise DeviceError(
+            raise UserError(
                 "the control plane board has no plaintext listener: connect it by USB and run "
                 "kube32-build provision --control-plane --plain",
-                Exit.INPUT,
             )
         if local is None:
             flags = ["--network"] * lacks_network + ["--plain HOST:PORT"] * lacks_plain
-            raise DeviceError(
+            raise UserError(
                 f"the cluster at {invitation['server']} has no listener that the board can use: "
                 f"restart its kube32-sim with {' '.join(flags)}",
-                Exit.INPUT,
             )
         if lacks_network and local.network:
-            raise DeviceError(
-                "this computer has no network address: connect it to the board's network", Exit.INPUT
-            )
+            raise UserError("this computer has no network address: connect it to the board's network")
         return Change(local, lacks_network, lacks_plain)
 
     def _reaches(self, url: str) -> bool:
@@ -122,7 +117,7 @@ class CurrentCluster:
             _sim("stop", local.name)
         try:
             _sim(*up, *["--network"] * change.network, *["--plain"] * change.plain)
-        except DeviceError:
+        except UserError:
             if local.runs:  # bring it back as it was
                 _sim(*up)
             raise
@@ -133,10 +128,9 @@ class CurrentCluster:
         issued = self._call(lambda cluster: (joining.add if plain else joining.invite)(cluster, name))
         url = urlsplit(issued["server"])
         if not self._reaches(issued["server"]):
-            raise DeviceError(
+            raise UserError(
                 f"a board cannot reach {issued['server']}: connect this computer to the board's network "
                 "and run this again",
-                Exit.INPUT,
             )
         host = self.address or joining.stable_host(issued)
         return f"{url.scheme}://{host}:{url.port or 443}", issued["token"]
@@ -148,24 +142,20 @@ class CurrentCluster:
     def _call(self, request: Callable[[Cluster], Awaitable[T]]) -> T:
         try:
             return asyncio.run(connected(self._target, request))
-        except (CliError, KubeconfigError) as error:
-            raise DeviceError(str(error), Exit.INPUT) from None
         except ApiError as error:
             hint = ""
             if error.code in (HTTPStatus.BAD_REQUEST, HTTPStatus.NOT_FOUND):
                 hint = (
                     ". The context must be a cluster that runs this version of Kube32; --context selects one"
                 )
-            raise DeviceError(
-                f"the cluster rejected the request: {error.message or error}{hint}", Exit.INPUT
-            ) from None
+            raise UserError(f"the cluster rejected the request: {error.message or error}{hint}") from None
 
 
 def _find_local(context: str, server: str) -> _Local | None:
     """The background cluster behind a context; without a context, the one that `kube32-sim up` would start."""
     from kube32.sim import plaintext
     from kube32.sim.clusters import ClusterFolder, all_clusters
-    from kube32.sim.options import StartError, default_name, parse_listen
+    from kube32.sim.options import default_name, parse_listen
 
     if context:
         folder = next((one for one in all_clusters() if (one.context, one.server) == (context, server)), None)
@@ -173,13 +163,10 @@ def _find_local(context: str, server: str) -> _Local | None:
         folder = ClusterFolder(default_name())
     if folder is None:
         return None
-    try:
-        record = folder.record
-        if record is None or record.join:
-            return None if folder.exists else _Local(folder.name, False, False, False, False, "")
-        network = record.network or not is_loopback(parse_listen(record.listen)[0])
-    except StartError as error:
-        raise DeviceError(str(error), Exit.INPUT) from None
+    record = folder.record
+    if record is None or record.join:
+        return None if folder.exists else _Local(folder.name, False, False, False, False, "")
+    network = record.network or not is_loopback(parse_listen(record.listen)[0])
     return _Local(
         folder.name,
         True,
@@ -201,5 +188,5 @@ def _sim(*words: str) -> None:
         check=False,
     )
     if done.returncode != 0:
-        raise DeviceError(done.stderr.strip() or f"kube32-sim {words[0]} failed", Exit.INPUT)
+        raise UserError(done.stderr.strip() or f"kube32-sim {words[0]} failed")
     sys.stderr.write(done.stderr + done.stdout)

@@ -7,10 +7,11 @@ from pathlib import Path
 from kube32 import __version__
 from kube32.boards.catalog import Board
 from kube32.boards.components import CONTROL_PLANE
+from kube32.console.errors import UserError
 from kube32.formats.firmware_image import is_older
 from kube32_build.commands.device import PLAIN_PORT
 from kube32_build.device import kubeconfig, provisioning
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.setup.board import BoardSetup, has_pods
 
 
@@ -20,7 +21,7 @@ class ControlPlaneSetup(BoardSetup):
     def run(self, target: Path) -> dict[str, str]:
         """Returns the board's status once its context in the kubeconfig `target` works.
 
-        Raises DeviceError, BuildError, OSError.
+        Raises UserError, OSError.
         """
         options = self._options
         self._settings = replace(
@@ -44,7 +45,7 @@ class ControlPlaneSetup(BoardSetup):
         with self._step("Starting the control plane"):
             status = provisioning.provision(self._port, self._settings, options.wait_s)
         if not provisioning.succeeded(self._settings, status):
-            raise DeviceError(
+            raise UserError(
                 f"the control plane has not started. The board reports: {status['state']}", Exit.NOT_SEEN
             )
         self._screen.say(kubeconfig.summary(kubeconfig.install(self._port, target), target))
@@ -57,8 +58,6 @@ class ControlPlaneSetup(BoardSetup):
                 if self._lacks_psram
                 else f"the board file of {board.id} does not list the component {CONTROL_PLANE}"
             )
-            raise DeviceError(
-                f"this board cannot be a control plane: {cause}. Nothing was written", Exit.BOARD
-            )
+            raise UserError(f"this board cannot be a control plane: {cause}. Nothing was written", Exit.BOARD)
         self._ask_password()
         return lambda: None

@@ -6,12 +6,12 @@ from collections.abc import Sequence
 import click
 
 from kube32.boards.catalog import Board
-from kube32_build.device.errors import DeviceError, Exit
+from kube32.console.errors import UserError
 from kube32_build.device.matching import drives_pins
 
 
 def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
-    """Asks which of these boards is connected. There is no default. Raises DeviceError."""
+    """Asks which of these boards is connected. There is no default. Raises UserError."""
     by_id = {board.id: board for board in fitting}
     if safe := " or ".join(board.id for board in fitting if not drives_pins(board)):
         otherwise = f"For a board that is not listed, choose {safe}, which drives no pin"
@@ -22,10 +22,9 @@ def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
         )
     problem = f"cannot identify the board from its chip ({hardware})"
     if not sys.stdin.isatty():
-        raise DeviceError(
+        raise UserError(
             f"{problem}; specify the board: kube32-build setup {'|'.join(by_id)}. {otherwise}. "
             "Nothing was written",
-            Exit.INPUT,
         )
     click.echo(f"{problem[0].upper()}{problem[1:]}. It may be:", err=True)
     for board in fitting:
@@ -35,12 +34,10 @@ def ask_board(fitting: Sequence[Board], hardware: str) -> Board:
 
 
 def get_consent(actions: dict[str, str]) -> None:
-    """Asks for each action, keyed by the flag that would allow it. Raises DeviceError unless all are allowed."""
+    """Asks for each action, keyed by the flag that would allow it. Raises UserError unless all are allowed."""
     if actions and not sys.stdin.isatty():
         needed = ", and ".join(f"{flag} to {action}" for flag, action in actions.items())
-        raise DeviceError(
-            f"cannot ask for confirmation without a terminal: add {needed}. Nothing was changed", Exit.INPUT
-        )
+        raise UserError(f"cannot ask for confirmation without a terminal: add {needed}. Nothing was changed")
     for action in actions.values():
         if not click.confirm(f"{action[0].upper()}{action[1:]}?", err=True):
-            raise DeviceError("cancelled. Nothing was changed", Exit.INPUT)
+            raise UserError("cancelled. Nothing was changed")

@@ -6,10 +6,11 @@ from dataclasses import replace
 
 from kube32 import __version__
 from kube32.boards.catalog import Board
+from kube32.console.errors import UserError
 from kube32.formats.firmware_image import is_older
 from kube32.model.names import is_dns_subdomain
 from kube32_build.device import flashing, provisioning
-from kube32_build.device.errors import DeviceError, Exit
+from kube32_build.device.errors import Exit
 from kube32_build.device.ports import Port
 from kube32_build.link.provisioning import is_linked
 from kube32_build.setup import questions
@@ -39,14 +40,14 @@ class Setup(BoardSetup):
         self._plain = False
 
     def run(self) -> dict[str, str]:
-        """Returns the board's status once its node is Ready. Raises DeviceError, BuildError, OSError."""
+        """Returns the board's status once its node is Ready. Raises UserError, OSError."""
         self._check_arguments()
         status = self._inspect()
         is_member = self._cluster.is_up and self._is_member(status)
         # A plaintext node stays one until it is removed from the cluster.
         self._plain = is_member and status["tls"] == "off"
         if self._options.usb and status.get("tls") == "off" and (is_member or has_pods(status)):
-            raise DeviceError(
+            raise UserError(
                 f"node {status['node']} has joined without TLS, which the USB link needs: first run "
                 f"kubectl drain {status['node']} and kubectl delete node {status['node']}",
                 Exit.BOARD,
@@ -62,7 +63,7 @@ class Setup(BoardSetup):
         self._plain = status.get("tls") == "off"
         self._apply(self._ask())
         if has_pods(status) and not (same_name and self._cluster.node(name)):
-            raise DeviceError(
+            raise UserError(
                 f"the board runs pods as node {name}, and would lose them under another name or in another cluster. "
                 f"First run kubectl drain {name} in its cluster, or discard them with kube32-build flash BOARD --erase",
                 Exit.BOARD,
@@ -71,9 +72,7 @@ class Setup(BoardSetup):
 
     def _check_arguments(self) -> None:
         if (address := self._cluster.address) and not is_dns_subdomain(address.lower()):
-            raise DeviceError(
-                f'--address "{address}": give an IPv4 address or a host name, without a port', Exit.INPUT
-            )
+            raise UserError(f'--address "{address}": give an IPv4 address or a host name, without a port')
         super()._check_arguments()
 
     def _is_member(self, status: dict[str, str]) -> bool:
@@ -146,7 +145,7 @@ class Setup(BoardSetup):
                     ". Check that the board can reach that address and that no firewall blocks it; "
                     "--address sets another address"
                 )
-            raise DeviceError(
+            raise UserError(
                 f"the board has not joined {url}. It reports: {status['state']}{hint}", Exit.NOT_SEEN
             )
         with self._step(f"Waiting for node {name} to be Ready"):
@@ -160,15 +159,14 @@ class Setup(BoardSetup):
                 problem = "is not Ready"
                 if node is not None and node.is_ready:
                     problem = f"cannot be reached at {node.address} from the control plane"
-                raise DeviceError(
+                raise UserError(
                     f"node {name} has joined, but {problem}; run kubectl describe node {name} for details",
                     Exit.NOT_SEEN,
                 )
             time.sleep(_POLL_S)
 
 
-def _name_taken(name: str) -> DeviceError:
-    return DeviceError(
+def _name_taken(name: str) -> UserError:
+    return UserError(
         f"the cluster has another node named {name}: choose a different --name, or run kubectl delete node {name}",
-        Exit.INPUT,
     )

@@ -8,9 +8,10 @@ from pathlib import Path
 
 from kube32_build.compile import build, pypi_tools
 from kube32_build.generate import firmware
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.system.disk import write_atomic
 from measure.parts import PREFIXES, is_measured
@@ -32,7 +33,7 @@ class Build:
 
 
 def refresh() -> None:
-    """Copies and compiles what has changed. Raises BuildError."""
+    """Copies and compiles what has changed. Raises UserError."""
     build.need_native("sanitize")
     with alone(FOLDER):
         sites, texts = _copy_source()
@@ -75,7 +76,7 @@ def latest(folder: Path) -> Build:
     """The last complete build. Its program is copied to `folder`, so that a refresh does not affect a run."""
     with alone(_LATEST):
         if not (_LATEST / "source.json").exists():
-            raise BuildError("there is no measured build yet: omit --no-build")
+            raise UserError("there is no measured build yet: omit --no-build")
         sites, texts = json.loads((_LATEST / "source.json").read_bytes())
         return Build(Path(shutil.copy(_LATEST / "k32node", folder)), [Site(*row) for row in sites], texts)
 
@@ -96,7 +97,7 @@ def _copy_source() -> tuple[list[Site], dict[str, str]]:
             sites += found
         files[source.relative_to(paths.FIRMWARE)] = content
     if len(numbers) > LIMIT:
-        raise BuildError(f"more than {LIMIT} conditions are numbered: delete {FOLDER}")
+        raise UserError(f"more than {LIMIT} conditions are numbered: delete {FOLDER}")
     _update(registry, json.dumps(numbers).encode())
     for copy in list(SOURCES.parent.rglob("*")):
         if copy.is_file() and copy.relative_to(SOURCES.parent) not in files:

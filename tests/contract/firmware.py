@@ -10,8 +10,8 @@ from urllib.parse import quote, unquote
 import pytest
 from kube32_build.compile import emulate, toolchain, xtensa
 from kube32_build.compile.core import core_variant
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.support.builds import build
 
 
@@ -49,7 +49,7 @@ def emulator() -> Path:
     """The core for the emulated Xtensa, built when a test first asks for it; skips where it cannot be."""
     try:
         toolchain.set_up()
-    except BuildError as missing:
+    except UserError as missing:
         pytest.skip(f"no Xtensa toolchain: {missing}")
     return xtensa.build()
 

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 from kube32_build.compile.build import need_32_bits
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.support.builds import build
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
@@ -26,7 +26,7 @@ def cardputer() -> Path:
     """The folder with the programs; skips where there is no 32-bit build."""
     try:
         need_32_bits("cardputer")
-    except BuildError as missing:
+    except UserError as missing:
         pytest.skip(f"no 32-bit build: {missing}")
     return build("cardputer")
 

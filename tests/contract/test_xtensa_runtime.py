@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 from kube32_build.compile import emulate, xtensa
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.contract import arithmetic, firmware
 
 Runner = Callable[..., subprocess.CompletedProcess[bytes]]
@@ -167,7 +167,7 @@ def test_the_command_hands_streams_and_exit_code_through(board: None) -> None:
 
 
 def test_a_program_that_does_not_end_is_ended(board: None) -> None:
-    with pytest.raises(BuildError, match="did not exit within 1 s"):
+    with pytest.raises(UserError, match="did not exit within 1 s"):
         emulate.run(["selftest", "clock", str(2**62)], timeout_s=1)
 
 

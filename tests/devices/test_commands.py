@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.project import folder as project_folder
 from kube32.project import unused_settings
 from kube32.project.manifests import PodFlags
@@ -125,7 +125,7 @@ async def test_a_removal_turns_further_switches_off(monkeypatch):
 )
 def test_an_invalid_script_is_refused(step, error, tmp_path):
     (file := tmp_path / "test.yaml").write_text(f"setup: [{step}]\nsteps: [sleep: 1s]")
-    with pytest.raises(CliError, match=error):
+    with pytest.raises(UserError, match=error):
         plan.read(file)
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.device_actions import _operate, usage_of
 from kube32.python import program
 from tests.devices.rig import Board, Driver, remote_for
@@ -31,7 +31,7 @@ async def test_any_other_output_gets_the_plain_command_and_a_note(kind, monkeypa
 
 async def test_a_faulty_fade_to_off_still_turns_off(monkeypatch):
     remote = remote_for(device := Driver("light", initial="on"), monkeypatch)
-    with pytest.raises(CliError, match=r'over "soon": .*only "off" was sent'):
+    with pytest.raises(UserError, match=r'over "soon": .*only "off" was sent'):
         await _operate(remote, "lamp", ["off", "over", "soon"])
     assert not device.is_on
 

@@ -6,7 +6,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy.entity_checks import problems, unprotected, unserved
 from kube32.model.entities import Description
 from kube32.operations.device_actions import _act, _addressed, _operate, action_of
@@ -163,7 +163,7 @@ async def test_a_faulty_command_still_sends_its_off(command, monkeypatch):
     await _operate(remote, "a.lawn", ["on", "for", "5m"])
     assert device.levels == "010"
     name, *words = command.split()
-    with pytest.raises(CliError, match="was sent"):
+    with pytest.raises(UserError, match="was sent"):
         await _operate(remote, name, words)
     assert device.levels == "000"
 
@@ -230,7 +230,7 @@ async def test_the_command_line_and_a_removal_reach_each_output(garden, monkeypa
         targets, actions = await _addressed(remote, name, word)
         await _act(targets, name, action_of(word, [], actions))
         assert device.levels == levels
-    with pytest.raises(CliError, match="did you mean 'lawn'"):
+    with pytest.raises(UserError, match="did you mean 'lawn'"):
         await _addressed(remote, "a.lwan", "on")
 
     description = await remote.description()

@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.device_actions import _operate
 from tests.devices import drivers
 from tests.devices.drivers import GARDEN
@@ -169,6 +169,6 @@ async def test_the_command_line_sends_them_too(kind, on, words, monkeypatch):
     remote = remote_for(device := Board(f"python-{kind}-declared-pin"), monkeypatch)
     await _operate(remote, "a", [on])
     assert device.is_on
-    with pytest.raises(CliError, match="was sent"):
+    with pytest.raises(UserError, match="was sent"):
         await _operate(remote, "a", words.split())
     assert not device.is_on

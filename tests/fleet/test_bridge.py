@@ -9,10 +9,10 @@ from http.client import HTTPConnection
 import pytest
 from kube32_build.rigs.fleet import BIN, PUBLISHED, is_ready
 from kube32_build.rigs.kubernetes import KUBELET_CLIENT
-from kube32_build.steps import BuildError
 
 import requests
 from kube32.api.identity import pki
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.model.objects import condition, is_true
 from tests.fleet.lab import CORE, ask, waiting
@@ -218,12 +218,12 @@ def test_the_account_is_confined_to_its_site(lab):
         ("create -f -", "only the objects of its own site"),
         ("get secrets -n kube-system", "forbidden"),
     ):
-        with pytest.raises(BuildError, match=cause):
+        with pytest.raises(UserError, match=cause):
             lab.run("kubectl", *command.split(), "--kubeconfig", lab.credentials, stdin=node)
 
 
 def test_a_missing_permission_names_the_flag_that_grants_it(lab):
-    with pytest.raises(BuildError, match="--print-manifests --name barn"):
+    with pytest.raises(UserError, match="--print-manifests --name barn"):
         lab.run("kube32-cli", "bridge", "--name", "barn", "--to", lab.credentials, site="shed")
     public = "/api/v1/namespaces/kube-public"
     lab.until("the default account", lambda: lab.api(f"{public}/serviceaccounts/default"))
@@ -237,7 +237,7 @@ def test_a_missing_permission_names_the_flag_that_grants_it(lab):
 def test_exec_is_refused_with_the_reason(lab):
     lab.pod("shell")
     lab.ready("shell")
-    with pytest.raises(BuildError, match="serves logs only"):
+    with pytest.raises(UserError, match="serves logs only"):
         lab.run("kubectl", "exec", "shell", "--", "sh")
 
 
@@ -257,7 +257,7 @@ def test_objects_of_others_are_left_alone(lab):
     assert lab.in_site("configmap", "theirs")["data"] == {"A": "1"}
     assert "deletionTimestamp" not in lab.in_site("pod", "theirs")["metadata"]
     lab.api("/api/v1/nodes", "POST", {"metadata": {"name": "real"}})
-    with pytest.raises(BuildError, match="does not belong to this site"):
+    with pytest.raises(UserError, match="does not belong to this site"):
         lab.run("kube32-cli", "bridge", "--name", "real", "--to", lab.kubernetes.kubeconfig, site="shed")
 
 

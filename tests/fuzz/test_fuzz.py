@@ -17,9 +17,9 @@ import pytest
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509 import load_pem_x509_csr
 from kube32_build.compile.build import ROOT, build
-from kube32_build.steps import BuildError
 
 from kube32.api.identity.pki import make_request
+from kube32.console.errors import UserError
 from tests.contract import constant_segments
 from tests.contract.differential.batch import batch
 from tests.contract.modules_gen import generate
@@ -105,7 +105,7 @@ def targets(name: str = "all") -> Path:
     """The folder of the fuzz targets, built when a test first asks for them."""
     try:
         return build("native", "fuzz", name)
-    except BuildError as error:
+    except UserError as error:
         if shutil.which("clang++") is None:
             pytest.skip(f"no clang: {error}")
         raise

@@ -11,10 +11,11 @@ from typing import Any
 
 import pytest
 from kube32_build.guest import guest
-from kube32_build.steps import BuildError, alone
+from kube32_build.steps import alone
 from kube32_build.system_packages import MissingPackages
 
 from kairon.runtime.qemu import command, cpus, host
+from kube32.console.errors import UserError
 from tests.conftest import own_port
 from tests.kairon.daemons import NAME, Daemon, answers, certified, images_in
 
@@ -31,7 +32,7 @@ def kernel() -> Path:
             if shutil.which(program) is None:
                 raise MissingPackages([package])
         return guest()
-    except BuildError as error:
+    except UserError as error:
         if os.environ.get("KAIRON_QEMU") == "require":
             raise
         pytest.skip(f"no QEMU or no guest for it: {error}")

@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
+from kube32.console.errors import UserError
 from kube32.contract import limits_for, resource_of
 from kube32.model.objects import Obj, controller_of, namespace_of
 from kube32.model.state_records import StateRecord
@@ -14,7 +15,7 @@ _SHOWN = 5
 T = TypeVar("T")
 
 
-class BackupError(Exception):
+class BackupError(UserError):
     """A backup cannot be made, read or restored. str() is one line that names the cause."""
 
 

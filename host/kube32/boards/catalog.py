@@ -1,6 +1,6 @@
 """The boards that can be built for: boards/*.yaml, each a name, what it has of memory, and how it is built.
 
-Users add their own in a folder that they name. A mistake in such a file is a BoardError that names file, line and rule.
+Users add their own in a folder that they name. A mistake in such a file is a UserError that names file, line and rule.
 """
 
 import os
@@ -11,8 +11,9 @@ from typing import Any
 
 from kube32.boards import flash_storage
 from kube32.boards.components import CONTROL_PLANE, NATIVE_CODE, all_components
-from kube32.boards.fields import ESP_CHIPS, BoardError, Field
+from kube32.boards.fields import ESP_CHIPS, Field
 from kube32.boards.inheritance import BOARD_ID, board_files, merged_fields
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, limits_for, paths
 from kube32.model.hardware.layout import Layout, LayoutError, read_layouts
 
@@ -153,24 +154,24 @@ def skipped(own: Path | None) -> list[Path]:
 def board(name: str, own: Path | None = None) -> Board:
     """A board by its id; one of the user's own folder goes before ours. ID-qemu is its `for_qemu`.
 
-    Raises BoardError.
+    Raises UserError.
     """
     if own is not None and not own.is_dir():
-        raise BoardError(f"{own}: no such directory of board files")
+        raise UserError(f"{own}: no such directory of board files")
     files = board_files(FOLDER, own)
     physical = name.removesuffix(QEMU_SUFFIX)
     if name not in files and physical in files:
         return for_qemu(read(files[physical]))
     if name not in files:
         known = f"the boards are {', '.join(names(own))}" if files else f"{FOLDER} has no board files"
-        raise BoardError(f'unknown board "{name}"; {known}')
+        raise UserError(f'unknown board "{name}"; {known}')
     return read(files[name])
 
 
 def for_qemu(physical: Board) -> Board:
-    """The board as QEMU has it: Ethernet in place of Wi-Fi, and no pins or peripherals. Raises BoardError."""
+    """The board as QEMU has it: Ethernet in place of Wi-Fi, and no pins or peripherals. Raises UserError."""
     if not physical.is_esp:
-        raise BoardError(f"{physical.id} has no ESP32 chip, so QEMU cannot run it")
+        raise UserError(f"{physical.id} has no ESP32 chip, so QEMU cannot run it")
     if physical.is_emulated:
         return physical
     # QEMU's model of the flash cache has not been tried with native code.
@@ -188,17 +189,17 @@ def for_qemu(physical: Board) -> Board:
 
 
 def layouts(own: Path | None = None) -> dict[str, Layout]:
-    """The hardware of all boards and their variants, by name. Raises BoardError."""
+    """The hardware of all boards and their variants, by name. Raises UserError."""
     return {layout.name: layout for name in names(own) for layout in board(name, own).hardware}
 
 
-def readable(own: Path | None = None) -> tuple[list[Board], list[BoardError]]:
+def readable(own: Path | None = None) -> tuple[list[Board], list[UserError]]:
     """The boards whose files are correct, and the error of each other file."""
     found, errors = [], []
     for name in names(own):
         try:
             found.append(board(name, own))
-        except BoardError as error:
+        except UserError as error:
             errors.append(error)
     return found, errors
 
@@ -217,22 +218,23 @@ def _suits_native_code(found: dict[str, Any]) -> bool:
 
 
 def read(path: Path) -> Board:
-    """The board that a file describes, with what it inherits. Raises BoardError."""
+    """The board that a file describes, with what it inherits. Raises UserError."""
     if not BOARD_ID.fullmatch(path.stem):
-        raise BoardError(
-            f"{path}: a board file's name may contain only letters, digits, - and _, "
-            "and must start with a letter or digit"
+        raise UserError(
+            "a board file's name may contain only letters, digits, - and _, "
+            "and must start with a letter or digit",
+            file=path,
         )
     fields = merged_fields(path, FOLDER)
     found = {name: each.value for name, each in fields.items()}
     if "chip" not in found:
-        raise BoardError(f"{path}: missing required field: chip")
+        raise UserError("missing required field: chip", file=path)
     wanted = _ALWAYS + (_OF_ESP_CHIPS if found["chip"] in ESP_CHIPS else _OF_OTHERS)
     if missing := [name for name in wanted if name not in found]:
-        raise BoardError(f"{path}: missing required fields: {', '.join(missing)}")
+        raise UserError(f"missing required fields: {', '.join(missing)}", file=path)
     if found["chip"] in ESP_CHIPS and "profile" in found:
-        raise BoardError(
-            f"{path}: remove the field profile: a board with this chip detects PSRAM when it boots"
+        raise UserError(
+            "remove the field profile: a board with this chip detects PSRAM when it boots", file=path
         )
     listed = found.get("components", all_components() if found["chip"] == "host" else ())
     if "mqtt" in listed and CONTROL_PLANE not in listed:
@@ -248,9 +250,9 @@ def read(path: Path) -> Board:
     found["components"] = tuple(sorted({*listed, *drivers, *compiler}))
     made = Board(id=path.stem, **found)
     if made.is_esp and made.internal_heap_bytes <= 0:
-        raise BoardError(f"{path}: total heap_taken_bytes must be less than heap_bytes {made.heap_bytes}")
+        raise UserError(f"total heap_taken_bytes must be less than heap_bytes {made.heap_bytes}", file=path)
     if made.external_heap_bytes < 0:
-        raise BoardError(f"{path}: total psram_taken_bytes is more than psram_bytes {made.psram_bytes}")
+        raise UserError(f"total psram_taken_bytes is more than psram_bytes {made.psram_bytes}", file=path)
     if made.is_esp and made.flash_bytes < FULL_FLASH_BYTES and CONTROL_PLANE in made.components:
         culprit = fields["components" if fields["components"].path == path else "flash_bytes"]
         raise culprit.error(

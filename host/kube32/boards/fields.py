@@ -11,6 +11,7 @@ from typing import Any
 import yaml
 
 from kube32.boards.components import all_components
+from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError, read_text
 from kube32.formats.yaml_io import scalars
@@ -21,10 +22,6 @@ PROFILES = ("sim", "board-psram", "board")
 CHIPS = ("host", "qemu", "esp32s3", "esp32")
 ESP_CHIPS = ("esp32s3", "esp32")
 NETWORKS = ("wifi", "ethernet")
-
-
-class BoardError(Exception):
-    """There is no such board, or its file is wrong; str() is one line."""
 
 
 class _TypedNumber(int):
@@ -44,10 +41,10 @@ class Field:
     path: Path
     line: int
 
-    def error(self, problem: str, board: Path | None = None) -> BoardError:
+    def error(self, problem: str, board: Path | None = None) -> UserError:
         """An error at this field. It also names the file `board` if that inherits the field."""
         heir = f" (inherited by {board})" if board not in (None, self.path) else ""
-        return BoardError(f"{self.path}:{self.line}: {problem}{heir}")
+        return UserError(f"{problem}{heir}", file=self.path, line=self.line)
 
 
 @dataclass(frozen=True, slots=True)
@@ -131,18 +128,18 @@ _FIELDS = {
 
 
 def read_fields(path: Path) -> dict[str, Field]:
-    """The fields of a file by name, without the empty ones. Raises BoardError."""
+    """The fields of a file by name, without the empty ones. Raises UserError."""
     try:
         root = yaml_io.compose(read_text(path, _FILE_BYTES))
         if not isinstance(root, yaml.MappingNode):
-            raise BoardError(f"{path}:1: a board file must be a map of fields")
+            raise UserError(f"{path}:1: a board file must be a map of fields")
         return _fields(path, root)
     except yaml_io.YamlError as error:
-        raise BoardError(f"{path}:{error.line}: invalid YAML: {error.problem}") from None
+        raise UserError(f"invalid YAML: {error.message}", file=path, line=error.line) from None
     except TextError as error:
-        raise BoardError(f"{path}: cannot be read: {error}") from None
+        raise UserError(f"cannot be read: {error}", file=path) from None
     except OSError as error:
-        raise BoardError(f"{path}: cannot be read: {error.strerror}") from None
+        raise UserError(f"cannot be read: {error.strerror}", file=path) from None
 
 
 def _fields(path: Path, root: yaml.MappingNode) -> dict[str, Field]:
@@ -152,9 +149,11 @@ def _fields(path: Path, root: yaml.MappingNode) -> dict[str, Field]:
         name = str(yaml_io.value_of(key))
         if name not in _FIELDS:
             shown = reprlib.repr(name)[1:-1]
-            raise BoardError(f'{path}:{line}: unknown field "{shown}"; the fields are {", ".join(_FIELDS)}')
+            raise UserError(
+                f'unknown field "{shown}"; the fields are {", ".join(_FIELDS)}', file=path, line=line
+            )
         if name in found:
-            raise BoardError(f"{path}:{line}: {name} is set twice")
+            raise UserError(f"{name} is set twice", file=path, line=line)
         if node.tag == scalars.NULL:
             continue
         found[name] = Field(_value(_FIELDS[name], node), path, line)

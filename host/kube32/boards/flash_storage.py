@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from kube32.boards import partition_table
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, NAMES
 from kube32.model.objects import Obj, annotation
 
@@ -24,7 +25,7 @@ def modules_partition_bytes(table: Path) -> int:
 def _partition(table: Path, name: str) -> partition_table.Partition | None:
     try:
         return next((one for one in partition_table.rows(table) if one.name == name), None)
-    except partition_table.PartitionError:
+    except UserError:
         return None
 
 

@@ -18,7 +18,7 @@ def board_files(*folders: Path | None) -> dict[str, Path]:
 
 
 def merged_fields(path: Path, shipped: Path, heirs: tuple[Path, ...] = ()) -> dict[str, Field]:
-    """The fields of a file, with those that it inherits. `heirs` are the files that led to it. Raises BoardError."""
+    """The fields of a file, with those that it inherits. `heirs` are the files that led to it. Raises UserError."""
     own = read_fields(path)
     if (extends := own.pop("extends", None)) is None:
         return own

@@ -53,7 +53,7 @@ def of(board: catalog.Board, layout: Layout | None = None, *, is_worker: bool) -
 
 
 def named(name: str, *, is_worker: bool) -> BoardLimits | None:
-    """By the name of a board, a variant or a Node's label. None for a computer. Raises BoardError."""
+    """By the name of a board, a variant or a Node's label. None for a computer. Raises UserError."""
     board, layout = _find("devkit" if name == "generic" else name)
     return of(board, layout, is_worker=is_worker) if board.is_esp else None
 
@@ -64,7 +64,7 @@ def is_simulated(node: Obj) -> bool:
 
 
 def of_node(node: Obj) -> BoardLimits | None:
-    """The board that a Node's label names, in the node's role. Raises BoardError."""
+    """The board that a Node's label names, in the node's role. Raises UserError."""
     labels = labels_of(node)
     return named(labels.get(NAMES.label_board, ""), is_worker=NAMES.label_control_plane not in labels)
 

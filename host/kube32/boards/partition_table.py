@@ -8,6 +8,7 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS
 from kube32.formats.text_files import TextError, read_text
 
@@ -40,10 +41,6 @@ FLAGS = {"encrypted": 1, "readonly": 2}
 _UNITS = {"k": 1 << 10, "m": 1 << 20}
 
 
-class PartitionError(Exception):
-    """The layout is wrong. The first line of str() says why, and any further ones have rows to paste."""
-
-
 @dataclass(frozen=True, slots=True)
 class Partition:
     """One partition, and the line that describes it."""
@@ -70,12 +67,12 @@ class Partition:
 
 
 def rows(path: Path, chip: str = "esp32s3") -> list[Partition]:
-    """The partitions of a file, with blank offsets filled in. Raises PartitionError for a faulty row."""
+    """The partitions of a file, with blank offsets filled in. Raises UserError for a faulty row."""
     try:
         lines = read_text(path, FILE_BYTES).splitlines()
     except (OSError, TextError) as error:
         cause = getattr(error, "strerror", None) or error
-        raise PartitionError(f"{path}: cannot be read: {cause}") from None
+        raise UserError(f"cannot be read: {cause}", file=path) from None
     found: list[Partition] = []
     lines_by_name: dict[str, int] = {}
     free_from = FIRST
@@ -85,12 +82,12 @@ def rows(path: Path, chip: str = "esp32s3") -> list[Partition]:
                 found.append(_partition(number, line, free_from, _BOOTLOADER_AT.get(chip, 0)))
                 _check(found[-1], lines_by_name)
             except ValueError as error:
-                raise PartitionError(f"{path}:{number}: {error}") from None
+                raise UserError(str(error), file=path, line=number) from None
             lines_by_name[found[-1].name] = number
             if found[-1].kind not in PRIMARY:
                 free_from = found[-1].end
     if not found:
-        raise PartitionError(f"{path}: there are no partitions")
+        raise UserError("there are no partitions", file=path)
     return found
 
 

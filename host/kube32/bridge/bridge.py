@@ -10,7 +10,7 @@ from aiohttp import web
 
 from kube32.bridge import names
 from kube32.bridge.clients import Clients, Network
-from kube32.bridge.clusters import BridgeError, Clusters
+from kube32.bridge.clusters import Clusters
 from kube32.bridge.configs import Configs
 from kube32.bridge.copies import Copies
 from kube32.bridge.logs import Logs, tls_context
@@ -20,6 +20,7 @@ from kube32.bridge.relay import listen
 from kube32.bridge.services import Services
 from kube32.client.api import ApiClient
 from kube32.client.tasks import Tasks
+from kube32.console.errors import UserError
 from kube32.oci.cache import ModuleCache
 
 
@@ -42,7 +43,7 @@ class Options:
 
 
 async def run(upstream: ApiClient, site: ApiClient, options: Options, started: Callable[[int], None]) -> None:
-    """Runs until cancelled. `started` gets the log endpoint's port. Raises BridgeError, ApiError or OSError."""
+    """Runs until cancelled. `started` gets the log endpoint's port. Raises UserError, ApiError or OSError."""
     # Kubernetes sends no bookmarks for kinds that do not change. The heartbeat detects a lost uplink instead.
     upstream = ApiClient(upstream.transport, bookmark_s=600)
     clusters = await Clusters.connect(options.name, upstream, site)
@@ -85,9 +86,10 @@ async def _serve_logs(clusters: Clusters, options: Options, stack: AsyncExitStac
     try:
         listener = listen(options.address, options.port)
     except OSError as error:
-        raise BridgeError(
+        raise UserError(
             f"cannot listen on {options.address} port {options.port}: {error.strerror}; "
-            "choose another --address or --port"
+            "choose another --address or --port",
+            1,
         ) from None
     server = web.Server(
         Logs(clusters, options.apiserver_names).handle, handler_cancellation=True, access_log=None

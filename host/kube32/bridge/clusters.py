@@ -9,12 +9,9 @@ from kube32.client.events import EventRecorder
 from kube32.client.informer import Informer
 from kube32.client.ownership import Owner
 from kube32.client.status import Written
+from kube32.console.errors import UserError
 from kube32.contract import EventText, Resource
 from kube32.model.objects import Key, Obj, annotation, key_of, uid_of
-
-
-class BridgeError(Exception):
-    """The bridge cannot start. str() names the cause."""
 
 
 async def _identity(client: ApiClient) -> str:
@@ -47,12 +44,13 @@ class Clusters:
 
     @classmethod
     async def connect(cls, name: str, upstream: ApiClient, site: ApiClient) -> Self:
-        """Identifies both clusters. Raises BridgeError, ApiError or OSError."""
+        """Identifies both clusters. Raises UserError, ApiError or OSError."""
         identities = await _identity(upstream), await _identity(site)
         if identities[0] == identities[1]:
-            raise BridgeError(
+            raise UserError(
                 "--to names the current cluster; select the Kube32 site as the current cluster, "
-                "and pass the Kubernetes cluster to --to"
+                "and pass the Kubernetes cluster to --to",
+                1,
             )
         return cls(name, upstream, site, identities)
 

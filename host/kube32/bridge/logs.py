@@ -11,9 +11,10 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from kube32.bridge.clusters import BridgeError, Clusters
+from kube32.bridge.clusters import Clusters
 from kube32.bridge.relay import relay
 from kube32.client.api import ApiClient, ApiError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.formats.text_files import TextError, read_text
 from kube32.model.objects import key_of
@@ -34,7 +35,7 @@ _LOGS_ONLY = {
 async def tls_context(
     upstream: ApiClient, certificate: Path | None, client_ca: Path | None
 ) -> ssl.SSLContext:
-    """Returns a server context that requires a client certificate. Raises BridgeError or ApiError."""
+    """Returns a server context that requires a client certificate. Raises UserError or ApiError."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.verify_mode = ssl.CERT_REQUIRED
     published = (
@@ -46,12 +47,12 @@ async def tls_context(
         ca = read_text(client_ca, _PEM_BYTES) if client_ca else published["data"]["client-ca-file"]
         context.load_verify_locations(cadata=ca.encode("ascii", "ignore").decode())
     except KeyError:
-        raise BridgeError(
-            "Kubernetes does not publish its client CA: pass the CA file with --client-ca"
+        raise UserError(
+            "Kubernetes does not publish its client CA: pass the CA file with --client-ca", 1
         ) from None
     except (OSError, TextError, ValueError) as error:
-        raise BridgeError(
-            f"cannot load {client_ca or 'the client CA'} as a PEM certificate: {error}"
+        raise UserError(
+            f"cannot load {client_ca or 'the client CA'} as a PEM certificate: {error}", 1
         ) from None
     with tempfile.TemporaryDirectory() as folder:  # ssl reads keys only from files
         pem = Path(folder) / "serving.pem"
@@ -59,8 +60,8 @@ async def tls_context(
             pem.write_bytes(read_text(certificate, _PEM_BYTES).encode() if certificate else _self_signed())
             context.load_cert_chain(pem, password="")
         except (OSError, TextError) as error:
-            raise BridgeError(
-                f"{certificate} must hold a PEM certificate and its unencrypted key: {error}"
+            raise UserError(
+                f"{certificate} must hold a PEM certificate and its unencrypted key: {error}", 1
             ) from None
     return context
 

@@ -9,11 +9,12 @@ from collections import Counter
 from collections.abc import Mapping
 
 from kube32.bridge import names, orphans
-from kube32.bridge.clusters import BridgeError, Clusters
+from kube32.bridge.clusters import Clusters
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.conditions import with_condition
 from kube32.client.queue import WorkQueue
 from kube32.client.status import Written, difference
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.controllers.resources import allocatable, requests
 from kube32.formats.times import rfc3339_micro
@@ -80,7 +81,7 @@ class VirtualNode:
             informer.subscribe(self._on_change)
 
     async def register(self) -> Obj:
-        """Returns the Node, which is created if it is missing. Raises BridgeError if it is not this site's."""
+        """Returns the Node, which is created if it is missing. Raises UserError if it is not this site's."""
         clusters, name = self._clusters, self._clusters.name
         node = await clusters.upstream.find("Node", name)
         if node is None:
@@ -100,8 +101,9 @@ class VirtualNode:
                 node["spec"]["providerID"] = self._provider_id
             node = await clusters.upstream.create("Node", node)
         if not clusters.upstream_owner.owns(node):
-            raise BridgeError(
-                f'Node "{name}" exists and does not belong to this site: choose another --name, or delete that Node'
+            raise UserError(
+                f'Node "{name}" exists and does not belong to this site: choose another --name, or delete that Node',
+                1,
             )
         self._check_provider_id(node)
         self._uid = uid_of(node)
@@ -126,10 +128,11 @@ class VirtualNode:
         found, name = spec_of(node).get("providerID"), name_of(node)
         if self._provider_id not in ("", found):
             patch = json.dumps({"spec": {"providerID": self._provider_id}})
-            raise BridgeError(
+            raise UserError(
                 f'Node "{name}" has the provider ID {found}, which cannot change: delete the Node first'
                 if found
-                else f"Node \"{name}\" exists without a provider ID: run kubectl patch node {name} -p '{patch}'"
+                else f"Node \"{name}\" exists without a provider ID: run kubectl patch node {name} -p '{patch}'",
+                1,
             )
 
     async def run(self) -> None:

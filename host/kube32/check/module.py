@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import ABI, LIMITS, limits_for
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.model.objects import Obj
@@ -19,20 +19,21 @@ _BOARD_FUNCTIONS = 2000
 
 
 def facts_of(path: Path) -> Obj:
-    """What the module is. Raises CliError if no node would take it."""
+    """What the module is. Raises UserError if no node would take it."""
     data, info = read_module(path)
     engine = Engine(LIMITS)
     try:
         engine.load(data)
     except ModuleRefused as refused:
-        raise CliError(f"{path}: {refused}", 1) from None
+        raise UserError(str(refused), 1, file=path) from None
     finally:
         engine.close()
     takes = [name for name in ("k32_handle", "k32_event") if name in info.exports]
     if takes and "k32_alloc" not in info.exports:
-        raise CliError(
-            f"{path}: exports {takes[0]} without k32_alloc, which the node calls to allocate input buffers",
+        raise UserError(
+            f"exports {takes[0]} without k32_alloc, which the node calls to allocate input buffers",
             1,
+            file=path,
         )
     needs = needs_of(info)
     functions = ABI.functions

@@ -8,9 +8,8 @@ from pathlib import Path
 
 from kube32.api.schema import schemas
 from kube32.boards import limits
-from kube32.boards.fields import BoardError
 from kube32.console import findings as console_findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.findings import Finding, tolerated, within
 from kube32.contract.devices import DRIVERS
 from kube32.deploy import admission, environment, planning, service_name
@@ -31,8 +30,7 @@ from kube32.project.lines import Lines
 from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
 from kube32.project.wanted import Wanted
-from kube32.rules import RulesError, compile_text
-from kube32.sdk.errors import SdkError
+from kube32.rules import compile_text
 from kube32.testing import neighbors, step_checks
 from kube32.testing import plan as test_plan
 from kube32.testing.plan import default_board
@@ -53,7 +51,7 @@ class Result:
 
 def deployment(folder: Path, flags: PodFlags, others: Sequence[Obj]) -> list[Finding]:
     """The findings in the files that `deploy` reads. `others` are the Devices of other projects."""
-    with console_findings.collected(CliError, SdkError, RulesError) as found:
+    with console_findings.collected(UserError) as found:
         _Checker(folder, flags, others).check_deployment()
     return found
 
@@ -62,9 +60,9 @@ def everything(folder: Path, board: str, others: Sequence[Obj]) -> Result:
     """Also checks the module, the test, and the limits of `board` or else of the test's board."""
     test, file = None, folder / test_plan.FILE
     # Apart from the others, because a mistake in the test hides no finding about the project.
-    with console_findings.collected(CliError, SdkError) as of_test, within(file):
+    with console_findings.collected(UserError) as of_test, within(file):
         test = test_plan.read(file, default_board(Project(folder))) if file.exists() else None
-    with console_findings.collected(CliError, SdkError, RulesError) as found:
+    with console_findings.collected(UserError) as found:
         checker = _Checker(folder, PodFlags(), [*others, *_devices_beside(test)])
         checker.check_deployment()
         checker.check_module()
@@ -114,7 +112,7 @@ class _Checker:
             plan.warnings += output_settings.start_notes(obj, code.declared_outputs)
         if wanted.page and wanted.has_private_page and PASSWORD_VARIABLE not in (wanted.secrets or {}):
             if wanted.secrets:
-                console_findings.report(CliError(wanted.page.missing_password))
+                console_findings.report(UserError(wanted.page.missing_password))
             else:  # as in a new clone, where the deployed Secret may have it
                 plan.warnings.append(wanted.page.missing_password)
         for warning in (*wanted.notes, *plan.warnings):
@@ -138,7 +136,7 @@ class _Checker:
         with within(place), tolerated():
             verdict = admission.validate(obj, lines)
             for error in verdict.errors:
-                console_findings.report(CliError(error))
+                console_findings.report(UserError(error))
             if verdict.errors:
                 return
             self._valid.append(verdict.stored)
@@ -207,10 +205,10 @@ class _Checker:
         for problem in step_checks.problems(
             replace(test, steps=steps), self._devices, has_code=has_code, has_log=has_log
         ):
-            console_findings.report(CliError(problem))
+            console_findings.report(UserError(problem))
         for step in steps:
             if problem := missing_output(getattr(step.action, "device", ""), self._plan.descriptions):
-                console_findings.report(CliError(f"{step.title}: {problem}"))
+                console_findings.report(UserError(f"{step.title}: {problem}"))
 
     def check_board(self, board: str, test: test_plan.Plan | None) -> tuple[str, list[str]]:
         """Returns the board that it has checked, or "", and its table. What deploy or the test refuses is an error."""
@@ -218,7 +216,7 @@ class _Checker:
         try:
             if board:
                 limits.named(board, is_worker=False)
-        except BoardError as error:  # the simulator also takes a list of parts
+        except UserError as error:  # the simulator also takes a list of parts
             warn(f"{test_plan.FILE}: no board's limits are checked: {error}")
             board = ""
         if not (board or self._wanted.page):  # a page has limits of its own
@@ -233,7 +231,7 @@ class _Checker:
                 verdict = fit_board.check(wanted, board, is_worker=is_worker, others=others)
             for problem in verdict.problems:
                 if problem in verdict.refused or (test and test.strict):
-                    console_findings.report(CliError(problem))
+                    console_findings.report(UserError(problem))
                 else:
                     warn(problem)
             return board, verdict.table

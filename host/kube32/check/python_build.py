@@ -9,7 +9,7 @@ from kube32.project.python import installing, pods, volumes
 
 
 def show(folder: Path) -> None:
-    """Prints the program's size and what its pod will request. Raises CliError."""
+    """Prints the program's size and what its pod will request. Raises UserError."""
     plan = pods.planned(folder, "", manifests.PodFlags())
     assert plan.script
     plan.script.add_defaults(plan)

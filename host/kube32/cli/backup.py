@@ -13,8 +13,8 @@ import click
 from kube32.backup.model import SIMULATOR_LIMITS, BackupError
 from kube32.backup.options import Choices, restore_options
 from kube32.cli.options import PATH, InOrder, output_option, wants_json
-from kube32.client.cluster import Cluster, run_in_cluster, run_verb
-from kube32.console.errors import CliError
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.contract import BACKUP_PATH, CONSTANTS
 from kube32.system import shell
@@ -32,7 +32,7 @@ def _refusals(suffix: str = "") -> Iterator[None]:
     try:
         yield
     except BackupError as error:
-        raise CliError(f"{error}{suffix}", 1) from None
+        raise UserError(f"{error}{suffix}", 1) from None
 
 
 def _print_warnings(lines: list[str]) -> None:
@@ -68,12 +68,12 @@ def create(context: click.Context, file: str) -> None:
 
         check(file)
         if is_stdout(file) and sys.stdout.isatty():
-            raise CliError("a backup is binary and contains secrets: redirect stdout, or give a file name")
+            raise UserError("a backup is binary and contains secrets: redirect stdout, or give a file name")
         async with asyncio.timeout(download.SILENCE_S):
             response = await cluster.client.raw("POST", BACKUP_PATH, timeout_s=None)
         async with response:
             if response.status == HTTPStatus.NOT_FOUND:
-                raise CliError("this control plane is too old to make backups: update it", 1)
+                raise UserError("this control plane is too old to make backups: update it", 1)
             await cluster.client.check(response)
             with _refusals("; no backup was written"):
                 async with opened(file) as output:
@@ -96,37 +96,33 @@ def inspect(file: str, output: str) -> None:
     """
     from kube32.backup import archive, download
 
-    def verb() -> int:
-        as_json = wants_json(output)
-        with _refusals(), archive.opened(file) as found:
-            source = found.source
-            kinds = dict(sorted(Counter(str(obj.get("kind")) for obj in found.objects.values()).items()))
-            created = f"{datetime.fromtimestamp(source.created, UTC):%Y-%m-%dT%H:%M:%SZ}"
-            workers, users = (sorted(found.credentials[field]) for field in ("nodes", "users"))
-            saved = sorted(record.workload.path for records in found.states.values() for record in records)
-            _print_warnings(download.omissions(found))
-        facts = {"name": source.name, "controlPlane": source.control_plane, "server": source.server}
-        if as_json:
-            more = {
-                "workers": workers,
-                "users": users,
-                "objects": kinds,
-                "modules": found.module_sizes,
-                "savedStates": saved,
-            }
-            print_json({**facts, "created": created, **more})
-            return 0
-        print(f"cluster   {source.name} ({source.control_plane}) at {source.server}")
-        print(f"created   {created}")
-        print(f"workers   {', '.join(workers) or '<none>'}")
-        print(f"users     {', '.join(users) or '<none>'}")
-        print(f"objects   {', '.join(f'{count} {kind}' for kind, count in kinds.items())}")
-        print(f"modules   {len(found.module_sizes)} ({sum(found.module_sizes.values())} bytes in total)")
-        if saved:
-            print(f"state     {', '.join(saved)}")
-        return 0
-
-    run_verb(verb)
+    as_json = wants_json(output)
+    with _refusals(), archive.opened(file) as found:
+        source = found.source
+        kinds = dict(sorted(Counter(str(obj.get("kind")) for obj in found.objects.values()).items()))
+        created = f"{datetime.fromtimestamp(source.created, UTC):%Y-%m-%dT%H:%M:%SZ}"
+        workers, users = (sorted(found.credentials[field]) for field in ("nodes", "users"))
+        saved = sorted(record.workload.path for records in found.states.values() for record in records)
+        _print_warnings(download.omissions(found))
+    facts = {"name": source.name, "controlPlane": source.control_plane, "server": source.server}
+    if as_json:
+        more = {
+            "workers": workers,
+            "users": users,
+            "objects": kinds,
+            "modules": found.module_sizes,
+            "savedStates": saved,
+        }
+        print_json({**facts, "created": created, **more})
+        return
+    print(f"cluster   {source.name} ({source.control_plane}) at {source.server}")
+    print(f"created   {created}")
+    print(f"workers   {', '.join(workers) or '<none>'}")
+    print(f"users     {', '.join(users) or '<none>'}")
+    print(f"objects   {', '.join(f'{count} {kind}' for kind, count in kinds.items())}")
+    print(f"modules   {len(found.module_sizes)} ({sum(found.module_sizes.values())} bytes in total)")
+    if saved:
+        print(f"state     {', '.join(saved)}")
 
 
 @backup.command()
@@ -159,43 +155,35 @@ def restore(
     from kube32.backup import archive, folder, plan, startup
     from kube32.model.names import is_dns_subdomain
 
-    def verb() -> int:
-        if name and not is_dns_subdomain(name, CONSTANTS.node_name_chars):
-            raise CliError(
-                f'--name "{name}" is not a valid node name: use lowercase letters, digits, "-" and ".", '
-                f"at most {CONSTANTS.node_name_chars} characters, each label starting and ending with a letter or digit"
-            )
-        psram_bytes = _psram_of(board) if board else 0
-        with _refusals(), archive.opened(file) as found:
-            used = folder.check(data_dir, replace=replace)
-            own = startup.own_nodes(name or found.source.name, 1 if board else len(found.source.own_nodes))
-            target = plan.Target(
-                own,
-                plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS,
-                used,
-                folder.saved_states(data_dir),
-                folder.credential_files(data_dir),
-            )
-            planned = plan.prepare(found, target, Choices(replace, revoke, offline, partial))
-            kept = folder.install(data_dir, planned, folder.contents(planned))
-        startup.report(planned, kept)
-        program = ["k32node", "--control-plane"] if board else ["kube32-sim"]
-        words = [*program, "--data-dir", str(data_dir), *startup.flags(planned)]
-        print(f"To start it: {shell.join([*words, *(['--psram', str(psram_bytes)] if psram_bytes else [])])}")
-        return 0
-
-    run_verb(verb)
+    if name and not is_dns_subdomain(name, CONSTANTS.node_name_chars):
+        raise UserError(
+            f'--name "{name}" is not a valid node name: use lowercase letters, digits, "-" and ".", '
+            f"at most {CONSTANTS.node_name_chars} characters, each label starting and ending with a letter or digit"
+        )
+    psram_bytes = _psram_of(board) if board else 0
+    with _refusals(), archive.opened(file) as found:
+        used = folder.check(data_dir, replace=replace)
+        own = startup.own_nodes(name or found.source.name, 1 if board else len(found.source.own_nodes))
+        target = plan.Target(
+            own,
+            plan.board_limits(psram_bytes) if board else SIMULATOR_LIMITS,
+            used,
+            folder.saved_states(data_dir),
+            folder.credential_files(data_dir),
+        )
+        planned = plan.prepare(found, target, Choices(replace, revoke, offline, partial))
+        kept = folder.install(data_dir, planned, folder.contents(planned))
+    startup.report(planned, kept)
+    program = ["k32node", "--control-plane"] if board else ["kube32-sim"]
+    words = [*program, "--data-dir", str(data_dir), *startup.flags(planned)]
+    print(f"To start it: {shell.join([*words, *(['--psram', str(psram_bytes)] if psram_bytes else [])])}")
 
 
 def _psram_of(name: str) -> int:
     from kube32.boards import catalog
     from kube32.boards.components import CONTROL_PLANE
-    from kube32.boards.fields import BoardError
 
-    try:
-        board = catalog.board(name, catalog.user_folder())
-    except BoardError as error:
-        raise CliError(str(error)) from None
+    board = catalog.board(name, catalog.user_folder())
     if CONTROL_PLANE not in board.components:
-        raise CliError(f"--control-plane {name}: this board cannot be a control plane; use devkit")
+        raise UserError(f"--control-plane {name}: this board cannot be a control plane; use devkit")
     return board.psram_bytes

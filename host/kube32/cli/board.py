@@ -14,7 +14,7 @@ from kube32.cli.options import PATH, InOrder, output_option, pairs, wants_json
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.formats.duration import _duration_us
 from kube32.model.names import is_dns_label
@@ -212,7 +212,7 @@ async def _script(remote: RemoteBoard, file: Path) -> None:
     from kube32.testing.streams import Streams
 
     if not (setup := plan.read(file).setup):
-        raise CliError(f"{file} has no setup")
+        raise UserError(f"{file} has no setup")
     streams = Streams(remote)
     try:
         for step in setup:
@@ -264,7 +264,7 @@ async def wait(remote: RemoteBoard, kind: str, value: str, timeout: float) -> No
                     return
     except TimeoutError:
         cause = f": {remote.retried_error}" if remote.retried_error else ""
-        raise CliError(f"timed out after {timeout:g} s waiting for {kind} {value!r}{cause}", 1) from None
+        raise UserError(f"timed out after {timeout:g} s waiting for {kind} {value!r}{cause}", 1) from None
 
 
 @board.command()
@@ -279,11 +279,11 @@ async def screenshot(remote: RemoteBoard, file: Path, scale: int, part: str | No
     state = await remote.state()
     attached = part_screens(state)
     if part is not None and part not in attached:
-        raise CliError(
+        raise UserError(
             f"no display {part!r} is attached; the attached displays are: {', '.join(attached) or 'none'}"
         )
     screen = await remote.screen(state) if part is None else attached[part]
     try:
         write_atomic(file, screen.png(scale), mode=0o644)
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None

@@ -16,7 +16,7 @@ from click.core import ParameterSource
 from kube32.cli.options import PATH
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.client.kubeconfig import load_kubeconfig
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.model.names import is_dns_label
 from kube32.system.loop import on_signal
@@ -191,7 +191,6 @@ def bridge(
     if to is None:
         raise click.UsageError("--to KUBECONFIG is required, unless you pass --print-manifests")
     from kube32.bridge.bridge import Options, run
-    from kube32.bridge.clusters import BridgeError
     from kube32.client.api import ApiError
     from kube32.client.connect import connect
 
@@ -224,8 +223,6 @@ def bridge(
             on_signal(signal.SIGTERM, work.cancel)
             with suppress(asyncio.CancelledError):
                 await work
-        except BridgeError as error:
-            raise CliError(str(error), 1) from None
         except ApiError as error:
             if error.code != 403:
                 raise
@@ -233,9 +230,9 @@ def bridge(
                 "if Kubernetes denied the request, the kubeconfig in --to must use the account "
                 f"defined by --print-manifests --name {name}; apply those manifests again after an update"
             )
-            raise CliError(f"{error}\n{hint}", 1) from None
+            raise UserError(f"{error}\n{hint}", 1) from None
         except OSError as error:
-            raise CliError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None
+            raise UserError(f"cannot bridge {site.server} to {server}: {str(error) or 'timed out'}") from None
         finally:
             await upstream.transport.close()
         return 0

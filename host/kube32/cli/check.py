@@ -6,8 +6,7 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import HERE, PATH, command_line, output_option, wants_json
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 
 
@@ -37,26 +36,22 @@ def check(
     after an error. A compiled program is built first. For a module, it lists the resources that it needs.
     """
 
-    def verb() -> int:
-        as_json = wants_json(output)
-        if file.is_dir():
-            from kube32.cli import checking
+    as_json = wants_json(output)
+    if file.is_dir():
+        from kube32.cli import checking
 
-            return checking.run(file, board, devices, strict=strict, as_json=as_json)
-        if file.exists() and file.suffix in (".py", ".yaml"):
-            raise CliError(
-                f"{file} is not a module; to check its project, run: {command_line('check', file.parent)}"
-            )
-        if file.exists() and (board or devices or strict):
-            raise CliError("--board, --devices and --strict apply only to a project's folder")
-        from kube32.check import module as checks
+        raise SystemExit(checking.run(file, board, devices, strict=strict, as_json=as_json))
+    if file.exists() and file.suffix in (".py", ".yaml"):
+        raise UserError(
+            f"{file} is not a module; to check its project, run: {command_line('check', file.parent)}"
+        )
+    if file.exists() and (board or devices or strict):
+        raise UserError("--board, --devices and --strict apply only to a project's folder")
+    from kube32.check import module as checks
 
-        facts = checks.facts_of(file)
-        if as_json:
-            print_json(facts)
-        else:
-            checks.show(facts)
-            print(f"next: {command_line('deploy', file)}")
-        return 0
-
-    run_verb(verb)
+    facts = checks.facts_of(file)
+    if as_json:
+        print_json(facts)
+    else:
+        checks.show(facts)
+        print(f"next: {command_line('deploy', file)}")

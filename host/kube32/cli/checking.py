@@ -4,10 +4,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from kube32.boards import limits
-from kube32.boards.fields import BoardError
 from kube32.check import project
 from kube32.cli import report
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.findings import Finding
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj
@@ -15,18 +14,17 @@ from kube32.project import device_file
 from kube32.project.files import DEVICES, files_of
 from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
-from kube32.sdk.errors import SdkError
 from kube32.testing import neighbors
 
 
 @read_once()
 def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_json: bool) -> int:
-    """Returns the exit code. Raises CliError if an option is wrong."""
+    """Returns the exit code. Raises UserError if an option is wrong."""
     try:
         if board:
             limits.named(board, is_worker=False)
-    except BoardError as error:
-        raise CliError(f"--board: {error}") from None
+    except UserError as error:
+        raise UserError(f"--board: {error}") from None
     others = [device for source in devices for device in _devices_in(source)]
     failure = _build(Project(folder))
     result = project.everything(folder, board, others)
@@ -42,7 +40,7 @@ def run(folder: Path, board: str, devices: Sequence[Path], *, strict: bool, as_j
 
 
 def _devices_in(source: Path) -> list[Obj]:
-    """Those of a manifest, or of another project with its numbers and flags. Raises CliError."""
+    """Those of a manifest, or of another project with its numbers and flags. Raises UserError."""
     file = source / DEVICES if source.is_dir() else source
     listed = device_file.read(file, is_project=False) if file.exists() or file == source else []
     of_project = neighbors.devices_of(file.parent)[0] if file.name == DEVICES else []
@@ -60,18 +58,18 @@ def _build(files: Project) -> str:
             from kube32.project.build import build  # slow to import
 
             build(files)
-    except SdkError as error:
+    except UserError as error:
         return str(error)
     except OSError as error:
         return f"{error.filename}: {error.strerror}"
     return ""
 
 
-def with_other_errors(first: CliError, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> CliError:
+def with_other_errors(first: UserError, folder: Path, flags: PodFlags, others: Sequence[Obj]) -> UserError:
     """Adds a line for each further mistake, if `deploy` has failed because of one in the files."""
     errors = [each for each in project.deployment(folder, flags, others) if each.is_error]
     rest = [each for each in errors if each.text != str(first)]
     if len(rest) == len(errors):
         return first
     lines = [str(row).replace(": error: ", ": ", 1) for row in report.rows_of(rest, folder)]
-    return CliError("\nkube32-cli: ".join([str(first), *lines]), first.code)
+    return UserError("\nkube32-cli: ".join([str(first), *lines]), first.code)

@@ -5,7 +5,7 @@ import sys
 import click
 
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 
 
@@ -52,7 +52,7 @@ def checkpoint(context: click.Context, pod: str, output: str) -> None:
                 message += (
                     "; save the pod with -o FILE instead, or delete Checkpoints that you no longer need"
                 )
-            raise CliError(message, 1)
+            raise UserError(message, 1)
         if output == "json":
             print_json(result)
             return 0

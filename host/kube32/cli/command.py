@@ -38,12 +38,16 @@ from kube32.cli.test import run_test
 from kube32.cli.ui import ui
 from kube32.cli.user import user
 from kube32.cli.words import in_front, of_another
+from kube32.client.api import ApiError
 from kube32.client.cluster import Target
 from kube32.console.help_sections import InSections
+from kube32.console.messages import CLI
 
 
 @click.group(
     cls=InSections,
+    messages=CLI,
+    refusals=(ApiError,),
     commands=[
         *(new, build, check, deploy, dev, run_test, repl, install, stubs, push),
         *(checkpoint, restore, move, ui, inspect, user, journal_app, node, backup, board),

@@ -12,9 +12,7 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from kube32.cli.conformance_options import OPTION_SECTIONS, shared_options
-from kube32.client.cluster import run_verb
-from kube32.client.kubeconfig import KubeconfigError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
 from kube32.system.disk import write_atomic
 from kube32.system.loop import on_signal
@@ -77,14 +75,11 @@ def conformance(
         jumper=jumper,
     )
 
-    def verb() -> int:
-        from kube32.conformance import suite
+    from kube32.conformance import suite
 
-        if target.namespace:
-            raise CliError("the conformance suite creates its own namespaces: omit --namespace")
-        return _judge(options, junit, list_only, suite.run)
-
-    run_verb(verb)
+    if target.namespace:
+        raise UserError("the conformance suite creates its own namespaces: omit --namespace")
+    raise SystemExit(_judge(options, junit, list_only, suite.run))
 
 
 def _options(timeout: int, **options: Any) -> "Options":
@@ -99,14 +94,13 @@ def _judge(
     list_only: bool,
     run: Callable[["Options", list["Result"]], Awaitable[None]],
 ) -> int:
-    """Lists or runs the scenarios, writes the report, and returns the exit code. Raises CliError."""
+    """Lists or runs the scenarios, writes the report, and returns the exit code. Raises UserError."""
     from kube32.conformance import report, suite
-    from kube32.conformance.errors import CannotRun
 
     if list_only and junit:
-        raise CliError("--list runs nothing: omit --junit")
+        raise UserError("--list runs nothing: omit --junit")
     if options.fault_seed is not None and not options.fault and not list_only:
-        raise CliError("--fault-seed needs --fault")
+        raise UserError("--fault-seed needs --fault")
     results: list[Result] = []
     error = "the run was interrupted"
     write_report(
@@ -119,24 +113,24 @@ def _judge(
         elif number := asyncio.run(until_signal(run(options, results))):
             return 128 + number
         error = ""
-    except (CannotRun, KubeconfigError) as cause:
+    except UserError as cause:
         error = str(cause)
-        raise CliError(error) from None
+        raise
     finally:
         write_report(junit, report.junit(results, error))
     return int(any(result.problems for result in results))
 
 
 def write_report(junit: Path | None, content: bytes) -> None:
-    """Writes the file of --junit, if one is given. Raises CliError."""
+    """Writes the file of --junit, if one is given. Raises UserError."""
     if junit is None:
         return
     if junit.exists() and not junit.is_file():
-        raise CliError(f"--junit {junit}: not a regular file")
+        raise UserError(f"--junit {junit}: not a regular file")
     try:
         write_atomic(junit, content, mode=0o644, durable=False)
     except OSError as error:
-        raise CliError(f"--junit {junit}: {error.strerror}") from None
+        raise UserError(f"--junit {junit}: {error.strerror}") from None
 
 
 async def until_signal(work: Awaitable[None]) -> int:

@@ -9,8 +9,8 @@ import click
 
 from kube32.cli.options import HERE, PATH, output_option, wants_json
 from kube32.cli.pod_options import env_changes, pod_options
-from kube32.client.cluster import Cluster, run_in_cluster, run_verb
-from kube32.console.errors import CliError
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
 from kube32.console.output import print_json
 from kube32.formats.user_files import read_once
@@ -109,7 +109,7 @@ def deploy(
         for option in sorted(context.params.keys() - _PROJECT_OPTIONS):
             is_given = context.get_parameter_source(option) is not click.core.ParameterSource.DEFAULT
             if is_given and Project(source).has_only_devices:
-                raise CliError(f"--{option} does not apply to a project with only Devices and rules")
+                raise UserError(f"--{option} does not apply to a project with only Devices and rules")
         wanted = project_folder.read(source, plain_name("Pod", name), flags(), is_dry_run=dry_run)
         wanted.notes[:0] = destinations.unresolved(wanted)
         return wanted
@@ -138,7 +138,7 @@ def deploy(
             print(f"next: kube32-cli{cluster.namespace_option} devices")
         return 0
 
-    def with_other_errors(error: CliError, devices: list[Obj]) -> CliError:
+    def with_other_errors(error: UserError, devices: list[Obj]) -> UserError:
         from kube32.cli import checking
 
         return checking.with_other_errors(error, source, flags(), devices) if source.is_dir() else error
@@ -146,13 +146,13 @@ def deploy(
     def show_or_list_errors() -> int:
         try:
             return show()
-        except CliError as error:
+        except UserError as error:
             raise with_other_errors(error, []) from None
 
     async def deploy_or_list_errors(cluster: Cluster) -> int:
         try:
             return await verb(cluster)
-        except CliError as error:
+        except UserError as error:
             if _NAMES_A_FILE.search(str(error)):
                 with suppress(ApiError, OSError):
                     devices = await cluster.client.list("Device", cluster.namespace)
@@ -165,5 +165,5 @@ def deploy(
     if dry_run and (plan or strict or ((prune or force) and not Project(source).is_python)):
         raise click.UsageError("--dry-run does not contact the cluster; use --plan instead")
     if dry_run:
-        run_verb(show_or_list_errors)
+        raise SystemExit(show_or_list_errors())
     run_in_cluster(context.obj, deploy_or_list_errors)

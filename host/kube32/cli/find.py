@@ -9,10 +9,10 @@ from urllib.parse import urlsplit
 import click
 
 from kube32.client import mdns
-from kube32.client.cluster import Target, run_verb
+from kube32.client.cluster import Target
 from kube32.client.kubeconfig import cluster_entry, load_kubeconfig
 from kube32.client.kubeconfig_file import set_server
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.names import is_dns_subdomain
 from kube32.net.hosts import https_url
@@ -29,14 +29,14 @@ def find(context: click.Context, name: str) -> None:
     Looks up NODE.local by mDNS; the default NODE is the context's name without "kube32-". An address is
     accepted only if its certificate was issued by the cluster's CA.
     """
-    run_verb(lambda: _find(context.obj, name))
+    raise SystemExit(_find(context.obj, name))
 
 
 def _find(target: Target, name: str) -> int:
     access = load_kubeconfig(target.kubeconfig, context=target.context or None)
     tls = access.ssl_context
     if tls is None or tls.verify_mode != ssl.CERT_REQUIRED:
-        raise CliError(
+        raise UserError(
             f"context {access.context} does not verify the server's certificate, so no new address can be trusted; "
             "use a context with an https server and without insecure-skip-tls-verify"
         )
@@ -60,21 +60,21 @@ def _find(target: Target, name: str) -> int:
                 set_server(file, cluster, server)
                 print(f"{access.context} is now at {server}; updated {file}.")
             return 0
-    raise CliError("; ".join(failures), 1)
+    raise UserError("; ".join(failures), 1)
 
 
 def _candidates(name: str) -> list[str]:
     with suppress(ValueError):
         return [str(ipaddress.IPv4Address(name))]
     if not is_dns_subdomain(name):
-        raise CliError(f'"{name}" is neither a node name nor an IPv4 address')
+        raise UserError(f'"{name}" is neither a node name nor an IPv4 address')
     host = mdns.host_of(name.removesuffix(".local"))
     try:
         found = mdns.look_up(host)
     except OSError as error:
-        raise CliError(f"cannot look up {host}: {error.strerror or error}") from None
+        raise UserError(f"cannot look up {host}: {error.strerror or error}") from None
     if not found:
-        raise CliError(
+        raise UserError(
             f"{host} does not respond to mDNS. If the network blocks multicast, give the board's address, "
             "or connect it by USB and run kube32-build kubeconfig",
             1,

@@ -8,7 +8,7 @@ import click
 
 from kube32.cli.options import PATH, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.operations.names import plain_name
 
@@ -96,7 +96,7 @@ def rollout(
         names = [plain_name("Node", name) for name in nodes]
         steps = plan(await standings(cluster, names, selector), found, older=older)
         if not steps:
-            raise CliError("found no matching node that supports OTA updates", 1)
+            raise UserError("found no matching node that supports OTA updates", 1)
         restarted = await _pods_to_restart(cluster, restart, [step.node.node for step in steps])
         for step in steps:
             if step.image is None:

@@ -5,7 +5,6 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH, output_option, wants_json
-from kube32.client.cluster import run_verb
 from kube32.console.output import print_json
 
 
@@ -19,13 +18,10 @@ def inspect(file: Path, output: str) -> None:
     """
     from kube32.operations.migration import snapshots
 
-    def verb() -> int:
-        as_json = wants_json(output)
-        facts = snapshots.read(file)
-        if as_json:
-            print_json(facts)
-        else:
-            snapshots.show(facts)
-        return 1 if facts["problem"] else 0
-
-    run_verb(verb)
+    as_json = wants_json(output)
+    facts = snapshots.read(file)
+    if as_json:
+        print_json(facts)
+    else:
+        snapshots.show(facts)
+    raise SystemExit(1 if facts["problem"] else 0)

@@ -5,10 +5,8 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import paths
-from kube32.sdk.errors import SdkError
 
 _INDEX = "https://micropython.org/pi/v2"
 
@@ -27,7 +25,7 @@ def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -
     local path such as ./driver. The first three may end with @VERSION. Dependencies are also installed,
     except for modules that are built in.
     """
-    run_verb(lambda: _install(packages, project, index, force=force))
+    raise SystemExit(_install(packages, project, index, force=force))
 
 
 def _install(packages: tuple[str, ...], project: Path, index: str, *, force: bool) -> int:
@@ -35,7 +33,7 @@ def _install(packages: tuple[str, ...], project: Path, index: str, *, force: boo
     from kube32.python.source import packages as source_packages
 
     if not project.is_dir():
-        raise CliError(f"{project}: no such folder")
+        raise UserError("no such folder", file=project)
     built_in = {path.stem for path in (paths.FIRMWARE / "modules" / "python" / "lib").iterdir()}
     download = source_packages.Download(index)
     try:
@@ -49,10 +47,8 @@ def _install(packages: tuple[str, ...], project: Path, index: str, *, force: boo
             if path.partition("/")[0].removesuffix(".py") not in built_in
         }
         source_packages.write(wanted, project / "lib", replaces=force)
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
     except OSError as error:
-        raise CliError(f"{error.filename or project}: {error.strerror}", 1) from None
+        raise UserError(f"{error.filename or project}: {error.strerror}", 1) from None
     for path in sorted(download.files):
         print(
             f"{project / 'lib' / path} installed"

@@ -10,8 +10,7 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH, output_option, wants_json
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 
 _file = click.argument("file", type=PATH, metavar="FILE")
@@ -26,7 +25,7 @@ def journal_app() -> None:
 
 
 def _print(lines: Iterable[str]) -> None:
-    """Prints lines, and stops silently if the reader is gone (`| head`). Raises CliError if the disk is full."""
+    """Prints lines, and stops silently if the reader is gone (`| head`). Raises UserError if the disk is full."""
     try:
         for line in lines:
             print(line)
@@ -37,7 +36,7 @@ def _print(lines: Iterable[str]) -> None:
         with contextlib.suppress(OSError):
             os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         if not isinstance(error, BrokenPipeError):
-            raise CliError(f"the output cannot be written: {error.strerror or error}", 1) from None
+            raise UserError(f"the output cannot be written: {error.strerror or error}", 1) from None
 
 
 @journal_app.command()
@@ -52,14 +51,11 @@ def dump(file: Path, live: bool, keys: bool, show_secrets: bool) -> None:
     """
     from kube32.operations import journal
 
-    def verb() -> int:
-        image = journal.Image(file)
-        _print(journal.dump(image, live=live, keys_only=keys, show_secrets=show_secrets))
-        if image.faults:
-            print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
-        return 1 if image.faults else 0
-
-    run_verb(verb)
+    image = journal.Image(file)
+    _print(journal.dump(image, live=live, keys_only=keys, show_secrets=show_secrets))
+    if image.faults:
+        print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
+    raise SystemExit(1 if image.faults else 0)
 
 
 @journal_app.command()
@@ -71,19 +67,16 @@ def check(file: Path) -> None:
     """
     from kube32.operations import journal
 
-    def verb() -> int:
-        image = journal.Image(file)
-        if image.scan.blank:
-            _print([f"{file}: erased and never used"])
-            return 0
-        faults = journal.check(image)
-        torn = (f"an unfinished commit, which was never acknowledged: {line}" for line in image.torn)
-        counts = f"{len(image.object_records)} live objects, {len(image.scan.records)} records"
-        total = f"{counts}, {len(faults) or 'no'} fault{'' if len(faults) == 1 else 's'}"
-        _print(f"{file}: {line}" for line in (*faults, *torn, total))
-        return 1 if faults else 0
-
-    run_verb(verb)
+    image = journal.Image(file)
+    if image.scan.blank:
+        _print([f"{file}: erased and never used"])
+        return
+    faults = journal.check(image)
+    torn = (f"an unfinished commit, which was never acknowledged: {line}" for line in image.torn)
+    counts = f"{len(image.object_records)} live objects, {len(image.scan.records)} records"
+    total = f"{counts}, {len(faults) or 'no'} fault{'' if len(faults) == 1 else 's'}"
+    _print(f"{file}: {line}" for line in (*faults, *torn, total))
+    raise SystemExit(1 if faults else 0)
 
 
 @journal_app.command()
@@ -93,16 +86,13 @@ def stats(file: Path, output: str) -> None:
     """Show journal usage, flash wear and estimated flash lifetime."""
     from kube32.operations import journal
 
-    def verb() -> int:
-        as_json = wants_json(output)
-        image = journal.Image(file)
-        facts = journal.stats(image)
-        _print([json.dumps(facts, indent=2)] if as_json else _lines(facts))
-        if image.faults:
-            print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
-        return 1 if image.faults else 0
-
-    run_verb(verb)
+    as_json = wants_json(output)
+    image = journal.Image(file)
+    facts = journal.stats(image)
+    _print([json.dumps(facts, indent=2)] if as_json else _lines(facts))
+    if image.faults:
+        print(f"kube32-cli: {file}: {image.faults[0]}", file=sys.stderr)
+    raise SystemExit(1 if image.faults else 0)
 
 
 def _lines(facts: Obj) -> list[str]:
@@ -145,9 +135,5 @@ def salvage(file: Path, to: Path, profile: str) -> None:
     """
     from kube32.operations import journal
 
-    def verb() -> int:
-        count, made_for = journal.salvage(file, to, profile)
-        _print([f"{to}: wrote {count} objects from {file} to a journal for --profile {made_for}"])
-        return 0
-
-    run_verb(verb)
+    count, made_for = journal.salvage(file, to, profile)
+    _print([f"{to}: wrote {count} objects from {file} to a journal for --profile {made_for}"])

@@ -7,7 +7,7 @@ import click
 
 from kube32.cli.options import output_option, pairs, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.model.objects import Obj, name_of, status_of
 from kube32.operations.names import plain_name
@@ -53,9 +53,9 @@ def move(
         as_json = wants_json(output)
         labels = pairs(selector, "--selector")
         if to and labels:
-            raise CliError("give --to or --selector, not both")
+            raise UserError("give --to or --selector, not both")
         if cancel and (to or labels or dry_run):
-            raise CliError("--cancel cannot be combined with --to, --selector or --dry-run")
+            raise UserError("--cancel cannot be combined with --to, --selector or --dry-run")
         target: Obj = {"nodeSelector": labels} if labels else {}
         if to:
             target = {"nodeName": plain_name("Node", to)}
@@ -77,7 +77,7 @@ def move(
         elif done:
             print(words)
         else:
-            raise CliError(moving.failure(found, result, cancel=cancel), 1)
+            raise UserError(moving.failure(found, result, cancel=cancel), 1)
         return 0 if done else 1
 
     run_in_cluster(context.obj, verb)

@@ -5,11 +5,8 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH, command_line
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
 from kube32.project.files import PYTHON_MAIN
 from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 from kube32.system import shell
 
@@ -33,25 +30,18 @@ def new(folder: Path, lang: str, template: str = "http") -> None:
     """
     from kube32.project.new import new_project
 
-    def verb() -> int:
-        try:
-            new_project(folder, lang, template)
-        except SdkError as error:
-            raise CliError(str(error), error.code) from None
-        if template == EMPTY_TEMPLATE:
-            print(f"{folder}: created a project without code. List its Devices in {folder / 'devices.yaml'}")
-            return 0
-        if template in DEVICE_TEMPLATES:
-            print(f"{folder}: created a project without code. Its wiring is in {folder / 'README.md'}")
-            print(f"next: {shell.in_folder(folder, 'kube32-cli test')}")
-            return 0
-        if lang == PYTHON:
-            print(f"{folder}: created a project in Python. Its source is {folder / PYTHON_MAIN}")
-            print(f"next: {command_line('deploy', folder)}")
-            return 0
-        kind = LANGUAGES[lang]
-        print(f"{folder}: created a project in {kind.title}. Its source is {folder / kind.main}")
-        print(f"next: {shell.in_folder(folder, 'kube32-cli build')}")
-        return 0
-
-    run_verb(verb)
+    new_project(folder, lang, template)
+    if template == EMPTY_TEMPLATE:
+        print(f"{folder}: created a project without code. List its Devices in {folder / 'devices.yaml'}")
+        return
+    if template in DEVICE_TEMPLATES:
+        print(f"{folder}: created a project without code. Its wiring is in {folder / 'README.md'}")
+        print(f"next: {shell.in_folder(folder, 'kube32-cli test')}")
+        return
+    if lang == PYTHON:
+        print(f"{folder}: created a project in Python. Its source is {folder / PYTHON_MAIN}")
+        print(f"next: {command_line('deploy', folder)}")
+        return
+    kind = LANGUAGES[lang]
+    print(f"{folder}: created a project in {kind.title}. Its source is {folder / kind.main}")
+    print(f"next: {shell.in_folder(folder, 'kube32-cli build')}")

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import click
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.system import shell
 
 PATH = click.Path(path_type=Path)
@@ -21,19 +21,19 @@ class InOrder(click.Group):
 
 
 def wants_json(output: str) -> bool:
-    """Whether `-o` asks for JSON. Raises CliError for any other format."""
+    """Whether `-o` asks for JSON. Raises UserError for any other format."""
     if output not in ("", "json"):
-        raise CliError(f'-o "{output}": the only output format is json')
+        raise UserError(f'-o "{output}": the only output format is json')
     return output == "json"
 
 
 def pairs(values: Sequence[str], flag: str) -> dict[str, str]:
-    """The values of a flag that takes KEY=VALUE. Raises CliError."""
+    """The values of a flag that takes KEY=VALUE. Raises UserError."""
     found: dict[str, str] = {}
     for value in values:
         key, equals, rest = value.partition("=")
         if not key or not equals:
-            raise CliError(f'{flag} "{value}": give KEY=VALUE')
+            raise UserError(f'{flag} "{value}": give KEY=VALUE')
         found[key] = rest
     return found
 

@@ -6,7 +6,7 @@ from typing import Any
 import click
 
 from kube32.cli.options import pairs
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 
 
 class _Port(click.types.IntParamType):
@@ -48,12 +48,12 @@ _POD_OPTIONS = (
 
 
 def env_changes(values: Sequence[str]) -> tuple[dict[str, str], frozenset[str]]:
-    """Returns the variables that --env sets, and those that it removes with KEY-. Raises CliError."""
+    """Returns the variables that --env sets, and those that it removes with KEY-. Raises UserError."""
     removals = {value for value in values if len(value) > 1 and value.endswith("-") and "=" not in value}
     variables = pairs([value for value in values if value not in removals], "--env")
     removed = frozenset(value[:-1] for value in removals)
     if both := removed.intersection(variables):
-        raise CliError(f"--env both sets and removes {min(both)}: give only one of the two")
+        raise UserError(f"--env both sets and removes {min(both)}: give only one of the two")
     return variables, removed
 
 

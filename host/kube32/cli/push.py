@@ -5,8 +5,8 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH, output_option, wants_json
-from kube32.client.cluster import Cluster, run_in_cluster, run_verb
-from kube32.console.errors import CliError
+from kube32.client.cluster import Cluster, run_in_cluster
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.operations.names import plain_name
 
@@ -48,7 +48,7 @@ def push(
 
         if name or node:
             raise click.UsageError("--to cannot be combined with --name or --node")
-        run_verb(lambda: publish(file, to, wants_json(output)))
+        raise SystemExit(publish(file, to, wants_json(output)))
 
     async def verb(cluster: Cluster) -> int:
         as_json = wants_json(output)
@@ -62,7 +62,7 @@ def push(
                 print(f"{place} pushed to node {node}: {count} file{'s' * (count != 1)}, {total} bytes")
             return 0
         if file.is_dir():
-            raise CliError(f"{file} is a directory, so --node NODE is required")
+            raise UserError(f"{file} is a directory, so --node NODE is required")
         modules.read_module(file)  # what is no module needs no name
         module = await operations_push.push(
             cluster, file, modules.check_name(plain_name("Module", name) or file.stem)

@@ -5,7 +5,7 @@ import sys
 import click
 
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.user_files import read_once
 
 
@@ -33,7 +33,7 @@ def remove(context: click.Context, project: str, yes: bool, plan: bool, force: b
             if plan:
                 return 0
             if not sys.stdin.isatty():
-                raise CliError(
+                raise UserError(
                     f"nothing was removed; to remove project {found.project} without a terminal, add --yes"
                 )
             if not click.confirm(f"Remove project {found.project}?"):

@@ -12,7 +12,7 @@ import click
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.objects import name_of
 from kube32.operations.repl import evaluate_last, running_pod
@@ -50,7 +50,7 @@ async def _session(cluster: Cluster, name: str) -> int:
             if not source.strip():
                 continue
             if len(source.encode()) > _INPUT_BYTES:
-                raise CliError(
+                raise UserError(
                     f"a statement can have at most {_INPUT_BYTES} bytes; put longer code in a module"
                 )
             pod, is_used = await running_pod(cluster, name), True  # a migration may rename the pod

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import click
 
 from kube32.cli.options import PATH, InOrder, output_option, wants_json
-from kube32.client.cluster import Cluster, Target, connected, run_in_cluster, run_verb
+from kube32.client.cluster import Cluster, Target, connected, run_in_cluster
 from kube32.console.output import print_json
 
 if TYPE_CHECKING:
@@ -77,12 +77,8 @@ def check(context: click.Context, file: Path, devices: tuple[Path, ...]) -> None
     """
     from kube32.deploy.rule_pods import overview
 
-    def verb() -> int:
-        compiled = _compiled(context.obj, file, devices)
-        print(f"{file} is valid: {overview(compiled, is_deployed=not devices)}")
-        return 0
-
-    run_verb(verb)
+    compiled = _compiled(context.obj, file, devices)
+    print(f"{file} is valid: {overview(compiled, is_deployed=not devices)}")
 
 
 @rules.command("list")
@@ -179,14 +175,10 @@ def render(context: click.Context, file: Path, devices: tuple[Path, ...], output
     """Print the manifests of a rules file, for kubectl apply."""
     from kube32.formats import yaml_io
 
-    def verb() -> int:
-        as_json, objects = wants_json(output), _compiled(context.obj, file, devices).objects
-        for obj in objects if context.obj.namespace else ():
-            obj["metadata"]["namespace"] = context.obj.namespace
-        if as_json:
-            print_json({"apiVersion": "v1", "kind": "List", "items": objects})
-        else:
-            print(yaml_io.dump(*objects), end="")
-        return 0
-
-    run_verb(verb)
+    as_json, objects = wants_json(output), _compiled(context.obj, file, devices).objects
+    for obj in objects if context.obj.namespace else ():
+        obj["metadata"]["namespace"] = context.obj.namespace
+    if as_json:
+        print_json({"apiVersion": "v1", "kind": "List", "items": objects})
+    else:
+        print(yaml_io.dump(*objects), end="")

@@ -6,9 +6,7 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
-from kube32.sdk.errors import SdkError
+from kube32.console.errors import UserError
 
 
 @click.command()
@@ -23,17 +21,10 @@ def stubs(folder: Path, *, force: bool) -> None:
     from kube32.project import editors
     from kube32.project.files import files_of
 
-    def verb() -> int:
-        if not folder.is_dir():
-            raise CliError(f"{folder} is not a directory: give a project's folder")
-        has_python = not files_of(folder).language or bool(files_of(folder).python_drivers)
-        try:
-            warnings = editors.update(folder, has_python=has_python, force=force)
-        except SdkError as error:
-            raise CliError(str(error), error.code) from None
-        for warning in warnings:
-            print(f"kube32-cli: warning: {warning}", file=sys.stderr)
-        print(f"{folder / 'typings'}: wrote {'the stubs and schemas' if has_python else 'the schemas'}")
-        return 0
-
-    run_verb(verb)
+    if not folder.is_dir():
+        raise UserError(f"{folder} is not a directory: give a project's folder")
+    has_python = not files_of(folder).language or bool(files_of(folder).python_drivers)
+    warnings = editors.update(folder, has_python=has_python, force=force)
+    for warning in warnings:
+        print(f"kube32-cli: warning: {warning}", file=sys.stderr)
+    print(f"{folder / 'typings'}: wrote {'the stubs and schemas' if has_python else 'the schemas'}")

@@ -8,11 +8,9 @@ import click
 
 from kube32.cli.conformance import until_signal, write_report
 from kube32.cli.options import PATH
-from kube32.client.cluster import run_verb
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.user_files import read_once
 from kube32.project.source import Project
-from kube32.sdk.errors import SdkError
 
 
 @click.command("test")
@@ -67,9 +65,9 @@ def run_test(
     def test() -> int:
         target = context.obj
         if target.kubeconfig or target.context or target.namespace:
-            raise CliError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
+            raise UserError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
         if board and control_plane:
-            raise CliError("give either --board or --control-plane")
+            raise UserError("give either --board or --control-plane")
         project, chosen = Project(folder), board or control_plane
         steps = plan.read(folder / plan.FILE, plan.default_board(project))
         steps = replace(steps, timeout_s=timeout or steps.timeout_s)
@@ -92,44 +90,36 @@ def run_test(
             for side in run.SIDES:
                 for stale in (output / side).glob("*.png"):
                     stale.unlink()
-        except SdkError as error:
-            raise CliError(str(error), error.code) from None
         except OSError as error:
-            raise CliError(f"{error.filename}: {error.strerror}") from None
+            raise UserError(f"{error.filename}: {error.strerror}") from None
         work = run.Run(steps, folder, output, lines, results).everywhere(
             chosen, hardware, bool(control_plane)
         )
         return asyncio.run(until_signal(work))
 
-    def verb() -> int:
-        error = "the run was interrupted"
-        if junit and folder.is_dir():
-            with suppress(OSError):  # reported when the file is written
-                junit.parent.mkdir(parents=True, exist_ok=True)
-        write_report(
-            junit, report.junit(results, error, "kube32-test")
-        )  # replaces the report of an earlier run
-        try:
-            if signal_number := test():
-                return 128 + signal_number
-            error = ""
-        except CliError as cause:
-            error = str(cause)
-            raise
-        finally:
-            write_report(junit, report.junit(results, error, "kube32-test"))
-        print(run.summary(results))
-        return int(any(result.problems for result in results))
-
-    run_verb(verb)
+    error = "the run was interrupted"
+    if junit and folder.is_dir():
+        with suppress(OSError):  # reported when the file is written
+            junit.parent.mkdir(parents=True, exist_ok=True)
+    write_report(junit, report.junit(results, error, "kube32-test"))  # replaces the report of an earlier run
+    try:
+        if signal_number := test():
+            raise SystemExit(128 + signal_number)
+        error = ""
+    except UserError as cause:
+        error = str(cause)
+        raise
+    finally:
+        write_report(junit, report.junit(results, error, "kube32-test"))
+    print(run.summary(results))
+    raise SystemExit(int(any(result.problems for result in results)))
 
 
 def _hardware_of(board: str, option: str) -> str:
-    """The simulator's --hardware for a board: its name, or "" if it has no pins. Raises CliError."""
+    """The simulator's --hardware for a board: its name, or "" if it has no pins. Raises UserError."""
     from kube32.boards import catalog
-    from kube32.boards.fields import BoardError
 
     try:
         return board if catalog.board(board, catalog.user_folder()).hardware else ""
-    except BoardError as error:
-        raise CliError(f"{option}: {error}") from None
+    except UserError as error:
+        raise UserError(f"{option}: {error}") from None

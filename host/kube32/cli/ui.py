@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.system import files, loop, shell, sockets
 from kube32.system.disk import write_atomic
 
@@ -51,7 +51,7 @@ def ui(context: click.Context, port: int, no_browser: bool) -> None:
         try:
             sock = listen(port)
         except OSError as error:
-            raise CliError(f"--port {port}: {sockets.cause(error)}; choose another port") from None
+            raise UserError(f"--port {port}: {sockets.cause(error)}; choose another port") from None
         stop = asyncio.Event()
         for number in (signal.SIGINT, signal.SIGTERM):
             loop.on_signal(number, stop.set)

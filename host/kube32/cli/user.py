@@ -7,7 +7,7 @@ import click
 
 from kube32.cli.options import output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 
 
@@ -55,7 +55,7 @@ def user_add(
         space = namespace or context.obj.namespace
         flags = users.UserFlags(name, role, tuple(group), space, output, token)
         if namespace and not role:
-            raise CliError("--namespace requires --role")
+            raise UserError("--namespace requires --role")
         for line in await users.add(cluster, flags):
             print(line)
         return 0

@@ -1,7 +1,6 @@
 """Finds the cluster as kubectl does, and runs one verb against it."""
 
 import asyncio
-import sys
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 from http import HTTPStatus
@@ -11,8 +10,8 @@ from urllib.parse import urlsplit
 
 from kube32.client import window
 from kube32.client.api import ApiClient, ApiError
-from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
-from kube32.console.errors import CliError
+from kube32.client.kubeconfig import ClusterAccess, load_kubeconfig
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 
 T = TypeVar("T")
@@ -45,7 +44,7 @@ class Cluster:
         return "" if self.namespace == "default" else f" -n {self.namespace}"
 
     async def checked(self) -> "Cluster":
-        """The cluster with its version. Raises CliError if the control plane is outside the version window."""
+        """The cluster with its version. Raises UserError if the control plane is outside the version window."""
         return replace(self, version=await window.check_control_plane(self.client))
 
     async def found(self, kind: str, name: str) -> Obj | None:
@@ -58,18 +57,18 @@ class Cluster:
             raise
 
     async def check_node(self, name: str) -> None:
-        """Raises CliError if there is no such node, as far as this user may know."""
+        """Raises UserError if there is no such node, as far as this user may know."""
         try:
             await self.client.get("Node", name)
         except ApiError as error:
             if error.is_not_found:
-                raise CliError(f"node {name} not found; list the nodes with kubectl get nodes", 1) from None
+                raise UserError(f"node {name} not found; list the nodes with kubectl get nodes", 1) from None
             if error.code != HTTPStatus.FORBIDDEN:
                 raise
 
 
 async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> T:
-    """Returns what `verb` returns for the cluster. Raises CliError, KubeconfigError, ApiError."""
+    """Returns what `verb` returns for the cluster. Raises UserError, KubeconfigError, ApiError."""
     # Half of a command's start is this import, which verbs without a cluster do not need.
     from kube32.client.http import HttpTransport
 
@@ -88,7 +87,7 @@ async def connected(target: Target, verb: Callable[[Cluster], Awaitable[T]]) -> 
         raise
     except (TimeoutError, ConnectionError) as error:
         cause = str(error).removeprefix(f"{access.server}: ") or type(error).__name__
-        raise CliError(f"{access.server} is not responding: {cause}{_if_stopped(access)}") from None
+        raise UserError(f"{access.server} is not responding: {cause}{_if_stopped(access)}") from None
     finally:
         await transport.close()
 
@@ -118,11 +117,10 @@ def _if_stopped(access: ClusterAccess) -> str:
 def run_in_cluster(
     target: Target,
     verb: Callable[[Cluster], Awaitable[int]],
-    program: str = "kube32-cli",
     *,
     any_release: bool = False,
 ) -> None:
-    """Runs `verb` with the cluster, then exits with the code that it returns. `program`: as the user has called it.
+    """Runs `verb` with the cluster, then exits with the code that it returns.
 
     Only backups and updates work with a control plane of `any_release`.
     """
@@ -130,25 +128,4 @@ def run_in_cluster(
     async def in_window(cluster: Cluster) -> int:
         return await verb(await cluster.checked())
 
-    run_verb(lambda: asyncio.run(connected(target, verb if any_release else in_window)), program)
-
-
-def run_verb(verb: Callable[[], int], program: str = "kube32-cli") -> None:
-    """Runs `verb`, then exits with the code that it returns. An expected failure is one line on stderr."""
-    try:
-        code = verb()
-    except CliError as error:
-        print(f"{program}: {error}", file=sys.stderr)
-        code = error.code
-    except KubeconfigError as error:
-        print(f"{program}: {error}", file=sys.stderr)
-        code = 2
-    except ApiError as error:
-        print(f"{program}: {error.message or error}", file=sys.stderr)
-        code = 1
-    except KeyboardInterrupt:
-        code = 130
-    except BrokenPipeError:
-        sys.stderr.close()
-        code = 1
-    raise SystemExit(code)
+    raise SystemExit(asyncio.run(connected(target, verb if any_release else in_window)))

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 
 from yaml import ScalarNode
 
+from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError, decode, read_bounded, read_text
 from kube32.formats.yaml_io.nodes import LOADER
@@ -27,7 +28,7 @@ YAML_DUMPER: Any = Dumper
 _NAME_KEYS = ("name", "current-context", "cluster", "user", "namespace")
 
 
-class KubeconfigError(Exception):
+class KubeconfigError(UserError):
     """The kubeconfig cannot be used. str() is one line with the file, what is wrong, and what to do."""
 
 
@@ -64,7 +65,7 @@ class _Entry:
             return ""
         if not isinstance(value, str):
             raise KubeconfigError(
-                f"{self.file}: {field} of {self.kind} {self.name!r} is not a string; correct it"
+                f"{field} of {self.kind} {self.name!r} is not a string; correct it", file=self.file
             )
         return value
 
@@ -75,7 +76,7 @@ class _Entry:
                 return base64.b64decode("".join(encoded.splitlines()), validate=True)
             except ValueError:
                 where = f"{field}-data of {self.kind} {self.name!r}"
-                raise KubeconfigError(f"{self.file}: {where} is not base64; correct it") from None
+                raise KubeconfigError(f"{where} is not base64; correct it", file=self.file) from None
         return self.file_content(field)
 
     def file_content(self, field: str) -> bytes | None:
@@ -88,7 +89,7 @@ class _Entry:
         except (OSError, ValueError) as error:
             where = f"{field} of {self.kind} {self.name!r}"
             cause = error.strerror if isinstance(error, OSError) else error
-            raise KubeconfigError(f"{self.file}: {where}: {path}: {cause}; correct the path") from None
+            raise KubeconfigError(f"{where}: {path}: {cause}; correct the path", file=self.file) from None
         try:
             return decode(content).encode()
         except TextError:
@@ -110,13 +111,13 @@ class _Merged:
         for kind in ("cluster", "context", "user"):
             rows = content.get(f"{kind}s") or []
             if not isinstance(rows, list):
-                raise KubeconfigError(f"{path}: {kind}s is not a list; correct it")
+                raise KubeconfigError(f"{kind}s is not a list; correct it", file=path)
             for row in rows:
                 if not isinstance(row, dict) or not isinstance(row.get("name"), str):
-                    raise KubeconfigError(f"{path}: an entry of {kind}s has no name; correct it")
+                    raise KubeconfigError(f"an entry of {kind}s has no name; correct it", file=path)
                 data = row.get(kind) or {}
                 if not isinstance(data, dict):
-                    raise KubeconfigError(f"{path}: {kind} {row['name']!r} is not a mapping; correct it")
+                    raise KubeconfigError(f"{kind} {row['name']!r} is not a mapping; correct it", file=path)
                 self.entries.setdefault((kind, row["name"]), _Entry(row["name"], kind, data, path))
 
     @property
@@ -145,14 +146,16 @@ def _read(path: Path) -> Obj:
         content = parse_kubeconfig(path)
     except OSError as error:
         raise KubeconfigError(
-            f"{path}: {error.strerror}; name another file with --kubeconfig or KUBECONFIG"
+            f"{error.strerror}; name another file with --kubeconfig or KUBECONFIG", file=path
         ) from None
     except TextError as error:
-        raise KubeconfigError(f"{path}: {yaml_io.not_yaml(error)}") from None
+        raise KubeconfigError(f"{yaml_io.not_yaml(error)}", file=path) from None
     if content is None:
         return {}
     if not isinstance(content, dict):
-        raise KubeconfigError(f"{path}: not a kubeconfig; name another file with --kubeconfig or KUBECONFIG")
+        raise KubeconfigError(
+            "not a kubeconfig; name another file with --kubeconfig or KUBECONFIG", file=path
+        )
     return content
 
 
@@ -228,7 +231,8 @@ def _server(cluster: _Entry) -> str:
         good = False
     if not good:
         raise KubeconfigError(
-            f"{cluster.file}: server {server!r} of cluster {cluster.name!r} is not a URL such as https://127.0.0.1:6443"
+            f"server {server!r} of cluster {cluster.name!r} is not a URL such as https://127.0.0.1:6443",
+            file=cluster.file,
         )
     return server.rstrip("/")
 
@@ -237,8 +241,9 @@ def _token(user: _Entry) -> str | None:
     for name in ("exec", "auth-provider", "username"):
         if user.data.get(name):
             raise KubeconfigError(
-                f"{user.file}: user {user.name!r} has {name!r}, which is not supported; use a token or a "
-                "client certificate"
+                f"user {user.name!r} has {name!r}, which is not supported; use a token or a "
+                "client certificate",
+                file=user.file,
             )
     token = user.text("token")
     if not token:
@@ -246,7 +251,7 @@ def _token(user: _Entry) -> str | None:
         token = content.decode("utf-8", "replace").strip() if content is not None else ""
     if not token.isprintable() or not token.isascii():
         raise KubeconfigError(
-            f"{user.file}: the token of user {user.name!r} must be a single line of printable ASCII"
+            f"the token of user {user.name!r} must be a single line of printable ASCII", file=user.file
         )
     return token or None
 
@@ -257,7 +262,7 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
         context = ssl.create_default_context(cadata=authority.decode("ascii") if authority else None)
     except (ssl.SSLError, ValueError):
         raise KubeconfigError(
-            f"{cluster.file}: the certificate-authority of cluster {cluster.name!r} is not PEM; replace it"
+            f"the certificate-authority of cluster {cluster.name!r} is not PEM; replace it", file=cluster.file
         ) from None
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     if cluster.data.get("insecure-skip-tls-verify"):
@@ -268,13 +273,14 @@ def _ssl_context(cluster: _Entry, user: _Entry) -> ssl.SSLContext:
         return context
     if certificate is None or key is None:
         missing = "client-certificate" if certificate is None else "client-key"
-        raise KubeconfigError(f"{user.file}: user {user.name!r} has no {missing}; add it")
+        raise KubeconfigError(f"user {user.name!r} has no {missing}; add it", file=user.file)
     try:
         _load_pair(context, certificate, key)
     except (ssl.SSLError, ValueError):
         raise KubeconfigError(
-            f"{user.file}: client-certificate and client-key of user {user.name!r} are not a matching "
-            "PEM pair; replace them"
+            f"client-certificate and client-key of user {user.name!r} are not a matching "
+            "PEM pair; replace them",
+            file=user.file,
         ) from None
     return context
 

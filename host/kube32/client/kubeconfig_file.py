@@ -167,7 +167,7 @@ def _read(path: Path) -> MappingNode:
     except OSError as error:
         raise _cannot(path, error.strerror or str(error)) from None
     except TextError as error:
-        raise _cannot(path, f"it is {yaml_io.not_yaml(error)}" if error.line else error.problem) from None
+        raise _cannot(path, f"it is {yaml_io.not_yaml(error)}" if error.line else error.message) from None
     if root is None or (isinstance(root, ScalarNode) and not root.value):
         root = yaml_io.compose(_NEW)
     if not isinstance(root, MappingNode):

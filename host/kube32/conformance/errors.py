@@ -1,7 +1,9 @@
 """How a run or a scenario ends early."""
 
+from kube32.console.errors import UserError
 
-class CannotRun(Exception):
+
+class CannotRun(UserError):
     """The comparison is impossible, so there is no verdict. str() is one line for the user."""
 
 

@@ -7,11 +7,11 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from kube32.boards import catalog, flash_storage
-from kube32.boards.fields import BoardError
 from kube32.conformance.errors import CannotRun
 from kube32.conformance.fault_cluster import FaultCluster
 from kube32.conformance.side import Node, Side, connected
 from kube32.conformance.simulator import NodeProcess
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.objects import annotation, spec_of, status_of
@@ -100,7 +100,7 @@ def _custom_board(node: Node) -> str:
         return ""
     try:
         board = node.board_among(catalog.readable_layouts(catalog.user_folder()))
-    except BoardError as error:
+    except UserError as error:
         raise CannotRun(str(error)) from None
     if not board:
         print(

@@ -84,7 +84,7 @@ def report(error: Exception) -> None:
         raise error
     text = str(error)
     if isinstance(error, TextError):
-        text = f"{collector.place}:{error.line or 1}: {error.problem}"
+        text = f"{collector.place}:{error.line or 1}: {error.message}"
     finding = Finding(text, is_error=True, place=collector.place)
     if not collector.takes_new_errors and finding not in collector.found:
         raise error

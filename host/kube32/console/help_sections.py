@@ -5,8 +5,10 @@ from typing import Any
 
 import click
 
+from kube32.console.program import Program
 
-class InSections(click.Group):
+
+class InSections(Program):
     """Help lists the commands under the headings of `sections`, and then the others."""
 
     def __init__(self, *arguments: Any, sections: Mapping[str, Sequence[str]], **options: Any) -> None:

@@ -56,7 +56,7 @@ class Actions:
             warn(warning)
 
     async def run(self, report: Report) -> None:
-        """Stops at the first failure. Raises CliError, ApiError."""
+        """Stops at the first failure. Raises UserError, ApiError."""
         self.print_warnings()
         for action in self.items:
             done = replace(action, detail=await action.run() or action.detail)

@@ -40,7 +40,7 @@ class Verdict:
 
 
 def validate(manifest: Obj, lines: Lines) -> Verdict:
-    """Raises CliError for an unknown kind."""
+    """Raises UserError for an unknown kind."""
     resource, obj = resource_for(manifest), copy.deepcopy(manifest)
     subject = name_of(obj) if resource.kind == "Device" else short_title(obj)
     problems: dict[str, str] = {}

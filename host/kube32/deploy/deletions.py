@@ -1,6 +1,6 @@
 """Decides what becomes of the objects that a project no longer lists."""
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.inventory import names_in
 from kube32.deploy.plan import Plan
@@ -37,7 +37,7 @@ def kept_for(obj: Obj, project: str) -> str:
 
 
 def add(plan: Plan, rules: str, *, prune: bool) -> None:
-    """`rules` is the name of the wanted rules, or "". Raises CliError.
+    """`rules` is the name of the wanted rules, or "". Raises UserError.
 
     An earlier name of the rules, and what is open to the network, need no `prune`.
     """
@@ -75,7 +75,7 @@ def _close_host_ports(plan: Plan, obj: Obj) -> None:
     if not (ports and is_running) or other_owners(obj, plan.project):
         return
     if obj["kind"] != "Deployment":
-        raise CliError(
+        raise UserError(
             f"project {plan.project} no longer lists {title(obj)}, which listens at {', '.join(ports)}; "
             "list it again, or delete it with deploy --prune",
             1,

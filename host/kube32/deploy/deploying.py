@@ -42,7 +42,7 @@ async def show(cluster: Cluster, plan: Plan, *, as_json: bool) -> None:
 
 
 async def carry_out(cluster: Cluster, plan: Plan, report: Report) -> None:
-    """Returns when the Devices and rules run, and the program is applied. Raises CliError, ApiError."""
+    """Returns when the Devices and rules run, and the program is applied. Raises UserError, ApiError."""
     with _counting_unchanged(plan, report) as brief:
         actions = await sequence.actions_for(cluster, plan, brief)
         async with modules.released(cluster, plan):

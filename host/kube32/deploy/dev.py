@@ -7,7 +7,7 @@ from pathlib import Path
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import dev_python as python_dev
 from kube32.deploy import workflow
 from kube32.deploy.plan import Options
@@ -19,7 +19,6 @@ from kube32.project.build import build_stripped
 from kube32.project.manifests import PodFlags
 from kube32.project.source import Project
 from kube32.project.watching import Sources
-from kube32.sdk.errors import SdkError
 
 
 async def dev(
@@ -27,7 +26,7 @@ async def dev(
 ) -> None:
     """Works until `stop` is set. `name` and `flags` are as for deploy.
 
-    Raises CliError if there is nothing to build, if the node does not exist, or if the folder is deleted.
+    Raises UserError if there is nothing to build, if the node does not exist, or if the folder is deleted.
     """
     if flags and flags.node:
         await cluster.check_node(flags.node)
@@ -41,8 +40,6 @@ async def dev(
         await asyncio.wait((working, stopping), return_when=asyncio.FIRST_COMPLETED)
         if working.done():
             working.result()
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
     finally:
         for task in (working, stopping):
             task.cancel()
@@ -68,7 +65,7 @@ class _Loop:
         self._has_started = False
 
     async def run(self) -> None:
-        """Never returns. Raises SdkError if there is no source."""
+        """Never returns. Raises UserError if there is no source."""
         _ = self._project.language
         async with self._logs:
             sources = await asyncio.to_thread(Sources, self._folder)
@@ -83,7 +80,7 @@ class _Loop:
         """Whether there is a new module. The compiler says itself what it does not like."""
         try:
             self._lines.add(*await asyncio.to_thread(build_stripped, self._project))
-        except SdkError as error:
+        except UserError as error:
             goes_on = (
                 f"; {self._running['metadata']['name']} is still running the previous build"
                 if self._running and self._has_started
@@ -112,7 +109,7 @@ class _Loop:
         try:
             wanted = project_folder.read(self._folder, self._name, self._flags)
             if wanted.program is None:
-                raise CliError("the project no longer has a program")
+                raise UserError("the project no longer has a program")
             meta = wanted.program.main["metadata"]
             await self._logs.follow(meta["name"], wanted.namespace or self._cluster.namespace)
             report = workflow.reporter(quiet=not first)
@@ -130,7 +127,7 @@ class _Loop:
                 _say(f"{meta['name']} was deleted and has been redeployed (memory reset)")
             elif not first:
                 _say(f"{meta['name']} was not restarted: the module is unchanged")
-        except (CliError, ApiError) as error:
+        except (UserError, ApiError) as error:
             self._complain(str(error))
         except (TransportError, TimeoutError) as error:
             if self._running is None:

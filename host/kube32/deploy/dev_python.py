@@ -12,7 +12,7 @@ from pathlib import Path
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import inventory, placement, python_runtime, workflow
 from kube32.deploy.fit import sizing
@@ -29,7 +29,7 @@ from kube32.project.wanted import Wanted
 from kube32.project.watching import Sources
 from kube32.python.packing import archive
 
-_FAILURES = (CliError, ApiError, TransportError, TimeoutError)
+_FAILURES = (UserError, ApiError, TransportError, TimeoutError)
 _RELOAD_S = 10.0
 _CRASH = re.compile(r"\[python\] the program has exited with code (?!0)")  # as in port/pod.c
 
@@ -67,7 +67,7 @@ class Loop:
         self._logs = AsyncExitStack()
 
     async def run(self) -> None:
-        """Never returns. Raises SdkError if the folder is deleted."""
+        """Never returns. Raises UserError if the folder is deleted."""
         async with self._logs:
             sources = await asyncio.to_thread(Sources, self._folder)
             await self._attempt()
@@ -102,7 +102,7 @@ class Loop:
         try:
             if self._is_reloaded:
                 await self._deploy(version, quiet=True)
-        except CliError as error:
+        except UserError as error:
             print(f"kube32-cli: {error}", file=sys.stderr)
             return False
         return True
@@ -174,7 +174,7 @@ class Loop:
     async def _deploy(self, version: _Version, *, quiet: bool) -> None:
         try:
             await workflow.run(self._cluster, version.wanted, Options(replace=True), quiet=quiet)
-        except CliError:
+        except UserError:
             self._has_failed = True
             raise
         self._has_failed = False

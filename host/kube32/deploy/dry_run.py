@@ -1,6 +1,6 @@
 """What `deploy --dry-run` prints: the objects of a project, without a cluster."""
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import placement, planning, service_name
 from kube32.deploy.page import layout as page_layout
 from kube32.model.objects import Obj, node_of, spec_of
@@ -14,7 +14,7 @@ from kube32.project.wanted import Wanted
 
 
 def manifests_of(wanted: Wanted) -> list[Obj]:
-    """The objects for kubectl apply, without the Secret. Raises CliError."""
+    """The objects for kubectl apply, without the Secret. Raises UserError."""
     wanted.notes += service_name.choose(wanted)
     if wanted.program:
         project_program.settle_memory(wanted.program, wanted.program.main)
@@ -37,7 +37,7 @@ def manifests_of(wanted: Wanted) -> list[Obj]:
 
 
 def check_drivers(project: DeviceProject) -> None:
-    """Checks the names of drivers and pins, for a command that has no API server to ask. Raises CliError."""
+    """Checks the names of drivers and pins, for a command that has no API server to ask. Raises UserError."""
     for entry in project.entries:
         if device_settings._driver_problems(spec_of(entry.device)):
-            raise CliError(planning._mistake_in(entry))
+            raise UserError(planning._mistake_in(entry))

@@ -9,7 +9,7 @@ from http import HTTPStatus
 from kube32.boards import flash_storage
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.controllers.claims.facts import holder_of, uses
 from kube32.deploy import inventory
@@ -44,7 +44,7 @@ def separations(found: Inventory, pod: Obj, claims: list[Obj]) -> list[str]:
 
 
 async def actions_for(cluster: Cluster, found: Inventory, change: Change, source: str) -> Actions:
-    """`source` is the node that the workload leaves, or "". Run the actions while it is stopped. Raises CliError."""
+    """`source` is the node that the workload leaves, or "". Run the actions while it is stopped. Raises UserError."""
     actions, names = Actions(), claims_in(change.after)
     if not (names and change.node):
         return actions
@@ -211,7 +211,7 @@ async def _copy(claim: Obj, old: NodeFolder, new: NodeFolder) -> None:
     try:
         await node_folder.mirror(old, new, name_set_aside)
     except (ApiError, OSError) as error:
-        raise CliError(
+        raise UserError(
             f"the program is stopped, because the files of pvc/{name_of(claim)} could not be copied to node "
             f"{new.node}: {error}. They are intact on {old.node}; try again, or deploy with --node {old.node}",
             1,

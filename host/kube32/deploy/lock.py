@@ -13,7 +13,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import text
 from kube32.deploy.safe_edit import modules
 from kube32.model.objects import Obj, spec_of, uid_of
@@ -30,7 +30,7 @@ _BUSY_ATTEMPTS = 20
 
 @asynccontextmanager
 async def held(cluster: Cluster, subject: str) -> AsyncIterator[None]:
-    """Waits for a command with another subject, and raises CliError if one has the same. "" takes no lock.
+    """Waits for a command with another subject, and raises UserError if one has the same. "" takes no lock.
 
     It first deletes what an interrupted command has left, so that the plan can count on that space.
     """
@@ -50,7 +50,7 @@ async def held(cluster: Cluster, subject: str) -> AsyncIterator[None]:
             yield
     except TimeoutError:
         if scope.expired():
-            raise CliError(
+            raise UserError(
                 f"the change of {subject} was stopped, because its lock expired; try again", 1
             ) from None
         raise
@@ -105,7 +105,7 @@ async def _wait_for(cluster: Cluster, lease: Obj, subject: str) -> None:
         if current == lease:
             continue
         if holder == subject:
-            raise CliError(
+            raise UserError(
                 f"nothing was changed: another command is changing {subject}; try again after it", 1
             )
         if uid_of(current) != uid_of(lease):

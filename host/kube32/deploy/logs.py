@@ -6,7 +6,7 @@ from datetime import datetime, tzinfo
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.deploy import inventory, lookup
 from kube32.model.objects import Obj, controller_of, name_of, status_of
@@ -19,13 +19,13 @@ from kube32.system import shell
 
 
 async def show(cluster: Cluster, written: str, *, follows: bool) -> None:
-    """`written` is a project's folder or name. Raises CliError, ApiError."""
+    """`written` is a project's folder or name. Raises UserError, ApiError."""
     cluster, project, _ = lookup.project_for(cluster, written)
     found = await inventory.read(cluster)
     if not (objects := found.objects_of(project)):
         error = lookup.unknown_project(project, found)
         pod = f"{written}-driver" if written in found.devices else written
-        raise CliError(
+        raise UserError(
             f"{error} (for a single pod: kubectl{cluster.namespace_option} logs {shell.quote(pod)})", 1
         )
     async with _ProjectLogs(cluster, project, objects) as logs:

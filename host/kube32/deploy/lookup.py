@@ -4,7 +4,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy.inventory import Inventory
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj, namespace_of
@@ -13,11 +13,10 @@ from kube32.project import device_file, program
 from kube32.project.files import MANIFEST, files_of
 from kube32.project.source import Project
 from kube32.rules.model import unknown
-from kube32.sdk.errors import SdkError
 
 
 def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | None]:
-    """The cluster with the project's namespace, its name, and its folder if that has its files. Raises CliError."""
+    """The cluster with the project's namespace, its name, and its folder if that has its files. Raises UserError."""
     folder, files = Path(written), files_of(Path(written))
     if not folder.is_dir():
         return cluster, written.removeprefix("project/"), None
@@ -31,14 +30,11 @@ def project_for(cluster: Cluster, written: str) -> tuple[Cluster, str, Path | No
 
 
 def manifests_in(folder: Path) -> list[Obj]:
-    """The objects of its pod.yaml. Raises CliError."""
-    try:
-        return Project(folder).manifests
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
+    """The objects of its pod.yaml. Raises UserError."""
+    return Project(folder).manifests
 
 
-def unknown_project(name: str, found: Inventory) -> CliError:
+def unknown_project(name: str, found: Inventory) -> UserError:
     """The error for a name that no deployed project has."""
     names = sorted({owner for obj in found.objects for owner in owners_of(obj)})
-    return CliError(str(unknown("project", name, names, f"namespace {found.namespace}")), 1)
+    return UserError(str(unknown("project", name, names, f"namespace {found.namespace}")), 1)

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from kube32 import __version__
 from kube32.client import window
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.deploy.plan import Plan
 from kube32.formats.wasm_module import parse_module
@@ -17,14 +17,14 @@ from kube32.rules import objects as rules
 
 
 def check(cluster: Cluster, plan: Plan) -> None:
-    """Pods that name no node are left to the scheduler. Raises CliError."""
+    """Pods that name no node are left to the scheduler. Raises UserError."""
     nodes = plan.inventory.nodes or {}
     for name in sorted(_involved_nodes(plan) & nodes.keys()):
         window.check_node(nodes[name], cluster.version)
     for name, what, module in _pinned_modules(plan):
         version = node_version(nodes.get(name, {}))
         if is_before(version, __version__) and is_before(version, min_release(parse_module(module, LIMITS))):
-            raise CliError(
+            raise UserError(
                 f"node {name} runs {version}, which lacks imports of {what}; {window.update_of(nodes[name])}",
                 1,
             )

@@ -1,4 +1,4 @@
-"""Refuses changes to what another project owns or uses. The functions raise CliError.
+"""Refuses changes to what another project owns or uses. The functions raise UserError.
 
 What would not change is shared.
 Objects without an owner, as 0.3.0 made them, are adopted, unless they evidently belong to other files.
@@ -9,7 +9,7 @@ import os
 from pathlib import Path
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.inventory import Inventory, names_in
 from kube32.deploy.plan import Options, Plan
@@ -52,7 +52,7 @@ def check_devices(plan: Plan, rules: str, options: Options) -> None:
             cause = f"already exists, and rules/{rules_of(users[0])} uses it"
         else:
             continue
-        raise CliError(f"{step.place}: the Device {step.name} {cause}; rename it, {_FORCE}", 1)
+        raise UserError(f"{step.place}: the Device {step.name} {cause}; rename it, {_FORCE}", 1)
 
 
 def _has_same_rules(plan: Plan, name: str) -> bool:
@@ -89,8 +89,10 @@ def check_rules(plan: Plan, name: str, file: Path, options: Options) -> None:
     if options.force or _has_same_rules(plan, name):
         return
     if cause := _other_source(plan, name, file):
-        raise CliError(
-            f"{file}: rules/{name} {cause}; set another 'name' in the file, or add --force to replace them", 1
+        raise UserError(
+            f"rules/{name} {cause}; set another 'name' in the file, or add --force to replace them",
+            1,
+            file=file,
         )
 
 
@@ -129,7 +131,7 @@ def check_unused(found: Inventory, devices: list[Obj], own_rules: set[str]) -> N
             if rules_of(summary) not in own_rules and (owner or not rules_of(device)):
                 user = f"rules/{rules_of(summary)}" + f" of project {owner}" * bool(owner)
                 advice = "change those rules first, or add --force"
-                raise CliError(
+                raise UserError(
                     f"the Device {name_of(device)} would be deleted, but {user} uses it; {advice}",
                     1,
                 )

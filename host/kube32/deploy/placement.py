@@ -5,7 +5,7 @@ import os
 from collections import Counter
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.change import destination_of
 from kube32.deploy.inventory import Inventory
@@ -105,7 +105,7 @@ async def _check_name_is_free(cluster: Cluster, name: str) -> None:
     """The planner would adopt a Deployment without an owner, also one that runs something else."""
     stored = await cluster.found("Deployment", name)
     if stored and not (_code(stored) or owners_of(stored)):
-        raise CliError(
+        raise UserError(
             f"deployment/{name} exists, and is no Python program; give the project another name with "
             '"name: NAME" in devices.yaml, or add --force to replace it',
             1,

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, text
 from kube32.deploy import (
     default_pins,
@@ -44,7 +44,7 @@ from kube32.project.device_project import bind
 from kube32.project.files import DEVICES, MANIFEST
 from kube32.project.ownership import claim, label
 from kube32.project.wanted import Wanted
-from kube32.rules import LABEL, Compiled, RulesError, compile_text, pod_name
+from kube32.rules import LABEL, Compiled, compile_text, pod_name
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
@@ -52,7 +52,7 @@ from kube32.rules.objects import name_in
 async def make(
     cluster: Cluster, project: str, entries: list[Entry], rules: Path | None, node: str, options: Options
 ) -> Plan:
-    """`node` is "" or the one for everything. Raises CliError, ApiError."""
+    """`node` is "" or the one for everything. Raises UserError, ApiError."""
     return await _make(cluster, Wanted(project, entries, rules, node), options)
 
 
@@ -83,7 +83,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
         plan.text = wanted.rules_text
         try:
             await _add_rules(cluster, plan, rules, options)
-        except CliError:  # another project's rules of this name would be the cause
+        except UserError:  # another project's rules of this name would be the cause
             owners.check_rules(plan, rules, wanted.rules, options)
             raise
         owners.check_rules(plan, rules, wanted.rules, options)
@@ -104,7 +104,7 @@ async def _make(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
                 await _preview_again(cluster, plan, python_memory.lower_for_board(plan, wanted, site))
     try:
         await capacity.check(cluster, plan)
-    except CliError as error:
+    except UserError as error:
         if not (joins and await _schedule_elsewhere(cluster, plan, str(error))):
             raise
     workloads.check_owners(plan, wanted)
@@ -123,7 +123,7 @@ async def _check_boards(cluster: Cluster, plan: Plan, wanted: Wanted, options: O
     verdict = board.judge(plan, wanted, sites)
     problems, plan.capacity = verdict.problems, verdict.table
     if refused := [each for each in problems if options.strict or each in verdict.refused]:
-        raise CliError("\n".join(refused), 1)
+        raise UserError("\n".join(refused), 1)
     warn = options.warn_of_limit or plan.warnings.append
     for problem in problems:
         if not any(warning.endswith(f": {problem}") for warning in plan.warnings):
@@ -210,10 +210,7 @@ async def _schedule_elsewhere(cluster: Cluster, plan: Plan, cause: str) -> bool:
 
 
 def _rules_name(wanted: Wanted) -> str:
-    try:
-        return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    return name_in(wanted.rules, wanted.rules_text) if wanted.rules else ""
 
 
 def _boards(found: Inventory) -> set[str]:
@@ -230,14 +227,14 @@ def _choose_nodes(devices: list[Obj], found: Inventory) -> None:
         return
     candidates = {node_of(device) for device in devices} - {""} or _boards(found)
     if not candidates and found.nodes is None:
-        raise CliError(f"you may not list the nodes: give --node, or set node in {DEVICES}", 1)
+        raise UserError(f"you may not list the nodes: give --node, or set node in {DEVICES}", 1)
     if not candidates:
-        raise CliError(
+        raise UserError(
             "no node of this cluster has pins; add a board, or simulate one: kube32-sim up --hardware devkit",
             1,
         )
     if len(candidates) > 1:
-        raise CliError(
+        raise UserError(
             f"the Device {name_of(unbound[0])} could be wired to {' or '.join(sorted(candidates))}: "
             f"give --node, or set its nodeName in {DEVICES}"
         )
@@ -252,7 +249,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
     claim(device, before, plan.project, force=plan.force)
     if not may_wait and nodes is not None and node_of(device) not in ("", *nodes):
         advice = "; to move the project to another node, give --node" * bool(before and plan.project)
-        raise CliError(f"node {node_of(device)} not found; the nodes are {', '.join(nodes)}{advice}", 1)
+        raise UserError(f"node {node_of(device)} not found; the nodes are {', '.join(nodes)}{advice}", 1)
     delivery.wrap(device, (nodes or {}).values())
     try:
         after = await cluster.client.apply(
@@ -262,7 +259,7 @@ async def _step(cluster: Cluster, plan: Plan, entry: Entry, *, may_wait: bool = 
         if error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN) or error.is_temporary:
             raise modules.refusal(f"device/{name_of(device)}", error) from None
         if not (error.is_not_found and plan.program):  # pod.yaml may create the namespace
-            raise CliError(_mistake_in(entry) or f"{entry.place}: {error.message}") from None
+            raise UserError(_mistake_in(entry) or f"{entry.place}: {error.message}") from None
         after = device
     return Step(
         device, entry.place, before, after, _node_for(after, before, nodes), tuple(warnings), may_wait
@@ -297,19 +294,19 @@ async def _add_rules(cluster: Cluster, plan: Plan, name: str, options: Options) 
     plan.rules = compile_rules(plan, name, devices, certain)
     if described.keys() - certain.keys():
         # An edited driver cannot describe itself yet, so only warnings that also hold for the running one count.
-        with suppress(CliError):
+        with suppress(UserError):
             confirmed = compile_rules(plan, name, devices, described | certain).rule_set.warnings
             warnings = tuple(each for each in plan.rules.rule_set.warnings if each in confirmed)
             plan.rules = replace(plan.rules, rule_set=replace(plan.rules.rule_set, warnings=warnings))
     for number in plan.rules.numbers:
         if not node_of(number):
-            raise CliError(f"{file}: {name_of(number)} could be on several nodes; set its 'node'")
+            raise UserError(f"{name_of(number)} could be on several nodes; set its 'node'", file=file)
         plan.steps.append(await _step(cluster, plan, Entry(number, str(file))))
     for obj in (plan.rules.summary, plan.rules.pod):
         current = await cluster.found(obj["kind"], name_of(obj))
         if current is not None and rules_of(current) != name:
             taken = f"{obj['kind'].lower()}/{pod_name(name)}"
-            raise CliError(f"{taken} exists and is not part of these rules; set another 'name'", 1)
+            raise UserError(f"{taken} exists and is not part of these rules; set another 'name'", 1)
         if current is None or obj is plan.rules.summary:
             await _validate(cluster, obj)
 
@@ -328,12 +325,9 @@ def compile_rules(plan: Plan, name: str, devices: list[Obj], descriptions: dict[
     found = plan.inventory
     homes = {step.node for step in plan.steps} - {""} or _boards(found) or set(found.nodes or ())
     fallback = min(homes) if (plan.steps and homes) or len(homes) == 1 else ""
-    try:
-        compiled = compile_text(
-            plan.text, plan.rules_file, devices, descriptions, plan.node, plan.home or fallback
-        )
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    compiled = compile_text(
+        plan.text, plan.rules_file, devices, descriptions, plan.node, plan.home or fallback
+    )
     for obj in (*compiled.numbers, compiled.summary):
         claim(obj, found.summaries.get(name, {}), plan.project, force=plan.force)
     label(compiled.pod, project_of(compiled.summary))

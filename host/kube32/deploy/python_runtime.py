@@ -8,7 +8,7 @@ import orjson
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, limits_for
 from kube32.model.objects import Obj, annotation, labels_of, name_of, status_of
 from kube32.model.programs import as_reference
@@ -28,7 +28,7 @@ _BOARD_MODULE_BYTES = 768 << 10
 
 
 async def prepare(cluster: Cluster, objects: Sequence[Obj]) -> None:
-    """Call it before the objects are applied; it wraps their programs. After a CliError, no workload has changed."""
+    """Call it before the objects are applied; it wraps their programs. After a UserError, no workload has changed."""
     if not (scripted := [obj for obj in objects if program_of(obj)]):
         return
     nodes = await list_if_allowed(cluster, "Node") or []
@@ -63,7 +63,7 @@ async def _install(cluster: Cluster, nodes: list[Obj], wanted: runtime.Runtime) 
             advice = "delete what is unused of kubectl get modules"
         else:
             raise
-        raise CliError(
+        raise UserError(
             f"nothing was changed: the cluster cannot store the Python runtime ({len(wanted.data)} bytes): "
             f"{error.message}; {advice}",
             1,
@@ -92,7 +92,7 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
     """Refuses a further runtime that would leave a board no flash to save its pods in."""
     boards = _boards(nodes)
     if boards and len(runtimes) >= _BOARD_RUNTIMES:
-        raise CliError(
+        raise UserError(
             f"nothing was changed: a board's flash holds {_BOARD_RUNTIMES} Python runtimes, and "
             f"{' and '.join(runtimes)} are in use; delete the workloads of one, and deploy them again. "
             "Checkpoints also use a runtime: see kubectl get checkpoints -A",
@@ -103,7 +103,7 @@ def _check_flash(nodes: list[Obj], runtimes: list[str], module_bytes: int) -> No
         any(NAMES.label_control_plane in labels_of(node) for node in boards)
         and module_bytes + size > _BOARD_MODULE_BYTES
     ):
-        raise CliError(
+        raise UserError(
             f"nothing was changed: the control plane's flash has no space for the Python runtime ({size} bytes), "
             f"because modules take {module_bytes} of {_BOARD_MODULE_BYTES} bytes; see kubectl get modules",
             1,

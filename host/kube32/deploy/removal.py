@@ -7,7 +7,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import deletions, inventory, lookup, outputs, owners, replacing, snapshots, values
 from kube32.deploy import files as deploy_files
@@ -22,7 +22,6 @@ from kube32.model.rule_sets import rules_of
 from kube32.operations import objects as operations_objects
 from kube32.project import device_file, ownership
 from kube32.project.files import DEVICES, RULES, ProjectFiles, files_of
-from kube32.rules import RulesError
 from kube32.rules.objects import name_in
 
 # They hold data, or the objects of others.
@@ -42,7 +41,7 @@ class Removal:
 
 
 async def find(cluster: Cluster, written: str, *, force: bool) -> Removal:
-    """`written` is a project's folder or name. Raises CliError if there is nothing to remove."""
+    """`written` is a project's folder or name. Raises UserError if there is nothing to remove."""
     cluster, name, folder = lookup.project_for(cluster, written)
     found = await inventory.read(cluster)
     if written != name and found.objects_of(written):
@@ -78,10 +77,7 @@ def _add_unowned(removal: Removal, files: ProjectFiles) -> None:
     found, folder = removal.inventory, files.folder
     entries = device_file.read(folder / DEVICES) if files.uses(DEVICES) else []
     listed = {name_of(entry.device) for entry in entries}
-    try:
-        rules = name_in(folder / RULES) if files.uses(RULES) else ""
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    rules = name_in(folder / RULES) if files.uses(RULES) else ""
     summary = found.summaries.get(rules)
     if summary and not project_of(summary) and not owners.is_unrelated(summary, listed):
         removal.rules.append(rules)
@@ -110,7 +106,9 @@ async def _add_manifests(cluster: Cluster, removal: Removal, folder: Path) -> No
         try:
             obj = await cluster.client.find(kind, name, namespace or cluster.namespace)
         except KeyError:
-            raise CliError(f"{kind} {name}: kube32-cli does not know this kind; use kubectl delete") from None
+            raise UserError(
+                f"{kind} {name}: kube32-cli does not know this kind; use kubectl delete"
+            ) from None
         if obj is None or obj["metadata"].get("ownerReferences") or uid_of(obj) in map(uid_of, known):
             continue
         if ownership.other_owners(obj, removal.project):
@@ -129,7 +127,7 @@ async def describe(cluster: Cluster, removal: Removal) -> list[str]:
 
 
 async def carry_out(cluster: Cluster, removal: Removal) -> None:
-    """Raises CliError, ApiError."""
+    """Raises UserError, ApiError."""
     actions = await _actions_for(cluster, removal)
     await actions.run(print)
 

@@ -1,4 +1,4 @@
-"""Replaces a program's pods, and moves its saved state with it. The functions raise CliError or ApiError."""
+"""Replaces a program's pods, and moves its saved state with it. The functions raise UserError or ApiError."""
 
 import asyncio
 import sys
@@ -9,7 +9,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import claims, homing, saved_state, workloads
 from kube32.deploy import files as deploy_files
 from kube32.deploy.actions import Actions
@@ -180,7 +180,7 @@ async def _move_of(cluster: Cluster, plan: Plan, change: Change) -> Move | None:
         choice = await saved_state.choose(cluster, found, change.before, source, change.node)
     except (ApiError, OSError) as error:
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
-            raise CliError(
+            raise UserError(
                 f"the program cannot move with its saved state, because {source} or {change.node} is not "
                 "responding; try again, or wait until the node is NotReady and add --force to move without the state",
                 1,

@@ -9,7 +9,7 @@ from http import HTTPStatus
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.plan import rules_outcome
 from kube32.model.objects import (
@@ -46,7 +46,7 @@ async def run(cluster: Cluster, compiled: Compiled, earlier_pod: Obj, report: Ca
     """Starts or updates the pod, once the numbers run. `earlier_pod` is the one from before the command, or {}."""
     name = compiled.rule_set.name
     if problem := _unresolved(compiled.rule_set):
-        raise CliError(f"rules/{name}: {problem}", 1)
+        raise UserError(f"rules/{name}: {problem}", 1)
     summary, pod = [await cluster.found(kind, pod_name(name)) or {} for kind in ("ConfigMap", "Pod")]
     is_kept = rules_outcome(pod, compiled.pod) in ("configured", "unchanged")
     if is_kept:
@@ -121,7 +121,7 @@ async def _delete_pod(cluster: Cluster, name: str, *, releases_outputs: bool) ->
                     await remote.load(cluster.client, pod, encode(RuleSet(name), {}))
             await cluster.client.delete("Pod", name_of(pod), cluster.namespace)
         if time.monotonic() > deadline:
-            raise CliError(
+            raise UserError(
                 f"node {node_of(pod)} has not confirmed the end of pod {name_of(pod)}, so its rules may still run; "
                 "repeat the command when the node is back, or remove the node",
                 1,
@@ -150,5 +150,5 @@ async def _running(cluster: Cluster, compiled: Compiled, timeout_s: float) -> Ob
                     raise
                 cause = str(error) or "its node is not responding"
         if is_hopeless or time.monotonic() > deadline:
-            raise CliError(f"rules/{compiled.rule_set.name} was saved, but is not in effect: {cause}", 1)
+            raise UserError(f"rules/{compiled.rule_set.name} was saved, but is not in effect: {cause}", 1)
         await asyncio.sleep(_POLL_S)

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import lock, workflow
 from kube32.deploy.plan import Options
 from kube32.deploy.rule_pods import stop
@@ -13,7 +13,7 @@ from kube32.model.objects import (
     name_of,
 )
 from kube32.project.wanted import Wanted
-from kube32.rules import LABEL, RulesError
+from kube32.rules import LABEL
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 
@@ -21,26 +21,23 @@ from kube32.rules.objects import name_in
 async def apply(
     cluster: Cluster, file: Path, options: Options, report: Callable[[str], None] = print
 ) -> None:
-    """Returns when the file's rules run. Raises CliError, ApiError."""
+    """Returns when the file's rules run. Raises UserError, ApiError."""
     async with workflow.applied(cluster, Wanted("", rules=file), options, report):
         pass
 
 
 async def delete(cluster: Cluster, written: str) -> None:
-    """`written` is the name of the rules, or their file. Raises CliError, ApiError."""
+    """`written` is the name of the rules, or their file. Raises UserError, ApiError."""
     name, file = written.removeprefix("rules/"), Path(written)
     if file.is_file():
-        try:
-            name = name_in(file)
-        except RulesError as error:
-            raise CliError(str(error)) from None
+        name = name_in(file)
     found = {
         kind: (await cluster.client.list(kind, cluster.namespace, label_selector=LABEL)).items
         for kind in ("Pod", "Device", "ConfigMap")
     }
     names = sorted({labels_of(obj)[LABEL] for objects in found.values() for obj in objects})
     if name not in names:
-        raise CliError(str(unknown("rules", name, names, f"namespace {cluster.namespace}")), 1)
+        raise UserError(str(unknown("rules", name, names, f"namespace {cluster.namespace}")), 1)
     async with lock.held(cluster, await lock.subject_of_rules(cluster, name)):
         await stop(cluster, name)
         for number in [each for each in found["Device"] if labels_of(each)[LABEL] == name]:

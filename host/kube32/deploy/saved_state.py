@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 
 from kube32.client import saved_states
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.inventory import Inventory
 from kube32.model.objects import Obj, annotation, name_of, namespace_of, uid_of
@@ -45,13 +45,13 @@ class Choice:
 
 
 def loss(subject: str, choice: Choice | None, what: str, obstacle: str, *, force: bool) -> str:
-    """A warning about state that cannot be copied. `what` is as in "its value". Raises CliError without `force`."""
+    """A warning about state that cannot be copied. `what` is as in "its value". Raises UserError without `force`."""
     if choice and choice.record:
         fate = f"resume from the earlier copy of {what} on node {choice.node}, because {obstacle}"
     else:
         fate = f"lose {what}, because {obstacle}"
     if not force:
-        raise CliError(f"{subject} would {fate}; to move it anyway, add --force", 1)
+        raise UserError(f"{subject} would {fate}; to move it anyway, add --force", 1)
     return f"{subject} will {fate}"
 
 

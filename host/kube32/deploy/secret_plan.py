@@ -1,7 +1,7 @@
-"""The planner's part for the Secret of secrets.yaml. The functions raise CliError."""
+"""The planner's part for the Secret of secrets.yaml. The functions raise UserError."""
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import placement, workloads
 from kube32.deploy.plan import Options, Plan
 from kube32.model.objects import Obj, annotation, name_of
@@ -77,7 +77,7 @@ async def _add_from_file(
     needs_force = is_foreign and not before.get("data", {}).items() <= data.items()  # a value could be lost
     if needs_force and not plan.force:
         if not data.items() <= before.get("data", {}).items():
-            raise CliError(
+            raise UserError(
                 f"secret/{name} has other values than {project_secrets.FILE}, and deploy did not create it; "
                 f"add --force to overwrite them, or delete {project_secrets.FILE} and name the Secret in pod.yaml",
                 1,

@@ -5,7 +5,7 @@ from functools import partial
 
 from kube32.client import simulated_parts
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import (
     entity_checks,
     hidden_files,
@@ -42,7 +42,7 @@ _LAST_KINDS = (*WORKLOADS, "Service", "Ingress")
 
 
 async def actions_for(cluster: Cluster, plan: Plan, report: Report) -> Actions:
-    """Changes nothing. The actions `report` what can be known only when they run. Raises CliError, ApiError."""
+    """Changes nothing. The actions `report` what can be known only when they run. Raises UserError, ApiError."""
     found, actions = plan.inventory, Actions(warnings=list(plan.warnings))
     actions.warnings += await hidden_files.warnings(cluster, plan)
     transfers = await _transfers(cluster, plan, actions)
@@ -214,10 +214,10 @@ async def _run_rules(cluster: Cluster, plan: Plan, name: str, report: Report) ->
     try:
         compiled = planning.compile_rules(plan, name, devices, descriptions)
         if problem := _unresolved(compiled.rule_set):
-            raise CliError(f"rules/{name}: {problem}", 1)
-    except CliError as error:
+            raise UserError(f"rules/{name}: {problem}", 1)
+    except UserError as error:
         await stale_rules.mark(cluster, plan)
         lines = await stale_rules.consequences(cluster, plan, devices, descriptions)
-        raise CliError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
+        raise UserError("\nkube32-cli: ".join([str(error), *lines]), error.code) from None
     notes.warn_of_rules(plan, compiled)
     await rule_sets.run(cluster, compiled, plan.rules_pod, report)

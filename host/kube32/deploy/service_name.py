@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from kube32.client.cluster import Cluster
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy.inventory import _if_allowed
 from kube32.deploy.plan import Plan
@@ -40,7 +40,7 @@ def _conflict(name: str, owner: str) -> str:
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    """Gives the program's Services their names. Raises CliError if both names of one belong to Devices."""
+    """Gives the program's Services their names. Raises UserError if both names of one belong to Devices."""
     assert wanted.program
     if service := _hiding_service(wanted):
         await _yield_to_own_device(cluster, plan, wanted, service)
@@ -50,7 +50,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
 
 
 async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
-    """Names each Device whose Service is another's or is hidden. Raises CliError if its pod is another's."""
+    """Names each Device whose Service is another's or is hidden. Raises UserError if its pod is another's."""
     found, devices = plan.inventory, {step.name for step in plan.steps}
     planned = [*(plan.program.objects if plan.program else ()), *(change.manifest for change in plan.changes)]
     stored = await _if_allowed(cluster, "Service", cluster.namespace) if devices else None
@@ -65,7 +65,7 @@ async def warn_of_conflicts(cluster: Cluster, plan: Plan) -> None:
     ]
     for name in sorted(devices):
         if (pod := found.driver(name)) and not _is_of_device(pod):
-            raise CliError(
+            raise UserError(
                 f"device/{name}: its driver cannot start while the pod {name_of(pod)} belongs to {_owner(pod)}; "
                 "rename one of the two",
                 1,
@@ -105,7 +105,7 @@ async def _yield_to_stored_device(cluster: Cluster, plan: Plan, program: Program
         return
     if await _serves_device(cluster, plan, name):
         if await _serves_device(cluster, plan, other):
-            raise CliError(f"the Services {name} and {other} belong to Devices; rename the program", 1)
+            raise UserError(f"the Services {name} and {other} belong to Devices; rename the program", 1)
         plan.warnings.append(f"the program's Service is {other}, because device/{name} has the name {name}")
     elif not (program.has_default_objects and _was_renamed(plan, name)):
         return

@@ -1,7 +1,7 @@
 """Refuses to change the broker or the callbacks of a deployed program, unless the project's files choose."""
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy.plan import Plan
 from kube32.model.objects import Obj, containers
 from kube32.model.programs import is_constants_runtime
@@ -19,7 +19,7 @@ _UMQTT = "umqtt/simple"
 
 
 async def check(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    """Call it when the plan has its steps and changes. Raises CliError."""
+    """Call it when the plan has its steps and changes. Raises UserError."""
     planned = [(each.manifest, each.before, each.after) for each in plan.steps]
     planned += [(each.manifest, each.before, each.after) for each in plan.changes]
     problems = []
@@ -28,7 +28,7 @@ async def check(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             if manifest is obj and before:
                 problems += await _problems(cluster, program, before | {"kind": obj["kind"]}, after)
     if problems:
-        raise CliError("nothing was changed: " + "\n".join(problems), 1)
+        raise UserError("nothing was changed: " + "\n".join(problems), 1)
 
 
 async def _problems(cluster: Cluster, program: Program, stored: Obj, after: Obj) -> list[str]:

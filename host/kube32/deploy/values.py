@@ -9,7 +9,7 @@ from kube32.client import saved_states
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import inventory, saved_state
 from kube32.deploy.inventory import Inventory
 from kube32.deploy.plan import Step
@@ -70,7 +70,7 @@ async def value_of(cluster: Cluster, found: Inventory, device: Obj) -> Value | N
 
 
 async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transfer | None:
-    """None unless a Device with a value moves. Changes nothing. Raises CliError if a Ready node does not respond."""
+    """None unless a Device with a value moves. Changes nothing. Raises UserError if a Ready node does not respond."""
     if not step.moves:
         return None
     source = home_of(step.before)
@@ -88,7 +88,7 @@ async def transfer_for(cluster: Cluster, found: Inventory, step: Step) -> Transf
             obstacle = ""
     except (ApiError, OSError) as error:
         if not isinstance(error, ApiError) or error.code != HTTPStatus.FORBIDDEN:
-            raise CliError(
+            raise UserError(
                 f"the Device {step.name} cannot move with {value}, because node {node} is not responding; "
                 "try again, or wait until the node is NotReady and add --force to move without the value",
                 1,
@@ -123,7 +123,7 @@ async def copy(cluster: Cluster, step: Step) -> None:
 
 
 async def put_back(cluster: Cluster, value: Value) -> None:
-    """Sets the value with an action of the running driver. Raises CliError."""
+    """Sets the value with an action of the running driver. Raises UserError."""
     action, member = _SETTERS[spec_of(value.device)["driver"]]
     try:
         report = await RemoteDevice(cluster.client, value.device).act(
@@ -132,6 +132,6 @@ async def put_back(cluster: Cluster, value: Value) -> None:
     except (ApiError, OSError) as error:
         report = {"ok": False, "error": str(error)}
     if not report["ok"]:
-        raise CliError(
+        raise UserError(
             f"the Device {name_of(value.device)} has moved without {value}: {report.get('error')}", 1
         )

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.findings import Note
 from kube32.contract import NAMES
 from kube32.deploy import deploying, entity_checks, homing, inventory, lock, planning
@@ -60,7 +60,7 @@ def reporter(*, quiet: bool) -> Report:
 
 
 async def plan(cluster: Cluster, wanted: Wanted, options: Options) -> Plan:
-    """Changes neither the cluster nor `wanted`. Raises CliError if the project cannot be deployed."""
+    """Changes neither the cluster nor `wanted`. Raises UserError if the project cannot be deployed."""
     # The planner finds out which Notes are new.
     deferred = [note for note in wanted.notes if isinstance(note, Note)]
     for note in wanted.notes:
@@ -99,7 +99,7 @@ async def run(
     quiet: bool,
     translate: rollout.Translate | None = None,
 ) -> list[Obj]:
-    """Returns when everything runs: the program's stored object, or else the Devices. Raises CliError, ApiError."""
+    """Returns when everything runs: the program's stored object, or else the Devices. Raises UserError, ApiError."""
     async with applied(cluster, wanted, options, reporter(quiet=quiet)) as (planned, sent):
         if planned.program is None:
             return [step.manifest for step in planned.steps[: len(wanted.entries)]]
@@ -146,8 +146,8 @@ async def settle(
         advice = project_program.memory_advice(plan, done)
         try:
             await rollout.wait(cluster, done["metadata"]["name"], advice, translate)
-        except CliError as error:
-            raise CliError(f"{error}{await _earlier_version(cluster, done)}", error.code) from None
+        except UserError as error:
+            raise UserError(f"{error}{await _earlier_version(cluster, done)}", error.code) from None
     elif done["kind"] == "Device":
         await rollout.wait_for_driver(cluster, done, translate)
         for warning in await entity_checks.warnings(cluster.client, done):

@@ -1,4 +1,4 @@
-"""The planner's part for the program and the other objects of pod.yaml. The functions raise CliError."""
+"""The planner's part for the program and the other objects of pod.yaml. The functions raise UserError."""
 
 import copy
 import sys
@@ -6,7 +6,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import deletions, earlier, placement, service_name
 from kube32.deploy.change import Change
@@ -97,7 +97,7 @@ async def add_changes(cluster: Cluster, plan: Plan, program: Program, options: O
 
 def _check_main(plan: Plan, program: Program, main: Change, options: Options) -> None:
     if main.kind == "Pod" and main.before and not options.replace:
-        raise CliError(
+        raise UserError(
             f'pods "{name_of(main.before)}" already exists. '
             "Use --replace to delete it, with its state, and start the new one",
             1,
@@ -114,7 +114,7 @@ def _check_main(plan: Plan, program: Program, main: Change, options: Options) ->
     kept = manifests.env_names(manifests.pod_of(main.after) or {}, program.name)
     for name in sorted(program.flags.removed_env & kept):
         remedy = f"kubectl set env -n {plan.inventory.namespace} {objects.title(main.after)} {name}-"
-        raise CliError(f"cannot remove {name}, because another client manages it. To remove it: {remedy}", 1)
+        raise UserError(f"cannot remove {name}, because another client manages it. To remove it: {remedy}", 1)
     earlier_node = node_of((manifests.pod_of(main.before) if main.before else None) or {})
     if program.sockets and program.sockets.listen and earlier_node and not node_of(pod):
         plan.warnings.append(
@@ -203,7 +203,7 @@ def check_owners(plan: Plan, wanted: Wanted) -> None:
         others = list(filter(plan.inventory.objects_of, other_owners(change.manifest, plan.project)))
         if others and objects.content_of(change.before) != objects.content_of(change.after):
             subject = objects.short_title(change.manifest)
-            raise CliError(
+            raise UserError(
                 f"{subject} belongs to project {others[0]}; rename it, or add --force to take it over", 1
             )
     if plan.force:

@@ -9,6 +9,7 @@ import re
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, read_bounded
 
 MAX_BYTES = 128 << 20
@@ -21,10 +22,6 @@ _CHIP_MAGIC, _DESCRIPTION, _DESCRIPTION_AT = b"\xe9", b"\x32\x54\xcd\xab", 32
 # ESP-IDF's image header: its size, and where it has the segment count and the flag for an appended SHA-256.
 _HEADER_BYTES, _SEGMENTS_AT, _HAS_DIGEST_AT = 24, 1, 23
 _NUMBERS = re.compile(r"v?(\d+)\.(\d+)(?:\.(\d+))?(.*)")
-
-
-class ImageError(Exception):
-    """The file is no firmware; str() is one line."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,28 +38,28 @@ class FirmwareImage:
 
 
 def read(path: Path) -> FirmwareImage:
-    """Returns the image in a file. Raises ImageError."""
+    """Returns the image in a file. Raises UserError."""
     try:
         content = read_bounded(path, MAX_BYTES)
     except TextError as error:
-        raise ImageError(f"{path} is not a firmware image: {error}") from None
+        raise UserError(f"{path} is not a firmware image: {error}") from None
     except OSError as error:
-        raise ImageError(f"{path}: cannot be read: {error.strerror}") from None
+        raise UserError(f"cannot be read: {error.strerror}", file=path) from None
     return parse(path, content)
 
 
 def parse(path: Path, content: bytes) -> FirmwareImage:
-    """Returns the image with this content; `path` names it in messages. Raises ImageError."""
+    """Returns the image with this content; `path` names it in messages. Raises UserError."""
     found = _MARK.search(content)
     if found is None:
-        raise ImageError(f"{path} is not a Kube32 firmware image, or predates OTA updates")
+        raise UserError(f"{path} is not a Kube32 firmware image, or predates OTA updates")
     is_chip = content.startswith(_CHIP_MAGIC)
     if is_chip and not content.startswith(_DESCRIPTION, _DESCRIPTION_AT):
-        raise ImageError(
+        raise UserError(
             f"{path} is a full flash image; an update needs only the application, kube32.bin in the same directory"
         )
     if is_chip and (problem := damage(content)):
-        raise ImageError(f"{path} {problem}")
+        raise UserError(f"{path} {problem}")
     kind, version = (part.decode() for part in found.groups())
     contents = _CONTENTS.search(content)
     board, listed = (contents[1].decode(), contents[2].decode()) if contents else ("", "")

@@ -3,6 +3,8 @@
 import codecs
 from pathlib import Path
 
+from kube32.console.errors import UserError
+
 # UTF-32 first: its little-endian BOM starts with that of UTF-16.
 _ENCODINGS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
@@ -10,13 +12,11 @@ _ENCODINGS = (
 )
 
 
-class TextError(ValueError):
-    """Input is too large or malformed. `problem` is one line without the file name; `line` is 0 if unknown."""
+class TextError(UserError, ValueError):
+    """Input is too large or malformed."""
 
-    def __init__(self, problem: str, line: int = 0) -> None:
-        super().__init__(f"line {line}: {problem}" if line else problem)
-        self.problem = problem
-        self.line = line
+    def __init__(self, message: str, line: int = 0, file: Path | None = None) -> None:
+        super().__init__(message, file=file, line=line)
 
 
 def read_bounded(path: Path, limit: int) -> bytes:

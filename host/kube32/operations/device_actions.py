@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.duration import duration_ms
 from kube32.model import outputs as model_outputs
 from kube32.model.devices import problem_of
@@ -16,7 +16,7 @@ from kube32.model.objects import Obj, status_of
 from kube32.model.rule_reasons import duration_text
 from kube32.operations.devices import find
 from kube32.rules.commands import Command, parse
-from kube32.rules.model import RulesError, unknown
+from kube32.rules.model import unknown
 
 NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
 _BRIGHTNESS = "brightness_pct"
@@ -27,7 +27,7 @@ _POLL_S = 0.25
 
 
 async def _running(cluster: Cluster, name: str, wait_s: float = 0.0) -> RemoteDevice:
-    """Raises CliError unless the Device is Running. A Pending one gets `wait_s` to start."""
+    """Raises UserError unless the Device is Running. A Pending one gets `wait_s` to start."""
     device = await find(cluster, name)
     for _ in range(round(wait_s / _POLL_S)):
         if status_of(device).get("phase", "Pending") != "Pending":
@@ -37,17 +37,17 @@ async def _running(cluster: Cluster, name: str, wait_s: float = 0.0) -> RemoteDe
     status = status_of(device)
     if status.get("phase") != "Running":
         cause = status.get("message") or "its driver has not started"
-        raise CliError(f"device {name} is {status.get('phase', 'Pending')}: {cause}", 1)
+        raise UserError(f"device {name} is {status.get('phase', 'Pending')}: {cause}", 1)
     return RemoteDevice(cluster.client, device)
 
 
 async def description_of(cluster: Cluster, name: str) -> Obj:
-    """As RemoteDevice.description. Raises CliError unless the Device is Running."""
+    """As RemoteDevice.description. Raises UserError unless the Device is Running."""
     return await (await _running(cluster, name)).description()
 
 
 async def decider_of(cluster: Cluster, name: str) -> str:
-    """Who decides an output, or "" if its driver does not tell. Raises CliError unless the Device is Running."""
+    """Who decides an output, or "" if its driver does not tell. Raises UserError unless the Device is Running."""
     device, _, output = name.partition(".")
     return _decider_in(await (await _running(cluster, device))._output(output).report())
 
@@ -123,22 +123,19 @@ def _fades(actions: Obj) -> bool:
 
 
 def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
-    """The body for POST /; None if `actions` has no such action or member. Raises CliError for bad syntax.
+    """The body for POST /; None if `actions` has no such action or member. Raises UserError for bad syntax.
 
     It has no fade if the driver declares none.
     """
-    try:
-        command = parse([word, *members], actions)
-        action = _without_members(command, actions)
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    command = parse([word, *members], actions)
+    action = _without_members(command, actions)
     if action is None:
         return None
     if command.duration:
         action[_DURATION] = _seconds("for", command.duration)
     for key, value in dict(command.members).items():
         if key in action:
-            raise CliError(f"{key}={value} conflicts with {'for' if key == _DURATION else word}")
+            raise UserError(f"{key}={value} conflicts with {'for' if key == _DURATION else word}")
         action[key] = model_outputs.member_value(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
     if known is None or not action.keys() <= {"action", *known}:
@@ -149,9 +146,9 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
 def _with_fade(action: Obj, typed: str, actions: Obj) -> Obj:
     seconds = _seconds("over", typed)
     if action["action"] != "toggle" and not action.keys() & {"on", _BRIGHTNESS}:
-        raise CliError("only on, off, toggle and a percentage take 'over'")
+        raise UserError("only on, off, toggle and a percentage take 'over'")
     if model_outputs.FADE in action:
-        raise CliError(f"{model_outputs.FADE}={action[model_outputs.FADE]} conflicts with over")
+        raise UserError(f"{model_outputs.FADE}={action[model_outputs.FADE]} conflicts with over")
     return action | {model_outputs.FADE: seconds} if _fades(actions) else action
 
 
@@ -171,7 +168,7 @@ def _without_members(command: Command, actions: Obj) -> Obj | None:
 
 def _seconds(word: str, duration: str) -> float:
     if not (milliseconds := duration_ms(duration)):
-        raise CliError(f'{word} "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
+        raise UserError(f'{word} "{duration}": give a duration of at least 1ms, such as 500ms or 5m')
     return milliseconds / 1000
 
 
@@ -183,17 +180,17 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
     names = [*[main] * (main == model_outputs.MAIN), *description.get("outputs", ())]
     if not dot and names and word in ("on", "off", "toggle") and word not in actions:
         if not (output := main):
-            raise CliError(
+            raise UserError(
                 f"name an output of device {owner}: {', '.join(f'{owner}.{each}' for each in names)}"
             )
     elif not dot:
         return {model_outputs.MAIN: device}, actions
     if output == model_outputs.ALL and names:
         if word != "off":
-            raise CliError(f"{name} takes only off; name each output that is to be turned on")
+            raise UserError(f"{name} takes only off; name each output that is to be turned on")
         return {each: device._output(each) for each in names}, model_outputs.ACTIONS
     if output not in names:
-        raise CliError(str(unknown("output", output, names, f"device {owner}")))
+        raise UserError(str(unknown("output", output, names, f"device {owner}")))
     if output == model_outputs.MAIN:
         return {output: device}, actions
     is_dimmable = output in description.get("dimmable", ())
@@ -203,11 +200,11 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
 
 
 async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:
-    """Sends the action to each, also after one has failed. Returns the report, or raises CliError."""
+    """Sends the action to each, also after one has failed. Returns the report, or raises UserError."""
     reports = {output: await target.act(action) for output, target in targets.items()}
     for report in reports.values():
         if not report["ok"] and not report.get("done"):
-            raise CliError(f"device {name}: {problem_of(report)}", 1)
+            raise UserError(f"device {name}: {problem_of(report)}", 1)
     if len(reports) == 1:
         return reports.popitem()[1]
     holds = next(({"held_by": each["held_by"]} for each in reports.values() if "held_by" in each), {})
@@ -217,7 +214,7 @@ async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:
 async def operate(
     cluster: Cluster, name: str, word: str, members: Sequence[str], duration: str | None = None
 ) -> Obj:
-    """Sends the action and returns the new report. Raises CliError if it is refused or fails."""
+    """Sends the action and returns the new report. Raises UserError if it is refused or fails."""
     device = await _running(cluster, name.partition(".")[0], _START_S)
     return await _operate(device, name, [word, *members, *([] if duration is None else ["for", duration])])
 
@@ -226,15 +223,15 @@ async def _operate(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj
     """A faulty command still turns off the outputs that it asks to, as it would in a driver."""
     targets, actions = await _addressed(device, name, words[0])
     if not actions:
-        raise CliError(f"device {name} has no actions")
+        raise UserError(f"device {name} has no actions")
     try:
         action = _supported_action(name, words, actions)
-    except CliError as error:
+    except UserError as error:
         offs = _off_words(words, await device.description())
         if not offs or not (off := action_of(offs[0], offs[1:], actions)):
             raise
         await _act(targets, name, off)
-        raise CliError(f'{error}; only "{" ".join(offs)}" was sent') from None
+        raise UserError(f'{error}; only "{" ".join(offs)}" was sent') from None
     report = await _act(targets, name, action)
     if parse(words, actions).fade and model_outputs.FADE not in action:
         print(
@@ -245,7 +242,7 @@ async def _operate(device: RemoteDevice, name: str, words: Sequence[str]) -> Obj
 
 def _supported_action(name: str, words: Sequence[str], actions: Obj) -> Obj:
     if (action := action_of(words[0], words[1:], actions)) is None:
-        raise CliError(
+        raise UserError(
             f'device {name} does not support "{" ".join(words)}"; its actions are: {", ".join(usage_of(actions))}'
         )
     return action

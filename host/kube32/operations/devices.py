@@ -10,7 +10,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.contract.devices import NO_READING
 from kube32.model.devices import problem_of, readings_of
@@ -31,9 +31,9 @@ class Selection:
 
 
 async def find(cluster: Cluster, name: str) -> Obj:
-    """Raises CliError if there is no such Device."""
+    """Raises UserError if there is no such Device."""
     if not name or (device := await cluster.found("Device", name)) is None:
-        raise CliError(
+        raise UserError(
             f'device "{name}" not found in namespace {cluster.namespace}; see kube32-cli devices -A', 1
         )
     return device

@@ -12,9 +12,9 @@ from kube32.boards.components import CONTROL_PLANE
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, KUBELET, NAMES, resource_of
-from kube32.formats.firmware_image import FirmwareImage, ImageError, is_older, read
+from kube32.formats.firmware_image import FirmwareImage, is_older, read
 from kube32.model.objects import Obj, node_of
 from kube32.model.releases import is_behind
 
@@ -73,7 +73,7 @@ class Standing:
         return self.state == "Verifying"
 
 
-class FellBack(CliError):
+class FellBack(UserError):
     """A node has given the image up, or does not come back."""
 
     def __init__(self, message: str) -> None:
@@ -81,27 +81,24 @@ class FellBack(CliError):
 
 
 def image_of(path: Path) -> FirmwareImage:
-    """The image in a file. Raises CliError."""
-    try:
-        return read(path)
-    except ImageError as error:
-        raise CliError(str(error)) from None
+    """The image in a file. Raises UserError."""
+    return read(path)
 
 
 async def standings(cluster: Cluster, names: Sequence[str] = (), selector: str = "") -> list[Standing]:
-    """The nodes that are meant, by name; all without names. Raises CliError for a name that there is not."""
+    """The nodes that are meant, by name; all without names. Raises UserError for a name that there is not."""
     found = {
         node["metadata"]["name"]: Standing.of(node)
         for node in (await cluster.client.list("Node", label_selector=selector)).items
     }
     if missing := [name for name in names if name not in found]:
         what = f"node {missing[0]} not found" + (f" with the selector {selector}" if selector else "")
-        raise CliError(f"{what}; list the nodes with kubectl get nodes", 1)
+        raise UserError(f"{what}; list the nodes with kubectl get nodes", 1)
     return [found[name] for name in sorted(names or found)]
 
 
 async def standing(cluster: Cluster, name: str) -> Standing:
-    """One node. Raises CliError if there is none."""
+    """One node. Raises UserError if there is none."""
     await cluster.check_node(name)
     return Standing.of(await cluster.client.get("Node", name))
 
@@ -132,18 +129,18 @@ def why_not(node: Standing, image: FirmwareImage, *, older: bool) -> str:
 async def _pods_to_restart(
     cluster: Cluster, names: Sequence[str], nodes: Sequence[str]
 ) -> dict[str, list[str]]:
-    """The NAMESPACE/NAME of the pods that --restart names, by node. Raises CliError for one on none of `nodes`."""
+    """The NAMESPACE/NAME of the pods that --restart names, by node. Raises UserError for one on none of `nodes`."""
     found: dict[str, list[str]] = {}
     for given in names:
         namespace, _, name = given.rpartition("/")
         namespace = namespace or cluster.namespace
         pod = await cluster.client.find("Pod", name, namespace) if name else None
         if pod is None:
-            raise CliError(
+            raise UserError(
                 f"--restart {given}: pod not found in namespace {namespace}; give NAME or NAMESPACE/NAME", 1
             )
         if node_of(pod) not in nodes:
-            raise CliError(f"--restart {given}: the pod is not on a node that is being updated", 1)
+            raise UserError(f"--restart {given}: the pod is not on a node that is being updated", 1)
         found.setdefault(node_of(pod), []).append(f"{namespace}/{name}")
     return found
 
@@ -151,7 +148,7 @@ async def _pods_to_restart(
 async def update(
     cluster: Cluster, node: Standing, image: FirmwareImage, tell: Tell, restart: Sequence[str] = ()
 ) -> None:
-    """Gives a node the image, and returns when it is confirmed. Raises CliError; FellBack if the old one is back.
+    """Gives a node the image, and returns when it is confirmed. Raises UserError; FellBack if the old one is back.
 
     The pods in `restart`, each as NAMESPACE/NAME, are not saved and restart without their state.
     """
@@ -180,7 +177,7 @@ async def _send(
             return
         except ApiError as error:
             if error.code != HTTPStatus.INSUFFICIENT_STORAGE or not attempts_left:
-                raise CliError(error.message or str(error), 1) from None
+                raise UserError(error.message or str(error), 1) from None
             tell(f"{node}: the update was refused ({error}); retrying in {_RESEND_S} s")
         await asyncio.sleep(_RESEND_S)
 
@@ -244,13 +241,13 @@ class Step:
 def plan(nodes: Iterable[Standing], images: Sequence[FirmwareImage], *, older: bool) -> list[Step]:
     """One step for each node that has firmware, the control plane last, or first if it is far behind its image.
 
-    Raises CliError if two images are for one kind and board.
+    Raises UserError if two images are for one kind and board.
     """
     distinct: dict[tuple[str, str], FirmwareImage] = {}
     for given in images:
         other = distinct.setdefault((given.kind, given.board), given)
         if other.sha256 != given.sha256:
-            raise CliError(f"{other.path} and {given.path} are both for {given.kind}: give only one")
+            raise UserError(f"{other.path} and {given.path} are both for {given.kind}: give only one")
     steps = []
     for node in nodes:
         if not node.kind:
@@ -294,15 +291,15 @@ async def roll_out(
     cluster: Cluster, steps: Sequence[Step], tell: Tell, restart: Mapping[str, Sequence[str]] | None = None
 ) -> int:
     """Does one step after the other, and returns how many nodes were updated. The first that fails ends it: raises
-    CliError, which says who has what. `restart` has, by node, the pods that are not saved.
+    UserError, which says who has what. `restart` has, by node, the pods that are not saved.
     """
     wanted = [step for step in steps if step.image is not None]
     for done, step in enumerate(wanted):
         assert step.image is not None
         try:
             await update(cluster, step.node, step.image, tell, (restart or {}).get(step.node.node, ()))
-        except CliError as error:
+        except UserError as error:
             left = [later.node.node for later in wanted[done + 1 :]]
             untouched = f"; not attempted: {', '.join(left)}" if left else ""
-            raise CliError(f"{error}. The rollout stopped: {done} node(s) updated{untouched}", 1) from None
+            raise UserError(f"{error}. The rollout stopped: {done} node(s) updated{untouched}", 1) from None
     return len(wanted)

@@ -13,7 +13,7 @@ from zlib import crc32
 
 import orjson
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32L, LIMITS, PROFILES, limits_for
 from kube32.formats.k32l import (
     FILES_PREFIX,
@@ -52,14 +52,14 @@ _STAMPS = ("creationTimestamp", "lastHeartbeatTime", "lastTransitionTime", "star
 
 
 class Image:
-    """A journal that was read from a file. Raises CliError if the file is not one."""
+    """A journal that was read from a file. Raises UserError if the file is not one."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
         data = _read(path)
         size = K32L.sector_bytes
         if len(data) % size or len(data) < _FEWEST_SECTORS * size:
-            raise CliError(
+            raise UserError(
                 f"{path} has {len(data)} bytes: a journal must have a whole number of {size}-byte "
                 f"sectors, and at least {_FEWEST_SECTORS} of them",
                 1,
@@ -67,7 +67,7 @@ class Image:
         self.scan: Scan = scan(data, Geometry(len(data) // size))
         self.says: Resolution = resolve(self.scan)
         if not self.scan.blank and not self.scan.records and self.scan.head < 0:
-            raise CliError(f"{path} is not a K32L journal: it has no intact record, and is not blank", 1)
+            raise UserError(f"{path} is not a K32L journal: it has no intact record, and is not blank", 1)
 
     @property
     def faults(self) -> list[str]:
@@ -96,12 +96,12 @@ def _read(path: Path) -> bytes:
     try:
         status = path.stat()
         if not stat.S_ISREG(status.st_mode):
-            raise CliError(f"{path} is not a file", 1)
+            raise UserError(f"{path} is not a file", 1)
         if status.st_size > _MOST_BYTES:
-            raise CliError(f"{path} has {status.st_size} bytes: a journal can have at most {_MOST_BYTES}", 1)
+            raise UserError(f"{path} has {status.st_size} bytes: a journal can have at most {_MOST_BYTES}", 1)
         return path.read_bytes()
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror or error}", 1) from None
+        raise UserError(f"{error.strerror or error}", 1, file=path) from None
 
 
 def dump(image: Image, *, live: bool, keys_only: bool, show_secrets: bool) -> Iterator[str]:
@@ -261,9 +261,9 @@ def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
     journal as large as `path`, else the simulator's.
     """
     if profile and profile not in PROFILES:
-        raise CliError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
+        raise UserError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
     if os.path.lexists(new):
-        raise CliError(f"{new} already exists; choose another file", 1)
+        raise UserError(f"{new} already exists; choose another file", 1)
     data = _read(path)
     profile = profile or _profile_of(len(data))
     size, page = K32L.sector_bytes, K32L.page_bytes
@@ -276,14 +276,14 @@ def salvage(path: Path, new: Path, profile: str = "") -> tuple[int, str]:
         if record.type == RecordType.PUT
     ]
     if not writes:
-        raise CliError(f"{path} has no readable object; nothing was written", 1)
+        raise UserError(f"{path} has no readable object; nothing was written", 1)
     # As at a boot: each page that is damaged or missing may have held a mark.
     lost = sum(-(-(fault.end - fault.address) // page) for found in runs for fault in found.faults)
     lost += max(0, geometry.size - len(data)) // page + _missing(runs) * size // page
     block = LIMITS.journal_revision_block
     reserve = max(resolve(found).next_revision for found in runs) + (1 + lost) * block
     if reserve > _MOST_REVISION - block:
-        raise CliError(
+        raise UserError(
             f"{path} is corrupt: its next revision, {reserve}, is out of range; nothing was written", 1
         )
     _write_new(new, geometry, writes, reserve)
@@ -403,11 +403,11 @@ def _write_new(new: Path, geometry: Geometry, writes: list[Write], reserve: int)
                 flash.close()
             _give_name(draft, new)
     except FileExistsError:
-        raise CliError(f"{new} already exists; choose another file", 1) from None
+        raise UserError(f"{new} already exists; choose another file", 1) from None
     except OSError as error:
-        raise CliError(f"{new}: {error.strerror or error}", 1) from None
+        raise UserError(f"{error.strerror or error}", 1, file=new) from None
     except (FlashError, LogFull, ValueError) as error:
-        raise CliError(f"{new}: {str(error).removeprefix(f'{draft}: ')}", 1) from None
+        raise UserError(f"{str(error).removeprefix(f'{draft}: ')}", 1, file=new) from None
 
 
 def _give_name(draft: Path, new: Path) -> None:

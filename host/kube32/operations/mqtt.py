@@ -13,7 +13,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.contract import NAMES
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
@@ -42,9 +42,9 @@ class ConnectFlags:
 
 
 async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
-    """Settings that fail do not replace a working connection. Raises CliError, ApiError."""
+    """Settings that fail do not replace a working connection. Raises UserError, ApiError."""
     if flags.password_stdin and not flags.username:
-        raise CliError("--password-stdin requires --username")
+        raise UserError("--password-stdin requires --username")
     data = {
         "url": flags.url,
         "username": flags.username,
@@ -76,7 +76,7 @@ async def set_broker(cluster: Cluster, flags: ConnectFlags) -> int:
         if was_connected:
             await _outcome(cluster, await _store(cluster, before))
             retries = f" (the control plane returns to its previous settings, for {before['url']})"
-        raise CliError(f"{flags.url}: {error['message']}{hint}{retries}", 1)
+        raise UserError(f"{flags.url}: {error['message']}{hint}{retries}", 1)
     print(f"connected to {flags.url}; Devices publish under {WORDS['root']}/{data['cluster']}/")
     return 0
 
@@ -87,7 +87,7 @@ def _needs_login(status: Obj) -> bool:
 
 def _check(data: dict[str, str]) -> None:
     if fault := Settings.read(data).fault:
-        raise CliError(fault.replace("ca.crt", "--ca"))
+        raise UserError(fault.replace("ca.crt", "--ca"))
 
 
 def _read_ca(path: Path) -> str:
@@ -96,11 +96,11 @@ def _read_ca(path: Path) -> str:
         with path.open("rb") as file:
             content = file.read(_CA_BYTES)
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=path) from None
     text = re.sub("\r\n?", "\n", content.decode(encoding_of(content), errors="replace"))
     found = re.findall(r"-----BEGIN CERTIFICATE-----[\w+/=\s]+-----END CERTIFICATE-----", text, re.ASCII)
     if not found:
-        raise CliError(f"{path} contains no PEM certificate")
+        raise UserError(f"{path} contains no PEM certificate")
     return "\n".join(found) + "\n"
 
 
@@ -113,9 +113,9 @@ def _password(username: str, *, from_stdin: bool) -> str:
         try:
             return line.decode(encoding).removeprefix("\ufeff").partition("\n")[0].rstrip("\r")
         except UnicodeDecodeError:
-            raise CliError(f"the password is not {encoding.upper()}") from None
+            raise UserError(f"the password is not {encoding.upper()}") from None
     if not sys.stdin.isatty():
-        raise CliError("cannot prompt for the password without a terminal; use --password-stdin")
+        raise UserError("cannot prompt for the password without a terminal; use --password-stdin")
     return _prompt(getpass.getpass, f"Password of {username}: ")
 
 
@@ -125,7 +125,7 @@ def _prompt(read: Callable[[str], str], question: str) -> str:
     try:
         return read(question)
     except EOFError:
-        raise CliError("standard input ended before the prompt was answered") from None
+        raise UserError("standard input ended before the prompt was answered") from None
     finally:
         signal.signal(signal.SIGINT, handler)
 
@@ -157,7 +157,7 @@ async def _status(cluster: Cluster) -> Obj:
         return await ask(cluster, "GET", STATUS_PATH)
     except ApiError as error:
         if error.is_not_found:
-            raise CliError(
+            raise UserError(
                 "the control plane has no MQTT client; update it (a board's firmware needs the component mqtt)",
                 1,
             ) from None
@@ -168,7 +168,7 @@ async def _until(cluster: Cluster, holds: Callable[[Obj], bool]) -> Obj:
     deadline = asyncio.get_running_loop().time() + _WAIT_S
     while not holds(status := await _status(cluster)):
         if asyncio.get_running_loop().time() > deadline:
-            raise CliError(f"the change was not applied within {_WAIT_S} s; see kube32-cli mqtt status", 1)
+            raise UserError(f"the change was not applied within {_WAIT_S} s; see kube32-cli mqtt status", 1)
         await asyncio.sleep(0.1)
     return status
 

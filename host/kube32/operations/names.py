@@ -1,6 +1,6 @@
 """Reads names as kubectl does: NAME or KIND/NAME."""
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 
 
@@ -12,8 +12,8 @@ def names_of(kind: str) -> tuple[str, ...]:
 
 
 def plain_name(kind: str, written: str) -> str:
-    """NAME of NAME or KIND/NAME. Raises CliError if that is another kind."""
+    """NAME of NAME or KIND/NAME. Raises UserError if that is another kind."""
     found, slash, name = written.rpartition("/")
     if slash and found.lower() not in names_of(kind):
-        raise CliError(f"{written}: wrong resource type; give the name of a {kind.lower()}")
+        raise UserError(f"{written}: wrong resource type; give the name of a {kind.lower()}")
     return name

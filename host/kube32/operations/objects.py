@@ -7,7 +7,7 @@ import time
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.contract import Resource, resource_of
 from kube32.formats import yaml_io
@@ -35,13 +35,13 @@ def print_objects(objects: list[Obj], as_json: bool) -> None:
 
 
 def resource_for(obj: Obj) -> Resource:
-    """Raises CliError for an unknown kind."""
+    """Raises UserError for an unknown kind."""
     try:
         resource = resource_of(obj["kind"])
     except KeyError:
         resource = None
     if resource is None or resource.api_version != obj["apiVersion"]:
-        raise CliError(
+        raise UserError(
             f"{obj['apiVersion']} {obj['kind']} {obj['metadata']['name']}: "
             "kube32-cli cannot deploy this kind or version; check their spelling, or apply the object with kubectl"
         )
@@ -119,12 +119,12 @@ def outcome(before: Obj, after: Obj) -> str:
 
 
 async def wait_until_gone(cluster: Cluster, pods: list[Obj]) -> None:
-    """Returns when the pods' pins, slots and memory are free. Raises CliError."""
+    """Returns when the pods' pins, slots and memory are free. Raises UserError."""
     deadline = time.monotonic() + _STOP_S
     for pod in pods:
         while uid_of(await stored(cluster, pod)) == uid_of(pod):
             if time.monotonic() > deadline:
-                raise CliError(
+                raise UserError(
                     f"node {node_of(pod)} has not confirmed that pod {name_of(pod)} has stopped", 1
                 )
             await asyncio.sleep(POLL_S)

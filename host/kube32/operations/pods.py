@@ -4,7 +4,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 from kube32.operations.names import names_of
 
@@ -14,13 +14,13 @@ _ENDED = ("Succeeded", "Failed")
 async def find_pod(cluster: Cluster, written: str) -> str:
     """The name of the pod for NAME, pod/NAME or deployment/NAME. NAME may be a Deployment's if no pod has it.
 
-    Raises CliError if the Deployment has not exactly one pod. A pod that is not there is left to the server to refuse.
+    Raises UserError if the Deployment has not exactly one pod. A pod that is not there is left to the server to refuse.
     """
     kind, _, name = written.rpartition("/")
     if kind in names_of("Pod"):
         return name
     if kind and kind not in names_of("Deployment"):
-        raise CliError(f"{written}: give the name of a pod, or deployment/NAME")
+        raise UserError(f"{written}: give the name of a pod, or deployment/NAME")
     try:
         if not kind and await cluster.found("Pod", name) is not None:
             return name
@@ -28,7 +28,7 @@ async def find_pod(cluster: Cluster, written: str) -> str:
         if deployment is None and not kind:
             return name
         if deployment is None:
-            raise CliError(f'deployments "{name}" not found', 1)
+            raise UserError(f'deployments "{name}" not found', 1)
         pods = await cluster.client.list("Pod", cluster.namespace)
     except ApiError as error:
         # Who may make Checkpoints need not be allowed to read anything else.
@@ -42,7 +42,7 @@ async def find_pod(cluster: Cluster, written: str) -> str:
             if names
             else f"see kubectl describe deployment {name} -n {cluster.namespace}"
         )
-        raise CliError(f"deployment {name} has {len(names)} pods; {which}", 1)
+        raise UserError(f"deployment {name} has {len(names)} pods; {which}", 1)
     return str(names[0])
 
 

@@ -32,7 +32,7 @@ async def plain_program(cluster: Cluster, program: str) -> str | None:
 
 
 async def for_file(cluster: Cluster, shown: str, data: bytes) -> bytes:
-    """The snapshot with its program in the place of a reference. Raises CliError if it is damaged."""
+    """The snapshot with its program in the place of a reference. Raises UserError if it is damaged."""
     if NAMES.program_reference_prefix.encode() not in data:
         return data
     state = parse(shown, data)

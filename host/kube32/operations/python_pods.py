@@ -10,7 +10,7 @@ from kube32.project import delivery
 
 
 async def reload(cluster: Cluster, pod: Obj, code: str) -> None:
-    """Gives a running pod another program. Raises CliError if its node cannot store it."""
+    """Gives a running pod another program. Raises UserError if its node cannot store it."""
     nodes = await list_if_allowed(cluster, "Node") or []
     await annotate(cluster, pod, NAMES.ann_python_code, delivery.form_for(code, pod | {"kind": "Pod"}, nodes))
 

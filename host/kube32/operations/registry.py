@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.oci import registry
 from kube32.oci.credentials import Login
@@ -12,17 +12,17 @@ from kube32.project.modules import read_module
 
 
 def publish(file: Path, image: str, as_json: bool) -> int:
-    """Validates and pushes the module, and prints its pinned reference. Raises CliError."""
+    """Validates and pushes the module, and prints its pinned reference. Raises UserError."""
     module, info = read_module(file)
     user, password = os.environ.get("KUBE32_REGISTRY_USER"), os.environ.get("KUBE32_REGISTRY_PASSWORD")
     if bool(user) != bool(password):
-        raise CliError("set both KUBE32_REGISTRY_USER and KUBE32_REGISTRY_PASSWORD, or neither")
+        raise UserError("set both KUBE32_REGISTRY_USER and KUBE32_REGISTRY_PASSWORD, or neither")
     try:
         digest = registry.publish(
             Reference.parse(image), module, Login(user, password) if user and password else None
         )
     except OciError as error:
-        raise CliError(f"cannot push to {image}: {error}", 1) from None
+        raise UserError(f"cannot push to {image}: {error}", 1) from None
     if as_json:
         print_json({"image": f"{image}@{digest}", "sha256": info.digest, "sizeBytes": info.size})
     else:

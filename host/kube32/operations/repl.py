@@ -10,10 +10,9 @@ from contextlib import suppress
 from functools import partial
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, resource_of
 from kube32.model.objects import Obj, is_deleting, labels_of, name_of, spec_of, status_of
-from kube32.sdk.errors import SdkError
 
 _POLL_S = 0.05
 _TIMEOUT_S = 30
@@ -26,9 +25,9 @@ async def running_pod(cluster: Cluster, name: str) -> Obj:
     running = [pod for pod in pods if status_of(pod).get("phase") == "Running"]
     if not running:
         cause = "its pod is not running" if pods else "there is no such Python pod, Deployment or Device"
-        raise CliError(f"{name}: {cause}; see kubectl get pods{cluster.namespace_option}", 1)
+        raise UserError(f"{name}: {cause}; see kubectl get pods{cluster.namespace_option}", 1)
     if len(running) > 1:
-        raise CliError(f"{name} has several pods; name one of {', '.join(map(name_of, running))}")
+        raise UserError(f"{name} has several pods; name one of {', '.join(map(name_of, running))}")
     return running[0]
 
 
@@ -46,7 +45,9 @@ async def evaluate_last(cluster: Cluster, pod: Obj, statements: list[str]) -> li
 
     source, evaluate = statements[-1], partial(_evaluate, cluster, pod)
     if _library_paths(statements) or NAMES.label_device in labels_of(pod):
-        with suppress(SdkError):  # this installation has no runtime, but the program's own modules still work
+        with suppress(
+            UserError
+        ):  # this installation has no runtime, but the program's own modules still work
             image = NAMES.image_prefix + runtime.runtime().name
             if any(container["image"] == image for container in spec_of(pod)["containers"]):
                 source = await _with_library(evaluate, statements)
@@ -92,7 +93,7 @@ def _library_paths(statements: list[str]) -> list[str]:
         files[str(number)] = references_of(_parsed(source), "")
     try:
         return [path for path in library.reached(files) if path != "_repl.py"]
-    except SdkError:  # this installation has no runtime, but the program's own modules still work
+    except UserError:  # this installation has no runtime, but the program's own modules still work
         return []
 
 
@@ -108,7 +109,7 @@ async def output_of(cluster: Cluster, pod: Obj, number: str) -> list[str]:
             lines = (await response.read()).decode(errors="replace").splitlines()
         if last in lines:
             return lines[lines.index(first) + 1 if first in lines else 0 : lines.index(last)]
-    raise CliError(
+    raise UserError(
         f"pod {name_of(pod)} has not responded in {_TIMEOUT_S} s: it is blocked, has restarted, or has exceeded "
         "its log's rate limit; see kubectl logs",
         1,

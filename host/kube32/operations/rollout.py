@@ -10,7 +10,7 @@ from contextlib import suppress
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, text
 from kube32.model.objects import Obj, condition, is_deleting, is_true, labels_of, node_of, status_of
 from kube32.model.template_hash import template_hash
@@ -54,7 +54,7 @@ async def wait(
 ) -> None:
     """Returns when the rollout is complete. What keeps the pods from being ready is printed as it is seen.
 
-    `memory_advice` is added if they lack memory. Raises CliError when they cannot start, or take long.
+    `memory_advice` is added if they lack memory. Raises UserError when they cannot start, or take long.
     """
     lacking_since = refused_since = time.monotonic()
     first_refusal: str | None = None
@@ -72,7 +72,7 @@ async def wait(
         if not refusal or await _has_stopping_pods(cluster):
             refused_since = time.monotonic()
         elif time.monotonic() - refused_since > (_RETRIED_S if first_refusal else _REFUSED_S):
-            raise CliError(f"deployment {name} cannot create its pod: {refusal}", 1)
+            raise UserError(f"deployment {name} cannot create its pod: {refusal}", 1)
         troubles = await _troubles(cluster, deployment, translate or _unchanged)
         causes = [words for _, words in troubles if _NO_MEMORY.search(words)]
         if memory_advice and causes:
@@ -157,7 +157,7 @@ async def _wait(subject: str, look: Callable[[], Awaitable[list[tuple[str, str]]
             what = "failed to start" if hopeless else f"is not ready after {_PATIENCE_S} s"
             if any(reason == text.reasons.no_slot() or _NODE_FULL in words for reason, words in troubles):
                 what += "; it stays in the cluster, and starts when a pod slot is free"
-            raise CliError(f"{subject} {what}", 1)
+            raise UserError(f"{subject} {what}", 1)
         await asyncio.sleep(_POLL_S)
 
 

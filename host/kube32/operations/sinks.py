@@ -10,7 +10,7 @@ from contextlib import asynccontextmanager, contextmanager
 from pathlib import Path
 from typing import BinaryIO
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.system import files
 from kube32.system.disk import atomic_file
 
@@ -29,7 +29,7 @@ def is_stdout(target: str) -> bool:
 
 
 def check(target: str) -> None:
-    """Raises CliError if no file can be made there: known before the work whose result it is to have."""
+    """Raises UserError if no file can be made there: known before the work whose result it is to have."""
     folder = Path(target).resolve().parent
     code = 0
     if is_stdout(target):
@@ -41,12 +41,12 @@ def check(target: str) -> None:
     elif not Path(target).exists() and not os.access(folder, os.W_OK | os.X_OK):
         code = errno.EACCES
     if code:
-        raise CliError(f"{target}: {os.strerror(code)}")
+        raise UserError(f"{target}: {os.strerror(code)}")
 
 
 @asynccontextmanager
 async def opened(target: str) -> AsyncIterator[BinaryIO]:
-    """A file to write to. Raises CliError, with the target's name, for any OSError inside."""
+    """A file to write to. Raises UserError, with the target's name, for any OSError inside."""
     try:
         if is_stdout(target):
             with _stdout() as file:
@@ -59,7 +59,7 @@ async def opened(target: str) -> AsyncIterator[BinaryIO]:
             with os.fdopen(await _open_special(target), "wb") as file:
                 yield file
     except OSError as error:
-        raise CliError(f"{target}: {error.strerror or error}") from None
+        raise UserError(f"{target}: {error.strerror or error}") from None
 
 
 def _is_plain(target: str) -> bool:

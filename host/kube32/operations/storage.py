@@ -9,7 +9,7 @@ import orjson
 from kube32.boards import flash_storage
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, resource_of
 from kube32.model.objects import Obj, annotation, status_of
 from kube32.project.modules import check_name, read_module
@@ -28,7 +28,7 @@ async def push(cluster: Cluster, node: str, path: Path, name: str) -> tuple[str,
         place = f"{_IMAGES}/{check_name(name)}"
         files = {f"{place}/{file.relative_to(path).as_posix()}": file for file in _files(path)}
         if not files:
-            raise CliError(f"{path} is an empty directory")
+            raise UserError(f"{path} is an empty directory")
         storage = _Storage(cluster, node)
         sizes = [await storage.put(target, _read(file)) for target, file in files.items()]
         await storage.prune(place, set(files))
@@ -50,7 +50,7 @@ async def _refuse_board(cluster: Cluster, node: str) -> None:
         return  # the node's response names the remedy
     is_board = (status_of(found).get("nodeInfo") or {}).get("kernelVersion") == "k32node"
     if is_board and annotation(found, NAMES.ann_storage) != "true":
-        raise CliError(
+        raise UserError(
             f"node {node} is a board without a mounted microSD card, so it has no storage for assets, "
             "blobs or modules. Insert a FAT32-formatted card, or push modules without --node",
             code=1,
@@ -76,7 +76,7 @@ def _read(file: Path) -> bytes:
     try:
         return file.read_bytes()
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
 
 
 class _Storage:

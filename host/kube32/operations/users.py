@@ -17,7 +17,7 @@ from cryptography.x509.oid import NameOID
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.kubeconfig import parse_kubeconfig, render_kubeconfig
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, NAMES, Resource, resource_of, text
 from kube32.contract.rbac import API_VERSION as RBAC_VERSION
 from kube32.contract.rbac import GROUP as RBAC
@@ -123,11 +123,11 @@ def _group_of(flags: UserFlags) -> str:
     group = _GROUPS_OF.get(flags.role)
     if group is None:
         known = " or ".join(_GROUPS_OF)
-        raise CliError(
+        raise UserError(
             f"this cluster does not support RBAC objects, so --role must be {known}, not {flags.role}"
         )
     if flags.namespace:
-        raise CliError(
+        raise UserError(
             "this cluster does not support RBAC objects, so roles are cluster-wide; omit --namespace"
         )
     return group
@@ -140,7 +140,7 @@ async def _checked_binding(cluster: Cluster, flags: UserFlags) -> Obj:
     except ApiError as error:
         if not error.is_not_found:
             raise
-        raise CliError(
+        raise UserError(
             f'--role: there is no ClusterRole "{flags.role}"; kubectl get clusterroles lists them'
         ) from None
     kind = "RoleBinding" if flags.namespace else "ClusterRoleBinding"
@@ -201,7 +201,7 @@ def _certificate_request(key: ec.EllipticCurvePrivateKey, name: str, groups: lis
     try:
         subject.append(x509.NameAttribute(NameOID.COMMON_NAME, name))
     except ValueError:
-        raise CliError(text.answers.user_name(name=name, limit=CONSTANTS.user_name_chars)) from None
+        raise UserError(text.answers.user_name(name=name, limit=CONSTANTS.user_name_chars)) from None
     builder = x509.CertificateSigningRequestBuilder().subject_name(x509.Name(subject))
     return builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
@@ -237,20 +237,20 @@ def _kubeconfig(server: str, flags: UserFlags, key: ec.EllipticCurvePrivateKey, 
 
 
 def _check_own(path: Path, name: str) -> None:
-    """Raises CliError unless `path` can be written and is free, or holds this user's own kubeconfig."""
+    """Raises UserError unless `path` can be written and is free, or holds this user's own kubeconfig."""
     if not path.parent.is_dir():
-        raise CliError(f"{path}: {path.parent} is not a directory")
+        raise UserError(f"{path.parent} is not a directory", file=path)
     try:
         users = [row["name"] for row in parse_kubeconfig(path)["users"]]
     except FileNotFoundError:
         return
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror}; choose another file with --output") from None
+        raise UserError(f"{error.strerror}; choose another file with --output", file=path) from None
     except (TextError, TypeError, KeyError):
         users = []
     if users != [name]:
-        raise CliError(
-            f"{path}: exists and is not the kubeconfig of user {name}; choose another file with --output"
+        raise UserError(
+            f"exists and is not the kubeconfig of user {name}; choose another file with --output", file=path
         )
 
 
@@ -259,7 +259,7 @@ def _write(path: Path, content: str) -> None:
     try:
         write_atomic(path, content.encode())
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=path) from None
 
 
 def _rights(flags: UserFlags) -> str:

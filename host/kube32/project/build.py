@@ -7,11 +7,11 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 from kube32.project.source import Project
 from kube32.sdk import compilers
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 from kube32.sdk.names import without_lines
 from kube32.sdk.rendering import C_HEADER, C_HELPERS, bindings
@@ -35,7 +35,7 @@ _ASC = ("--runtime", "stub", "--noAssert", "--use", "abort=", "-O3z")
 
 
 def build(project: Project, *, debug: bool = False) -> Path:
-    """Makes the module and returns its path. Raises SdkError, after the compiler's own messages were shown.
+    """Makes the module and returns its path. Raises UserError, after the compiler's own messages were shown.
 
     The code is the same in any case. With `debug` the module also tells the lines of its source, which makes it larger;
     without, it tells the names of its functions.
@@ -114,13 +114,13 @@ def _rust(folder: Path, target: Path) -> None:
         asked, cwd=folder, capture_output=True, encoding="utf-8", errors="replace", check=False
     )
     if answer.returncode:
-        raise SdkError(answer.stderr.strip(), 1)
+        raise UserError(answer.stderr.strip(), 1)
     facts = json.loads(answer.stdout)
     crates = [t for p in facts["packages"] for t in p["targets"]]
     libraries = [t["name"].replace("-", "_") for t in crates if "cdylib" in t["crate_types"]]
     programs = [t["name"] for t in crates if t["kind"] == ["bin"]]
     if not libraries and len(programs) != 1:
-        raise SdkError(
+        raise UserError(
             f'{folder / "Cargo.toml"}: a pod needs crate-type = ["cdylib"] in [lib], or exactly one binary'
         )
     triple = compilers.rust_target((compilers.RUST_TARGET,) if libraries else compilers.RUST_WASI_TARGETS)

@@ -4,7 +4,7 @@ import sys
 from collections.abc import Collection
 
 from kube32.boards.capacity.resources import PROGRAM_BYTES
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, limits_for
 from kube32.model.needs import amounts
 from kube32.model.objects import Obj, metadata_of, name_of, node_of, spec_of, status_of
@@ -28,7 +28,7 @@ def wrap(obj: Obj, nodes: Collection[Obj]) -> None:
 
 
 def form_for(program: str, obj: Obj, nodes: Collection[Obj]) -> str:
-    """The program as it is sent for this Device, pod or workload. Raises CliError if no node can take it."""
+    """The program as it is sent for this Device, pod or workload. Raises UserError if no node can take it."""
     if is_plain(program):
         _check_stored_size(program, obj, nodes)
     return as_upload(program)
@@ -46,7 +46,7 @@ def _check_stored_size(program: str, obj: Obj, nodes: Collection[Obj]) -> None:
         shortage = PROGRAM_BYTES.shortage.format(
             user=name_of(obj), place=f"node {name_of(candidates[0])}", offered=limit, used=size
         )
-        raise CliError(f"nothing was changed: {shortage}", 1)
+        raise UserError(f"nothing was changed: {shortage}", 1)
 
 
 def _candidates(obj: Obj, nodes: Collection[Obj]) -> list[Obj]:

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 import yaml
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
@@ -25,7 +25,6 @@ from kube32.model.objects import Obj, name_of, spec_of
 from kube32.project import device_settings, manifest_file, unused_settings
 from kube32.project.files import DEVICES, PYTHON_MAIN, ProjectFiles, files_of
 from kube32.rules.model import unknown
-from kube32.sdk.errors import SdkError
 
 if TYPE_CHECKING:
     from kube32.python.program import Program  # slow to import
@@ -50,7 +49,7 @@ class Entry:
 
 
 def read(file: Path, *, is_project: bool = True) -> list[Entry]:
-    """Raises CliError with the file and line of the first problem. The API server validates the rest of the specs.
+    """Raises UserError with the file and line of the first problem. The API server validates the rest of the specs.
 
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
     """
@@ -66,11 +65,9 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
             raise error_at(documents[1], "expected one document, found a second")
         return _with_programs(_short_form(documents[0], file), file.parent)
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
     except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
-    except SdkError as error:
-        raise CliError(str(error)) from None
+        raise UserError(str(error.message), file=file, line=error.line or 1) from None
 
 
 def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
@@ -96,7 +93,7 @@ def _with_program(entry: Entry, folder: Path) -> Entry:
 
 
 def project_name(folder: Path) -> str:
-    """The `name` in devices.yaml, or the project label of its first manifest, or else the folder's. Raises CliError."""
+    """The `name` in devices.yaml, or its first manifest's project label, or else the folder's. Raises UserError."""
     file, files = folder / DEVICES, files_of(folder)
     try:
         for root in documents_in(files[DEVICES].read_text(TEXT_BYTES))[:1] if files.uses(DEVICES) else ():
@@ -107,9 +104,9 @@ def project_name(folder: Path) -> str:
                     )
                 return name
     except OSError as error:
-        findings.report(CliError(f"{file}: {error.strerror}"))
+        findings.report(UserError(str(error.strerror), file=file))
     except TextError as error:
-        findings.report(CliError(f"{file}:{error.line or 1}: {error.problem}"))
+        findings.report(UserError(str(error.message), file=file, line=error.line or 1))
     return name_for(folder)
 
 
@@ -244,10 +241,14 @@ def _manifests(file: Path) -> list[Entry]:
     for obj in manifest_file.read(file):
         name = name_of(obj)
         if obj["kind"] != "Device" or "spec" not in obj:
-            raise CliError(f"{file}: {name} is not a Device with a spec; apply other objects with kubectl")
+            raise UserError(
+                f"{name} is not a Device with a spec; apply other objects with kubectl", file=file
+            )
         if "namespace" in obj["metadata"]:
-            raise CliError(f"{file}: {name} sets a namespace; choose the project's namespace with -n instead")
+            raise UserError(
+                f"{name} sets a namespace; choose the project's namespace with -n instead", file=file
+            )
         if name in entries:
-            raise CliError(f"{file}: two Devices are named {name}")
+            raise UserError(f"two Devices are named {name}", file=file)
         entries[name] = Entry(obj, str(file))
     return list(entries.values())

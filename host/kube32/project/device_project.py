@@ -29,7 +29,7 @@ class DeviceProject:
 
 @read_once()
 def read(folder: Path, node: str = "") -> DeviceProject:
-    """With `node`, all Devices are on that node. Raises CliError."""
+    """With `node`, all Devices are on that node. Raises UserError."""
     files = Project(folder)
     entries: list[device_file.Entry] = []
     if files.uses(DEVICES):

@@ -1,6 +1,6 @@
 """Deploys a module as the driver of a Device (docs/guide/devices.md)."""
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.duration import parse_ms
 from kube32.formats.quantity import parse as parse_quantity
@@ -21,7 +21,7 @@ def run_module(device: Obj, name: str, digest: str, flags: PodFlags) -> None:
     """Makes the Device use the Module `name`. The tag changes the spec with each build, which replaces the pod."""
     for option in ("env", "port", "hardware", "topics", "embed"):
         if getattr(flags, option) or (option == "env" and flags.removed_env):
-            raise CliError(
+            raise UserError(
                 f"--{option} does not apply to a Device: use its spec.config, spec.pins or spec.i2c"
             )
     spec = device["spec"]
@@ -35,7 +35,7 @@ def run_module(device: Obj, name: str, digest: str, flags: PodFlags) -> None:
         try:
             spec["intervalMs"] = int(flags.tick) if flags.tick.isdigit() else parse_ms(flags.tick)
         except ValueError:
-            raise CliError(f'--tick "{flags.tick}": give a duration such as 500ms') from None
+            raise UserError(f'--tick "{flags.tick}": give a duration such as 500ms') from None
 
 
 def settle_memory(device: Obj, name: str, minimum: MinimumMemory) -> None:
@@ -44,4 +44,4 @@ def settle_memory(device: Obj, name: str, minimum: MinimumMemory) -> None:
     try:
         memory.check_limit(name, int(parse_quantity(str(limit))), minimum)
     except ValueError:
-        raise CliError(f'the memory limit "{limit}" is not a quantity such as 32Ki') from None
+        raise UserError(f'the memory limit "{limit}" is not a quantity such as 32Ki') from None

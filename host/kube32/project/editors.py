@@ -3,10 +3,10 @@
 import json
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.formats.user_files import file_at
 from kube32.project import schemas
 from kube32.python.stubs import generating
-from kube32.sdk.errors import SdkError
 from kube32.system import disk
 
 _SETTINGS, _PYRIGHT = ".vscode/settings.json", "pyrightconfig.json"
@@ -34,7 +34,7 @@ def files(*, has_python: bool) -> dict[str, str]:
 
 
 def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
-    """Writes the files, and returns a warning for those that it keeps. Raises SdkError.
+    """Writes the files, and returns a warning for those that it keeps. Raises UserError.
 
     The user's settings are never replaced, and stubs from elsewhere only with `force`.
     """
@@ -56,7 +56,7 @@ def update(folder: Path, *, has_python: bool, force: bool) -> list[str]:
                     f"{file} is kept; add this setting to it: {json.dumps(json.loads(text))[1:-1]}"
                 )
     except OSError as error:
-        raise SdkError(f"{error.filename or folder}: {error.strerror}") from None
+        raise UserError(f"{error.filename or folder}: {error.strerror}") from None
     if foreign:
         more = f" and {len(foreign) - 1} more" if foreign[1:] else ""
         warnings.append(

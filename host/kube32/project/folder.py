@@ -4,7 +4,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.user_files import read_once
 from kube32.model.objects import name_of
 from kube32.project import (
@@ -37,7 +37,7 @@ def read(
     is_dry_run: bool = False,
     secrets: dict[str, str] | None = None,
 ) -> Wanted:
-    """`name` is "" or the user's name for the program. Raises CliError.
+    """`name` is "" or the user's name for the program. Raises UserError.
 
     With `secrets`, secrets.yaml is not opened.
     """
@@ -47,7 +47,7 @@ def read(
         return alone
     files = files_of(source)
     for problem in files.unusable():
-        findings.report(CliError(problem))
+        findings.report(UserError(problem))
     used = {MANIFEST, project_secrets.FILE}
     devices = device_project.DeviceProject([], None)
     if files.has_devices:
@@ -61,7 +61,7 @@ def read(
         with findings.tolerated():
             _add_program(wanted, files, name, replace(flags, node=node or wanted.home))
     elif name or flags != PodFlags(node=flags.node):
-        raise CliError("only --node applies to a project with only Devices and rules")
+        raise UserError("only --node applies to a project with only Devices and rules")
     output_settings.check(wanted, source, is_dry_run=is_dry_run)
     wanted.notes += dict.fromkeys(note for entry in wanted.entries for note in entry.notes)
     with findings.tolerated():
@@ -105,7 +105,7 @@ def _add_program(wanted: Wanted, files: ProjectFiles, name: str, flags: PodFlags
     for entry in [entry for entry in wanted.entries if name_of(entry.device) in in_manifest]:
         name = name_of(entry.device)
         findings.report(
-            CliError(f"{entry.place}: {MANIFEST} also lists the Device {name}; remove one of them")
+            UserError(f"{entry.place}: {MANIFEST} also lists the Device {name}; remove one of them")
         )
         wanted.entries.remove(entry)
 
@@ -122,7 +122,7 @@ def _add_page(wanted: Wanted, files: ProjectFiles) -> None:
 
 
 def _add_secrets(wanted: Wanted, file: Path) -> None:
-    """A file without values counts as absent. Raises CliError."""
+    """A file without values counts as absent. Raises UserError."""
     values = project_secrets.read(file) if file.exists() else {}
     if not values:
         return

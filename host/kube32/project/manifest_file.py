@@ -6,11 +6,11 @@ The API server validates the rest.
 from pathlib import Path
 from typing import Any
 
+from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.model.objects import Obj
-from kube32.sdk.errors import SdkError
 
 # A shape is an example value: a mapping of the checked fields, a list with the shape of its items, or a string.
 _METADATA = {"name": "", "namespace": "", "labels": {}, "annotations": {}}
@@ -30,26 +30,26 @@ _EXPECTED: dict[type, str] = {
 
 
 def read(file: Path) -> list[Obj]:
-    """Returns the objects, with a List replaced by its items, or [] if there is no file. Raises SdkError."""
+    """Returns the objects, with a List replaced by its items, or [] if there is no file. Raises UserError."""
     try:
         documents = yaml_io.load_all(file_at(file).read_text(yaml_io.FILE_BYTES))
     except FileNotFoundError:
         return []
     except OSError as error:
-        raise SdkError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
     except TextError as error:
-        raise SdkError(f"{file}: {yaml_io.not_yaml(error)}") from None
+        raise UserError(f"{yaml_io.not_yaml(error)}", file=file) from None
     objects = [obj for document in documents for obj in _items(document)]
     for number, obj in enumerate(objects, 1):
         where = f"{file}: object {number}"
         meta = obj.get("metadata") if isinstance(obj, dict) else None
         named = isinstance(meta, dict) and meta.get("name") not in (None, "")
         if not (named and obj.get("kind") and obj.get("apiVersion")):
-            raise SdkError(f"{where} needs apiVersion, kind and metadata.name")
+            raise UserError(f"{where} needs apiVersion, kind and metadata.name")
         _conform(obj, _OBJECT, where)
         _conform(obj, _KINDS.get(obj["kind"], {}), where)
         if obj["kind"] == "Pod" and not obj.get("spec", {}).get("containers"):
-            raise SdkError(f"{where} needs spec.containers")
+            raise UserError(f"{where} needs spec.containers")
     return objects
 
 
@@ -59,9 +59,9 @@ def _items(document: Any) -> list[Any]:
 
 
 def _conform(value: Any, shape: Any, where: str, path: str = "") -> None:
-    """Raises SdkError unless `value` has the shape. Removes empty keys, which Kubernetes treats as absent."""
+    """Raises UserError unless `value` has the shape. Removes empty keys, which Kubernetes treats as absent."""
     if not isinstance(value, type(shape)):
-        raise SdkError(f"{where}: {path.lstrip('.')} must be {_EXPECTED[type(shape)]}")
+        raise UserError(f"{where}: {path.lstrip('.')} must be {_EXPECTED[type(shape)]}")
     if isinstance(shape, list):
         for index, item in enumerate(value):
             _conform(item, shape[0], where, f"{path}[{index}]")

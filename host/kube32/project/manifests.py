@@ -3,7 +3,7 @@
 import base64
 from dataclasses import dataclass, field
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS, NAMES
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.formats.wasm_module import ModuleInfo
@@ -98,7 +98,7 @@ def apply_flags(pod: Obj, name: str, flags: PodFlags, needs: Needs) -> None:
         try:
             parse_quantity(flags.memory)
         except ValueError:
-            raise CliError(f'--memory "{flags.memory}": give a quantity such as 32Ki') from None
+            raise UserError(f'--memory "{flags.memory}": give a quantity such as 32Ki') from None
         container.setdefault("resources", {}).setdefault("limits", {})["memory"] = flags.memory
     if flags.node:
         pod["spec"]["nodeName"] = flags.node
@@ -125,10 +125,10 @@ def _is_exclusive(pod: Obj) -> bool:
 
 
 def _check_ports(container: Obj) -> None:
-    """Raises CliError unless its host ports can be read."""
+    """Raises UserError unless its host ports can be read."""
     rows = container.get("ports") or []
     if not (isinstance(rows, list) and all(isinstance(row, dict) and "containerPort" in row for row in rows)):
-        raise CliError(
+        raise UserError(
             f"container {container.get('name')}: ports must be a list, such as [{{containerPort: 80}}]"
         )
 
@@ -141,7 +141,7 @@ def container_of(pod: Obj, name: str) -> Obj:
     for container in listed:
         if name in (module_of(str(container.get("image", ""))), container.get("name")):
             return container
-    raise CliError(
+    raise UserError(
         f"cannot tell which of the pod's {len(listed)} containers runs the module: "
         f"set the image of one to {NAMES.image_prefix}{name}"
     )
@@ -176,7 +176,7 @@ def _devices(hardware: str) -> dict[str, str]:
     for entry in hardware.replace(",", " ").split():
         device, _, count = entry.partition("=")
         if count and not count.isdigit():
-            raise CliError(f'--hardware "{entry}": the count "{count}" is not a whole number')
+            raise UserError(f'--hardware "{entry}": the count "{count}" is not a whole number')
         pin = device.startswith(("gpio", "adc", "i2c", "uart", "rmt", "spi", "strip", "edges"))
         prefix = "" if "/" in device else "esp32.io/" if pin else "hardware.kube32.io/"
         found[f"{prefix}{device}"] = count or "1"
@@ -193,7 +193,7 @@ def add_claim(pod: Obj, name: str) -> None:
 def expose(objects: list[Obj], pod: Obj, name: str, port: int) -> None:
     """Gives the pod a Service with this port, or changes the one that is among the objects."""
     if not 0 < port < 65536:
-        raise CliError(f"--port {port}: the port must be a number from 1 to 65535")
+        raise UserError(f"--port {port}: the port must be a number from 1 to 65535")
     opened = LIMITS.node_port_min <= port <= LIMITS.node_port_max
     service = next((obj for obj in objects if obj["kind"] == "Service"), None)
     if service is None:
@@ -202,6 +202,6 @@ def expose(objects: list[Obj], pod: Obj, name: str, port: int) -> None:
         service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}
         objects.append(service)
     if not service.get("spec", {}).get("ports"):
-        raise CliError(f'--port {port}: Service "{service["metadata"]["name"]}" has no spec.ports')
+        raise UserError(f'--port {port}: Service "{service["metadata"]["name"]}" has no spec.ports')
     service["spec"]["type"] = "NodePort"
     service["spec"]["ports"][0]["nodePort" if opened else "port"] = port

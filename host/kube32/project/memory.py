@@ -3,7 +3,7 @@
 import sys
 from collections.abc import Sequence
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32S
 from kube32.model.needs import amounts
 from kube32.model.objects import Obj, node_of, spec_of, status_of
@@ -16,12 +16,12 @@ def quantity(size: int) -> str:
 
 
 def check_limit(name: str, limit: int | None, minimum: MinimumMemory) -> None:
-    """Raises CliError if the module cannot run within `limit` bytes. Warns if it may not."""
+    """Raises UserError if the module cannot run within `limit` bytes. Warns if it may not."""
     if limit is None:
         return
     advice = f"use --memory {quantity(minimum.recommended)}"
     if limit < minimum.required:
-        raise CliError(
+        raise UserError(
             f"the memory limit {quantity(limit)} is too small: {name} needs at least {minimum.required} bytes; {advice}"
         )
     if limit < minimum.recommended and minimum.is_exact:
@@ -40,9 +40,9 @@ def fit_advice(limit: int | None, minimum: MinimumMemory) -> str:
 
 
 def check_capacity(pod: Obj, nodes: Sequence[Obj], advice: str) -> None:
-    """Raises CliError if the scheduler would find nodes with the pod's hardware, but none with enough memory."""
+    """Raises UserError if the scheduler would find nodes with the pod's hardware, but none with enough memory."""
     if cause := shortage(pod, nodes, advice):
-        raise CliError(f"nothing was changed: the pod {cause}", 1)
+        raise UserError(f"nothing was changed: the pod {cause}", 1)
 
 
 def shortage(pod: Obj, nodes: Sequence[Obj], advice: str) -> str:

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import ABI, LIMITS, Grant, text
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused, parse_module
 from kube32.model.names import is_dns_label
@@ -25,24 +25,24 @@ def needs_of(info: ModuleInfo) -> Needs:
 
 
 def read_module(path: Path) -> tuple[bytes, ModuleInfo]:
-    """Returns the file and what its sections say. Raises CliError if it is not a module that pods can run."""
+    """Returns the file and what its sections say. Raises UserError if it is not a module that pods can run."""
     try:
         if path.stat().st_size > LIMITS.module_bytes:
             cause = text.module_refusals.too_large(found=path.stat().st_size, limit=LIMITS.module_bytes)
-            raise CliError(f"{path}: {cause}")
+            raise UserError(cause, file=path)
         data = path.read_bytes()
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=path) from None
     try:
         return data, parse_module(data, LIMITS)
     except ModuleRefused as error:
-        raise CliError(f"{path}: {error}") from None
+        raise UserError(str(error), file=path) from None
 
 
 def check_name(name: str) -> str:
-    """Returns `name` if a Module and a pod can have it, else raises CliError."""
+    """Returns `name` if a Module and a pod can have it, else raises UserError."""
     if not is_dns_label(name):
-        raise CliError(
+        raise UserError(
             f'"{name}" is not a valid name: use lowercase letters, digits and "-", at most 63 characters, '
             "starting and ending with a letter or digit"
         )

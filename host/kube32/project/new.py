@@ -3,11 +3,11 @@
 import re
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import ABI, NAMES, paths
 from kube32.project import editors
 from kube32.project.files import MANIFEST, PYTHON_MAIN
 from kube32.project.source import DEVICE_TEMPLATES, EMPTY_TEMPLATE, LANGUAGE_NAMES, PYTHON, TEMPLATES
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 from kube32.sdk.rendering import C_HELPERS, bindings, project_file
 
@@ -39,35 +39,35 @@ _NEAREST = {
 
 
 def new_project(folder: Path, language: str, template: str = "http") -> None:
-    """Writes a project into `folder`, which is made if it is missing. Raises SdkError.
+    """Writes a project into `folder`, which is made if it is missing. Raises UserError.
 
     One of DEVICE_TEMPLATES takes the `language` "".
     """
     if template not in (known := (*TEMPLATES, *DEVICE_TEMPLATES, EMPTY_TEMPLATE)):
-        raise SdkError(f'--template "{template}": the templates are {", ".join(known)}')
+        raise UserError(f'--template "{template}": the templates are {", ".join(known)}')
     if template in (*DEVICE_TEMPLATES, EMPTY_TEMPLATE):
         if language:
-            raise SdkError(f"the template {template} has no source code: omit --lang")
+            raise UserError(f"the template {template} has no source code: omit --lang")
         _write(folder, _example(template) | editors.files(has_python=True))
         return
     if not language:
-        raise SdkError(
+        raise UserError(
             f"give --lang {'|'.join(LANGUAGE_NAMES)}, "
             f"or a template without code: --template {'|'.join(DEVICE_TEMPLATES)}"
         )
     if language not in LANGUAGE_NAMES:
         nearest = next((f". {hint}" for names, hint in _NEAREST.items() if language.lower() in names), "")
-        raise SdkError(
+        raise UserError(
             f'--lang "{language}" is not supported; the languages are {", ".join(LANGUAGE_NAMES)}{nearest}'
         )
     name = folder.resolve().name
     if not _NAME.fullmatch(name):
-        raise SdkError(
+        raise UserError(
             f'the folder name "{name}" cannot be the name of a pod: use lower-case letters, digits and "-", '
             "beginning with a letter, at most 63 characters"
         )
     if template == "driver" and len(name) > _DEVICE_NAME_LENGTH:
-        raise SdkError(
+        raise UserError(
             f'the folder name "{name}" is too long for a Device: use at most {_DEVICE_NAME_LENGTH} characters'
         )
     _write(folder, _python_files(name, template) if language == PYTHON else _files(name, language, template))
@@ -107,12 +107,12 @@ def _write(folder: Path, files: dict[str, str]) -> None:
     try:
         folder.mkdir(parents=True, exist_ok=True)
         if any(folder.iterdir()):
-            raise SdkError(f"{folder} is not empty: give the name of a new folder")
+            raise UserError(f"{folder} is not empty: give the name of a new folder")
         for path, text in files.items():
             (folder / path).parent.mkdir(parents=True, exist_ok=True)
             (folder / path).write_text(text, encoding="utf-8", newline="\n")
     except OSError as error:
-        raise SdkError(f"{error.filename or folder}: {error.strerror}") from None
+        raise UserError(f"{error.filename or folder}: {error.strerror}") from None
 
 
 def _driver_framework() -> dict[str, str]:

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.devices import setting_key
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import mapping
@@ -24,14 +24,14 @@ _TRUE, _FALSE = ("true", "on", "1"), ("false", "off", "0")
 
 
 def check(wanted: Wanted, folder: Path, *, is_dry_run: bool) -> None:
-    """Raises CliError if a driver is certain to fail, except in a dry run. Any other problem gets a note."""
+    """Raises UserError if a driver is certain to fail, except in a dry run. Any other problem gets a note."""
     for device, program in wanted.python_programs:
         file = MANIFEST if wanted.program and device is wanted.program.main else DEVICES
         for key, problem, is_fatal in dict.fromkeys(_problems(_config_of(device), program)):
             place = Lines(folder / file).place_of(device, f"spec.config[{key}]")
             message = f"{place}: {name_of(device)}: {problem}"
             if is_fatal and not is_dry_run:
-                findings.report(CliError(message))
+                findings.report(UserError(message))
             else:
                 wanted.notes.append(message)
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32S, NAMES
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.model.footprint import memory_limit, reserved_bytes
@@ -18,7 +18,6 @@ from kube32.project.files import MANIFEST
 from kube32.project.modules import check_name, needs_of, read_module
 from kube32.project.socket_settings import SocketSettings
 from kube32.project.source import Project
-from kube32.sdk.errors import SdkError
 from kube32.system import shell
 from kube32.wasm.minimum import MinimumMemory, minimum_memory
 
@@ -81,29 +80,26 @@ class Program:
 
 
 def read_compiled(source: Path, name: str, flags: manifests.PodFlags) -> Program:
-    """Reads a module, or a folder with one. Raises CliError."""
+    """Reads a module, or a folder with one. Raises UserError."""
     objects: list[Obj] = []
     file, shown = source, str(source)
     if source.is_dir():
         project = Project(source)
-        try:
-            objects, file, shown = project.manifests, project._deployed_module, str(source / MANIFEST)
-            if not objects and (source / MANIFEST).exists():
-                print(
-                    f"kube32-cli: {shown} defines no objects, so only the module is deployed",
-                    file=sys.stderr,
-                )
-            if objects and name:
-                raise CliError(f"{shown} already sets the name: omit --name")
-            if not file.exists() and project.language:  # which is refused if there is nothing to build
-                raise CliError(f"{file} does not exist. Build it with: kube32-cli build{_argument(source)}")
-            if newer := project.newer_source():
-                print(
-                    f"kube32-cli: {newer} is newer than {file}; run kube32-cli build to include the change",
-                    file=sys.stderr,
-                )
-        except SdkError as error:
-            raise CliError(str(error), error.code) from None
+        objects, file, shown = project.manifests, project._deployed_module, str(source / MANIFEST)
+        if not objects and (source / MANIFEST).exists():
+            print(
+                f"kube32-cli: {shown} defines no objects, so only the module is deployed",
+                file=sys.stderr,
+            )
+        if objects and name:
+            raise UserError(f"{shown} already sets the name: omit --name")
+        if not file.exists() and project.language:  # which is refused if there is nothing to build
+            raise UserError(f"{file} does not exist. Build it with: kube32-cli build{_argument(source)}")
+        if newer := project.newer_source():
+            print(
+                f"kube32-cli: {newer} is newer than {file}; run kube32-cli build to include the change",
+                file=sys.stderr,
+            )
     data, info = read_module(file)
     name = check_name(name or file.stem)
     from_file = not objects
@@ -142,12 +138,13 @@ def _bare_pod(name: str, info: ModuleInfo) -> Obj:
 
 
 def main_of(objects: list[Obj], file: str) -> Obj:
-    """The first workload, or else the first Device with its own driver. Raises CliError."""
+    """The first workload, or else the first Device with its own driver. Raises UserError."""
     for obj in (*filter(manifests.pod_of, objects), *filter(drivers.has_own_driver, objects)):
         return obj
-    raise CliError(
-        f"{file}: no object is a Pod, a workload with spec.template.spec.containers, or a Device with "
-        "spec.image; add one, or check the spelling of these fields"
+    raise UserError(
+        "no object is a Pod, a workload with spec.template.spec.containers, or a Device with "
+        "spec.image; add one, or check the spelling of these fields",
+        file=Path(file),
     )
 
 
@@ -226,7 +223,7 @@ def limit_of(program: Program, obj: Obj) -> int | None:
 
 
 def settle_memory(program: Program, obj: Obj) -> None:
-    """Sets the default memory limit. Raises CliError if the limit is too small."""
+    """Sets the default memory limit. Raises UserError if the limit is too small."""
     minimum = program.minimum
     if program.script:
         program.script.add_defaults(program)

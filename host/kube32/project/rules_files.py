@@ -1,28 +1,22 @@
-"""Compiles a rules file with the Devices of manifests. The functions raise CliError."""
+"""Compiles a rules file with the Devices of manifests. The functions raise UserError."""
 
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 from kube32.project import device_file
-from kube32.rules import Compiled, RulesError, compile_text, read_file
+from kube32.rules import Compiled, compile_text, read_file
 
 
 def read(file: Path) -> str:
     """The file's text."""
-    try:
-        return read_file(file)
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    return read_file(file)
 
 
 def compile(text: str, file: Path, devices: list[Obj], descriptions: Mapping[str, Obj]) -> Compiled:
-    try:
-        return compile_text(text, file, devices, descriptions)
-    except RulesError as error:
-        raise CliError(str(error)) from None
+    return compile_text(text, file, devices, descriptions)
 
 
 def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
@@ -30,7 +24,7 @@ def with_manifests(text: str, file: Path, sources: Sequence[Path]) -> Compiled:
     devices = []
     for source in sources:
         if not (found := [entry.device for entry in device_file.read(source, is_project=False)]):
-            raise CliError(f"{source}: it has no Device")
+            raise UserError(f"{source}: it has no Device")
         devices += found
     return compile(text, file, devices, {})
 

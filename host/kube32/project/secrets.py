@@ -11,7 +11,7 @@ from typing import Any
 
 import yaml
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
@@ -37,34 +37,36 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
 
 
 def read(file: Path) -> dict[str, str]:
-    """The values as typed. Raises CliError."""
+    """The values as typed. Raises UserError."""
     try:
         text = file_at(file).read_text(_FILE_BYTES)
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
     except TextError:
-        raise CliError(f"{file}: it must be UTF-8 text of at most {_FILE_BYTES} bytes") from None
+        raise UserError(f"it must be UTF-8 text of at most {_FILE_BYTES} bytes", file=file) from None
     try:
         documents = compose_all(text)
     except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: invalid YAML; write NAME: 'VALUE' on each line") from None
+        raise UserError(
+            "invalid YAML; write NAME: 'VALUE' on each line", file=file, line=error.line or 1
+        ) from None
     if not all(isinstance(document, yaml.MappingNode) for document in documents):
-        raise CliError(f"{file}: write NAME: 'VALUE' on each line")
+        raise UserError("write NAME: 'VALUE' on each line", file=file)
     pairs = [pair for document in documents for pair in document.value]
     return values_of(pairs, text, file)
 
 
 def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, str]:
-    """The entries of a mapping in the `text` of a file. Raises CliError."""
+    """The entries of a mapping in the `text` of a file. Raises UserError."""
     values: dict[str, str] = {}
     for key, value in pairs:
         place = f"{file}:{key.start_mark.line + 1}"
         if not isinstance(key, yaml.ScalarNode) or not _NAME.fullmatch(key.value):
-            raise CliError(f'{place}: a name has letters, digits and "_", and does not start with a digit')
+            raise UserError(f'{place}: a name has letters, digits and "_", and does not start with a digit')
         if key.value in values:
-            raise CliError(f"{place}: this name is already defined")
+            raise UserError(f"{place}: this name is already defined")
         if isinstance(value, yaml.CollectionNode) and not value.flow_style:
-            raise CliError(f"{place}: values cannot be nested; write NAME: 'VALUE' on each line")
+            raise UserError(f"{place}: values cannot be nested; write NAME: 'VALUE' on each line")
         is_text = isinstance(value, yaml.ScalarNode) and value.tag.startswith(PREFIX)
         has_mark = text.startswith(("&", "!"), value.start_mark.index)  # YAML would drop the first word
         if (
@@ -73,7 +75,7 @@ def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, 
             or not (value.value or getattr(value, "style", None))
             or "\0" in value.value
         ):
-            raise CliError(f"{place}: the value must be text; put it in single quotes")
+            raise UserError(f"{place}: the value must be text; put it in single quotes")
         values[key.value] = value.value
     return values
 

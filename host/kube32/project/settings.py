@@ -7,7 +7,7 @@ from pathlib import Path
 import orjson
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.contract.devices import DESCRIPTIONS
 from kube32.formats.user_files import file_at
@@ -24,7 +24,7 @@ _TIME_FIELD = re.compile(r"(?<!\{)(?:\{\{)*\{time[:}]")
 
 
 def apply(wanted: Wanted, folder: Path) -> None:
-    """Raises CliError."""
+    """Raises UserError."""
     settings = python_settings.read(folder)  # checks them also in a project without Python
     wanted.notes += _about_json(folder, settings.files)
     files = files_of(folder)
@@ -34,7 +34,7 @@ def apply(wanted: Wanted, folder: Path) -> None:
     are_valid = not any(isinstance(zone, StandIn) for zone in (own, of_rules))
     if own and of_rules and are_valid and own.key != of_rules.key:
         problem = f"the time zone is {own}, but {RULES} has {of_rules}; remove one"
-        findings.report(CliError(f"{places['timezone']}: {problem}"))
+        findings.report(UserError(f"{places['timezone']}: {problem}"))
     wanted.zone = own or of_rules
     if wanted.zone:
         for obj in [*wanted.devices, *([wanted.program.main] if wanted.program else [])]:
@@ -97,7 +97,7 @@ def _set_displays(wanted: Wanted, folder: Path) -> None:
         if wanted.zone and (has_field or any(map(_TIME_FIELD.search, messages))):
             spec["config"] = config | {_OFFSETS: zones._hex_table_of(wanted.zone)}
         elif has_field and _OFFSETS not in config:
-            raise CliError(
+            raise UserError(
                 f"{places.get(name_of(device), folder)}: {name_of(device)} shows {{time}}, which needs a time zone; "
                 f'add a line such as "timezone: Europe/Berlin" to {DEVICES}'
             )

@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from kube32.console import findings as console_findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.findings import Note
 from kube32.contract import ABI
 from kube32.model.objects import Obj
@@ -86,14 +86,14 @@ def _of_python(code: "python.Program", grant: Grant | None, settings: SocketSett
     if has_routes and grant.http_port:
         place = settings.places.get("httpPort", code.file)
         console_findings.report(
-            CliError(
+            UserError(
                 f"{place}: the routes get no request, because all go to port {grant.http_port}; "
                 f"remove the routes, or write listen: [{grant.http_port}] instead of httpPort"
             )
         )
     closed = [address for address in use.bound if not _is_open(address, grant)]
     if mistake := _wrong_http_port(use, closed, grant):
-        console_findings.report(CliError(f"{settings.places.get('httpPort', code.file)}: {mistake}"))
+        console_findings.report(UserError(f"{settings.places.get('httpPort', code.file)}: {mistake}"))
         closed = [address for address in closed if address.is_udp]
     ports = dict.fromkeys([*map(str, grant.listen), *(_port_text(each) for each in closed if each.port)])
     for address in closed:

@@ -50,7 +50,7 @@ class SocketSettings:
 
 
 def read(folder: Path) -> SocketSettings:
-    """Reports each mistake. Raises CliError."""
+    """Reports each mistake. Raises UserError."""
     files, largest = files_of(folder), limits_for("laptop")
     listen = parsed(files, "listen", _host_ports)
     return SocketSettings(

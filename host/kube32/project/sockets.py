@@ -115,7 +115,7 @@ def _grant(
 
 
 def apply(grant: Grant, pod: Obj, container: Obj) -> None:
-    """Changes a pod or a template in place. A second call has no further effect. Raises CliError."""
+    """Changes a pod or a template in place. A second call has no further effect. Raises UserError."""
     manifests._check_ports(container)
     if not has_sockets(container):
         security = container.get("securityContext") or {}

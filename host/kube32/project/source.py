@@ -4,9 +4,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from kube32.console.errors import UserError
 from kube32.project import manifest_file
 from kube32.project.files import MANIFEST, files_of
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 
 PYTHON = "python"
@@ -58,26 +58,26 @@ class Project:
 
     @property
     def language(self) -> str:
-        """The key of LANGUAGES. Raises SdkError if nothing in the folder can be built."""
+        """The key of LANGUAGES. Raises UserError if nothing in the folder can be built."""
         if not self.folder.is_dir():
             cause = "is not a directory" if self.folder.exists() else "does not exist"
-            raise SdkError(
+            raise UserError(
                 f"{self.folder} {cause}: give a project's directory, or create one with kube32-cli new"
             )
         if language := files_of(self.folder).language:
             return language
         if self.has_only_devices:
-            raise SdkError(
+            raise UserError(
                 f"{self.folder.resolve()} has only Devices and rules, which need no build: run kube32-cli deploy"
             )
-        raise SdkError(
+        raise UserError(
             f"{self.folder.resolve()} has nothing to build: no main.py, *.c, Cargo.toml, asconfig.json or main.zig. "
             "To create a project: kube32-cli new hello --lang c"
         )
 
     @property
     def manifests(self) -> list[dict[str, Any]]:
-        """The objects of pod.yaml, [] without one. Raises SdkError if it is not YAML with Kubernetes objects."""
+        """The objects of pod.yaml, [] without one. Raises UserError if it is not YAML with Kubernetes objects."""
         return manifest_file.read(self.folder / MANIFEST)
 
     @property

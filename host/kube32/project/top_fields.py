@@ -6,7 +6,7 @@ from typing import TypeVar
 import yaml
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError
 from kube32.project.files import DEVICES, ProjectFiles
 
@@ -20,5 +20,5 @@ def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T
             with findings.within(files.folder / DEVICES):
                 return parse(setting.node)
         except TextError as error:
-            findings.report(CliError(f"{files.folder / DEVICES}:{error.line or 1}: {error.problem}"))
+            findings.report(UserError(str(error.message), file=files.folder / DEVICES, line=error.line or 1))
     return None

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 from zoneinfo import ZoneInfo
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, name_of, namespace_of, node_of
 from kube32.project import rules_files
 from kube32.project.device_file import Entry
@@ -14,7 +14,7 @@ from kube32.project.ownership import label
 from kube32.project.page.layout import Layout
 from kube32.project.page.settings import PageSettings
 from kube32.project.program import Program
-from kube32.rules import Compiled, RulesError, compile_text
+from kube32.rules import Compiled, compile_text
 
 if TYPE_CHECKING:
     from kube32.python import program as python  # slow to import
@@ -50,7 +50,7 @@ class Wanted:
     def __post_init__(self) -> None:
         try:  # once, because it may be a pipe
             self.rules_text = rules_files.read(self.rules) if self.rules else ""
-        except CliError as error:
+        except UserError as error:
             findings.report(error)
             self.rules, self.rules_text = None, ""
 
@@ -96,7 +96,7 @@ class Wanted:
         return next((code.needs.variables for each, code in self.python_programs if each is obj), None)
 
     def rule_objects(self, others: list[Obj] | None = None) -> list[Obj]:
-        """The objects that run the rules, which may also use the Devices `others`. Raises CliError."""
+        """The objects that run the rules, which may also use the Devices `others`. Raises UserError."""
         compiled = self.compiled_rules(others)
         return [label(obj, self.project) for obj in compiled.objects] if compiled else []
 
@@ -105,23 +105,21 @@ class Wanted:
         objects = self.rule_objects(others)
         for name in _named_outputs(objects):
             if name.endswith(".all"):
-                raise CliError(
-                    f"{self.rules}: only its running driver can tell the outputs in {name}; name each of them instead"
+                raise UserError(
+                    f"only its running driver can tell the outputs in {name}; name each of them instead",
+                    file=self.rules,
                 )
         return objects
 
     def compiled_rules(self, others: list[Obj] | None = None) -> Compiled | None:
-        """The rules, as far as the project's own Devices and `others` tell. Raises CliError."""
+        """The rules, as far as the project's own Devices and `others` tell. Raises UserError."""
         if not self.rules:
             return None
         known = {name_of(device): device for device in (*(others or []), *self.devices)}
         home = next(filter(None, map(node_of, self.devices)), self.home)
-        try:
-            return compile_text(
-                self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
-            )
-        except RulesError as error:
-            raise CliError(str(error)) from None
+        return compile_text(
+            self.rules_text, self.rules, list(known.values()), self.descriptions, self.node, home
+        )
 
 
 def _named_outputs(rule_objects: list[Obj]) -> list[str]:

@@ -11,7 +11,7 @@ import stat
 from collections.abc import Iterator
 from pathlib import Path
 
-from kube32.sdk.errors import SdkError
+from kube32.console.errors import UserError
 from kube32.sdk.languages import LANGUAGES
 
 # What compilers write at the top of the folder, and their notes about what they took.
@@ -31,7 +31,7 @@ class Sources:
         self.changed()
 
     def changed(self) -> list[str]:
-        """The files that are new, different or gone since the last call. Raises SdkError if the folder is gone."""
+        """The files that are new, different or gone since the last call. Raises UserError if the folder is gone."""
         found: dict[str, tuple[tuple[int, ...], bytes]] = {}
         for path in self._files():
             name = str(path.relative_to(self._folder))
@@ -60,7 +60,7 @@ class Sources:
 
     def _files(self) -> Iterator[Path]:
         if not self._folder.is_dir():
-            raise SdkError(f"{self._folder} no longer exists")
+            raise UserError(f"{self._folder} no longer exists")
         for at, folders, files in os.walk(self._folder):
             top = Path(at) == self._folder
             folders[:] = [f for f in folders if not (f.startswith(".") or (top and f in _BUILT))]

@@ -8,9 +8,9 @@ from typing import Any
 
 import wasmtime
 
+from kube32.console.errors import UserError
 from kube32.contract import ABI, NAMES, limits_for
 from kube32.formats.wasm_module import parse_module
-from kube32.sdk.errors import SdkError
 from kube32.wasm.cache import CompiledCache
 from kube32.wasm.constants import lowered
 
@@ -91,7 +91,7 @@ class Compiler:
     def compile(self, name: str, source: str, shown: str = "", *, is_stripped: bool = False) -> bytes:
         """`name` appears in tracebacks. Stripped code has no line numbers and no assertions.
 
-        Raises SdkError, which has the line and calls the file `shown`.
+        Raises UserError, which has the line and calls the file `shown`.
         """
         output, log = bytearray(), list[str]()
 
@@ -121,4 +121,4 @@ class Compiler:
         lines = _PLACE.findall("\n".join(log))
         cause = next((line for line in log if re.match(r"\w+Error", line)), log[-1])
         cause = cause.replace("RuntimeError: maximum recursion depth exceeded", _TOO_DEEP)
-        raise SdkError(f"{shown or name}{f':{lines[-1]}' if lines else ''}: {cause}", 1)
+        raise UserError(f"{shown or name}{f':{lines[-1]}' if lines else ''}: {cause}", 1)

@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 
 from kube32.console import findings
+from kube32.console.errors import UserError
 from kube32.python import runtime
 from kube32.python.analysis import (
     absent,
@@ -33,7 +34,6 @@ from kube32.python.packing.features import library as features
 from kube32.python.source import loader
 from kube32.python.source.references import References, references_of
 from kube32.python.source.settings import Settings
-from kube32.sdk.errors import SdkError
 
 MAIN = "main.py"
 BUILT_IN = frozenset({
@@ -139,7 +139,7 @@ def available() -> frozenset[str]:
 
 
 def read(file: Path, *, settings: Settings | None = None) -> Program:
-    """Other modules are beside the file, or in `lib` there. Raises SdkError with the file and the line."""
+    """Other modules are beside the file, or in `lib` there. Raises UserError with the file and the line."""
     settings, boot = settings or Settings(), file.with_name(_BOOT)
     has_boot = file.name == MAIN and os.path.lexists(boot)
     runs_boot = has_boot and _BOOT not in loader.load(file, reserved=_RESERVED)  # an import runs it only once
@@ -178,10 +178,10 @@ def _read(file: Path, boot: Path | None, settings: Settings) -> Program:
             trees[source.file] = source.tree
         if source.file and path in always_run:
             for problem in failing.of_imports(source.file, source.tree, importable):
-                findings.report(SdkError(problem, 1))
+                findings.report(UserError(problem, 1))
         for problem in _missing_modules(source, built_in):
             if path in always_run:
-                findings.report(SdkError(problem, 1))
+                findings.report(UserError(problem, 1))
             else:
                 warnings.append(f"{problem}. The program fails only if it imports this file.")
     warnings += _undefined_names(trees, file, boot, references)
@@ -366,14 +366,14 @@ def _check_integers(source: loader.Source) -> None:
             raise source.parse_error
         for node in ast.walk(source.tree):
             if isinstance(node, ast.Constant) and isinstance(node.value, int) and node.value >> _INTEGER_BITS:
-                raise SdkError(f"{source.file}:{node.lineno}: the number has too many digits", 1)
+                raise UserError("the number has too many digits", 1, file=source.file, line=node.lineno)
 
 
 def _compiled_or_failing(source: loader.Source, name: str, warnings: list[str]) -> bytes:
     """For a module that may never be imported. One that does not compile raises SyntaxError then, as on a board."""
     try:
         return _compiled(source, name)
-    except SdkError as error:
+    except UserError as error:
         if len(name.encode()) > archive.PATH_BYTES:
             raise
         warnings.append(f"{error}. The program fails only if it imports this file.")
@@ -389,11 +389,11 @@ def _compiled(source: loader.Source, name: str) -> bytes:
     _check_integers(source)
     try:
         code = runtime.compiler().compile(name, source.text, str(file))
-    except SdkError as error:
+    except UserError as error:
         cause = next(mistakes.colons_in_f_strings(file, source.tree), str(error))
-        raise SdkError(cause, error.code) from None
+        raise UserError(cause, error.code) from None
     if source.parse_error:
         raise source.parse_error
     if len(name.encode()) > archive.PATH_BYTES:
-        raise SdkError(f"{file}: the path of a module can have at most {archive.PATH_BYTES} bytes")
+        raise UserError(f"the path of a module can have at most {archive.PATH_BYTES} bytes", file=Path(file))
     return code

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, paths
 from kube32.python.compiling import Compiler
-from kube32.sdk.errors import SdkError
 from kube32.system.disk import write_atomic
 
 OWN = paths.FIRMWARE / "modules" / "python"
@@ -49,7 +49,7 @@ def cache_dir() -> Path:
 
 @cache
 def runtime() -> Runtime:
-    """Raises SdkError if it must be built and cannot be."""
+    """Raises UserError if it must be built and cannot be."""
     return _read(MODULE)
 
 
@@ -58,13 +58,13 @@ def _read(name: str) -> Runtime:
         file = PREBUILT / name if (PREBUILT / MODULE).is_file() else _built().with_name(name)
         data = file.read_bytes()
     except OSError as error:
-        raise SdkError(f"cannot build the Python runtime: {error.filename}: {error.strerror}") from None
+        raise UserError(f"cannot build the Python runtime: {error.filename}: {error.strerror}") from None
     return Runtime(file, data, hashlib.sha256(data).hexdigest())
 
 
 @cache
 def compiler() -> Compiler:
-    """Raises SdkError, as `runtime` does."""
+    """Raises UserError, as `runtime` does."""
     return Compiler(_read(_FLAT_MODULE).data, cache_dir() / "compiled")
 
 

@@ -6,6 +6,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 from zoneinfo import ZoneInfo
 
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 from kube32.rules import format as fmt
 
@@ -14,7 +15,7 @@ _SHORT = reprlib.Repr()
 _SHORT.maxstring = 70
 
 
-class RulesError(ValueError):
+class RulesError(UserError):
     """A mistake in a rules file, as one line."""
 
 

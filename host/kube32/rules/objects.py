@@ -88,11 +88,11 @@ def read_file(path: Path) -> str:
     except TextError as error:
         raise _located(path, error) from None
     except OSError as error:
-        raise RulesError(f"{path}: {error.strerror}") from None
+        raise RulesError(str(error.strerror), file=path) from None
 
 
 def _located(path: Path, error: TextError) -> RulesError:
-    return RulesError(f"{path}{f':{error.line}' if error.line else ''}: {error.problem}")
+    return RulesError(error.message, file=path, line=error.line)
 
 
 def compile_text(

@@ -1,6 +1,6 @@
 """The compilers for wasm32 that this machine has: clang, zig (also as ziglang from PyPI), cargo, npm.
 
-What is missing is an SdkError that names the command which brings it.
+What is missing is an UserError that names the command which brings it.
 """
 
 import importlib.util
@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from kube32.sdk.errors import SdkError
+from kube32.console.errors import UserError
 from kube32.system.shell import pip_install
 
 RUST_TARGET = "wasm32-unknown-unknown"
@@ -43,12 +43,12 @@ def run(
 ) -> None:
     """Runs a tool, whose output the user sees as it is. `environment` adds to ours.
 
-    Raises SdkError `failure` with code 1 if it fails.
+    Raises UserError `failure` with code 1 if it fails.
     """
     sys.stdout.flush()
     words, known = [str(word) for word in command], {**os.environ, **(environment or {})}
     if subprocess.run(words, cwd=folder, env=known, stdout=sys.stderr, check=False).returncode:
-        raise SdkError(failure, 1)
+        raise UserError(failure, 1)
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,7 +70,7 @@ class CCompiler:
     ) -> None:
         """Makes the module `target`. `options` are the compiler's, `link` the linker's; `debug` keeps names and lines.
 
-        Raises SdkError if a source is refused.
+        Raises UserError if a source is refused.
         """
         with tempfile.TemporaryDirectory() as scratch:
             objects = []
@@ -160,7 +160,7 @@ def zig(language: str = "Zig") -> tuple[str, ...]:
         return sys.executable, "-m", "ziglang"
     if found := shutil.which("zig"):
         return (found,)
-    raise SdkError(f"no compiler for {language} was found. Install one with: {pip_install('ziglang')}")
+    raise UserError(f"no compiler for {language} was found. Install one with: {pip_install('ziglang')}")
 
 
 def build_zig(source: Path, target: Path, exports: Sequence[str] | None = None) -> None:
@@ -186,7 +186,7 @@ def rust_tools() -> tuple[str, str]:
     """The commands cargo and rustc."""
     found, compiler = shutil.which("cargo"), shutil.which("rustc")
     if found is None or compiler is None:
-        raise SdkError(
+        raise UserError(
             "no compiler for Rust was found. Install one from https://rustup.rs "
             "(or on Debian and Ubuntu with: apt install cargo libstd-rust-dev-wasm32)"
         )
@@ -203,14 +203,14 @@ def rust_target(names: Sequence[str]) -> str:
             return name
     by_rustup, by_debian = f"rustup target add {names[0]}", "apt install libstd-rust-dev-wasm32"
     install = by_rustup if shutil.which("rustup") else by_debian
-    raise SdkError(f"{compiler} cannot compile to WebAssembly. Install the target: {install}")
+    raise UserError(f"{compiler} cannot compile to WebAssembly. Install the target: {install}")
 
 
 def npm() -> str:
     """The command npm."""
     found = shutil.which("npm")
     if found is None:
-        raise SdkError(
+        raise UserError(
             "AssemblyScript needs npm, which was not found. Install Node.js from https://nodejs.org "
             "(or on Debian and Ubuntu with: apt install npm)"
         )

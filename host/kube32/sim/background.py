@@ -3,17 +3,18 @@
 import os
 import re
 import signal
-import sys
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from random import SystemRandom
 
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
 from kube32.contract import text
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu
 from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import LARGEST_PORT, StartError, parse_listen, prepare_data_dir
+from kube32.sim.options import LARGEST_PORT, parse_listen, prepare_data_dir
 from kube32.sim.spawn import Process, spawn
 from kube32.system import files, processes, shell
 
@@ -38,7 +39,7 @@ _OPTIONS = ("KUBE32_NAME", "KUBE32_DATA_DIR", "KUBE32_NETWORK", "KUBE32_TOKEN")
 def start(cluster: ClusterFolder, record: Record, then: Callable[[], None] = lambda: None) -> None:
     """Starts the cluster and returns when all its nodes are Ready and `then` is done.
 
-    Raises StartError with what it said if it ends before that. Whatever is raised, Ctrl-C too, nothing of it runs: a
+    Raises UserError with what it said if it ends before that. Whatever is raised, Ctrl-C too, nothing of it runs: a
     folder that is new is deleted then, and an old one is as it was.
     """
     new, before = not cluster.path.exists(), cluster.record
@@ -55,14 +56,14 @@ def start(cluster: ClusterFolder, record: Record, then: Callable[[], None] = lam
 
 
 def start_alone(cluster: ClusterFolder, record: Record) -> None:
-    """Starts a worker and returns at its first log line, not at its join. Raises StartError if it ends instead."""
+    """Starts a worker and returns at its first log line, not at its join. Raises UserError if it ends instead."""
     process, begin = _launch(cluster, record)
     while not said_since(cluster, begin) and process.poll() is None:
         time.sleep(_LOOK_S)
     time.sleep(_EXIT_S)
     if process.poll() is not None:
         said = said_since(cluster, begin)
-        raise StartError(said[-1] if said else f"{cluster.name} exited with code {process.returncode}")
+        raise UserError(said[-1] if said else f"{cluster.name} exited with code {process.returncode}")
 
 
 def wait_for_join(cluster: ClusterFolder) -> bool:
@@ -92,9 +93,7 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
         while cluster.facts().get("pid") != process.pid:
             if process.poll() is not None:
                 said = said_since(cluster, begin)
-                raise StartError(
-                    said[-1] if said else f"{cluster.name} exited with code {process.returncode}"
-                )
+                raise UserError(said[-1] if said else f"{cluster.name} exited with code {process.returncode}")
             unread = _pass_on(cluster, unread, _print_refusal)
             time.sleep(_LOOK_S)
         then()
@@ -108,7 +107,7 @@ def _start(cluster: ClusterFolder, record: Record, then: Callable[[], None]) -> 
 def _print_refusal(line: str) -> None:
     """A node that the control plane refuses keeps trying, so the user must learn what it waits for."""
     if _REGISTER_FAILED in line:
-        print(f"kube32-sim: {line}; it keeps trying", file=sys.stderr, flush=True)
+        SIM.say(f"{line}; it keeps trying")
 
 
 def _spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:
@@ -143,13 +142,13 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
     """Stops the process and waits until its folder is free. Returns False if it was not running.
 
     `tell` gets each line that it logs meanwhile. Unless it `saves` its pods, it is killed.
-    Raises StartError if it does not stop.
+    Raises UserError if it does not stop.
     """
     pid = cluster.pid()
     if pid is None:
         return False
     if pid == 0:
-        raise StartError(
+        raise UserError(
             f"cluster {cluster.name} is running, but {cluster.path / 'lock'} does not contain its process ID"
         )
     begin = cluster.log.stat().st_size if cluster.log.exists() else 0
@@ -158,13 +157,13 @@ def stop(cluster: ClusterFolder, tell: Callable[[str], None], *, saves: bool = T
     except ProcessLookupError:
         return False
     except PermissionError:
-        raise StartError(
+        raise UserError(
             f"cannot stop cluster {cluster.name}: its process {pid} belongs to another user"
         ) from None
     end = time.monotonic() + _STOP_S
     while cluster.pid() == pid or processes.blocks_its_files(pid):
         if time.monotonic() > end:
-            raise StartError(
+            raise UserError(
                 f"cluster {cluster.name} did not stop; {shell.kill(pid)} terminates it without saving its pods"
             )
         time.sleep(_LOOK_S)
@@ -223,4 +222,4 @@ def free_address(wanted: str) -> str:
     for other in (*following, *SystemRandom().sample(_PORTS, 100)):
         if is_free(host, other):
             return f"{wanted.rpartition(':')[0]}:{other}"
-    raise StartError(f"no port on {host} is free")
+    raise UserError(f"no port on {host} is free")

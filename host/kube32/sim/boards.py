@@ -13,12 +13,11 @@ from pathlib import Path
 from kube32 import system
 from kube32.boards import catalog, limits
 from kube32.boards.components import CONTROL_PLANE
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, paths
 from kube32.formats import firmware_image
 from kube32.model.hardware import layout_file
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
 from kube32.system import processes
@@ -49,15 +48,12 @@ class Model:
 
 
 def read(name: str, folder: str, flag: str = "--board") -> catalog.Board:
-    """The board that `flag` names; `folder` is as for `room`. Raises StartError."""
+    """The board that `flag` names; `folder` is as for `room`. Raises UserError."""
     own = catalog.user_folder() or (Path(folder) if folder else None)
-    try:
-        known = [each for each in catalog.names(own) if each != _EMULATED_CORE]
-        if name not in known and (own is None or own.is_dir()):
-            raise StartError(f'{flag} "{name}": unknown board; the boards are {", ".join(known)}')
-        return catalog.board(name, own)
-    except BoardError as error:
-        raise StartError(str(error)) from None
+    known = [each for each in catalog.names(own) if each != _EMULATED_CORE]
+    if name not in known and (own is None or own.is_dir()):
+        raise UserError(f'{flag} "{name}": unknown board; the boards are {", ".join(known)}')
+    return catalog.board(name, own)
 
 
 def folder_of(board: str) -> str:
@@ -67,7 +63,7 @@ def folder_of(board: str) -> str:
 
 
 def room(board: str, folder: str = "") -> Room | None:
-    """What a board with a chip has for pods; None for a board without a limit. Raises StartError for an unknown one.
+    """What a board with a chip has for pods; None for a board without a limit. Raises UserError for an unknown one.
 
     `folder` has the user's boards if KUBE32_BOARDS is not set.
     """
@@ -93,7 +89,7 @@ def _hardware_words(facts: catalog.Board) -> list[str]:
 def hardware_of(board: str, folder: str, cluster: ClusterFolder) -> list[str]:
     """Like `hardware_option`, also for a custom board in `folder`, whose layouts it writes to the cluster's folder.
 
-    Raises StartError.
+    Raises UserError.
     """
     if not folder:
         return hardware_option(board)
@@ -104,7 +100,7 @@ def hardware_of(board: str, folder: str, cluster: ClusterFolder) -> list[str]:
     try:
         write_atomic(file, layout_file.encode(layouts))
     except OSError as error:
-        raise StartError(f"{file} cannot be written: {error.strerror}") from None
+        raise UserError(f"{file} cannot be written: {error.strerror}") from None
     return [*_hardware_words(facts), "--hardware-file", str(file)]
 
 
@@ -124,19 +120,19 @@ def with_hardware(given: list[str], before: list[str], hardware: str | None, par
 def program(*, fresh: bool = False) -> Path:
     """The k32node that KUBE32_K32NODE names, or else the local build. With `fresh`, that build is first updated.
 
-    Raises StartError, which says what is missing.
+    Raises UserError, which says what is missing.
     """
     _need_linux()
     if os.environ.get(PROGRAM_VARIABLE):
         return _prebuilt().path
     try:
         return _built(_THIS_MACHINE, "", fresh=fresh)
-    except StartError as error:
-        raise StartError(f"the firmware for this machine cannot be built: {error}") from None
+    except UserError as error:
+        raise UserError(f"the firmware for this machine cannot be built: {error}") from None
 
 
 def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
-    """The k32node that is closest to a board: a 32-bit build with its heap, or else `program`. Raises StartError."""
+    """The k32node that is closest to a board: a 32-bit build with its heap, or else `program`. Raises UserError."""
     _need_linux()
     facts = read(board, folder)
     if not facts.is_esp:
@@ -151,7 +147,7 @@ def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
     else:
         try:
             return Model(_built(board, folder, fresh=fresh), tuple(gaps))
-        except StartError as error:
+        except UserError as error:
             cause = f"the 32-bit build failed: {' '.join(str(error).split())}"
     heap = f"its heap is not modeled, so a pod that runs here may not fit the chip ({cause})"
     return Model(program(fresh=fresh), (heap, *gaps))
@@ -159,11 +155,11 @@ def model(board: str, folder: str = "", *, fresh: bool = False) -> Model:
 
 def _need_linux() -> None:
     if refusal := system.needs_linux("k32node, which runs the firmware for --board and --control-plane,"):
-        raise StartError(refusal)
+        raise UserError(refusal)
 
 
 def _built(board: str, folder: str, *, fresh: bool) -> Path:
-    """Builds k32node with a board's heap, unless it exists and need not be `fresh`. Raises StartError."""
+    """Builds k32node with a board's heap, unless it exists and need not be `fresh`. Raises UserError."""
     found = paths.build_dir() / board / _PROGRAM
     if found.exists() and not fresh:
         return found
@@ -183,32 +179,30 @@ def _built(board: str, folder: str, *, fresh: bool) -> Path:
             raise
     if build.returncode != 0 or not found.exists():
         said = (errors or output).strip().removeprefix("kube32-build: ")
-        raise StartError(
-            said or f"kube32-build exited with code {build.returncode} and did not build {found}"
-        )
+        raise UserError(said or f"kube32-build exited with code {build.returncode} and did not build {found}")
     return found
 
 
 def _prebuilt(board: str = "") -> firmware_image.FirmwareImage:
-    """The k32node that KUBE32_K32NODE names. It may have the heap of `board`, but of no other. Raises StartError."""
+    """The k32node that KUBE32_K32NODE names. It may have the heap of `board`, but of no other. Raises UserError."""
     path = Path(os.environ[PROGRAM_VARIABLE]).expanduser().absolute()
     try:
         image = firmware_image.read(path)
-    except firmware_image.ImageError as error:
-        raise StartError(f"{PROGRAM_VARIABLE}: {error}") from None
+    except UserError as error:
+        raise UserError(f"{PROGRAM_VARIABLE}: {error}") from None
     has_board_heap = image.kind != _THIS_MACHINE
     if has_board_heap and not _I386_ELF.match(image.content):
-        raise StartError(f"{PROGRAM_VARIABLE}: {path} is firmware for {image.kind}, not a k32node for Linux")
+        raise UserError(f"{PROGRAM_VARIABLE}: {path} is firmware for {image.kind}, not a k32node for Linux")
     if has_board_heap and not (board and image.board == board):
         uses = f"--board {image.board}"
         if CONTROL_PLANE in image.components:
             uses += f" or --control-plane {image.board} --chip-heap"
-        raise StartError(
+        raise UserError(
             f"{PROGRAM_VARIABLE}: {path} has the heap of the board {image.board}, so it runs only as {uses}; "
             "for other nodes, name a release's k32node or unset the variable"
         )
     if not os.access(path, os.X_OK):
-        raise StartError(f"{PROGRAM_VARIABLE}: {path} is not executable: chmod +x {shlex.quote(str(path))}")
+        raise UserError(f"{PROGRAM_VARIABLE}: {path} is not executable: chmod +x {shlex.quote(str(path))}")
     try:
         probe = subprocess.run([path, "--help"], capture_output=True, text=True, errors="replace")
     except OSError as error:
@@ -217,7 +211,7 @@ def _prebuilt(board: str = "") -> firmware_image.FirmwareImage:
         if probe.returncode == 0:
             return image
         cause = probe.stderr.strip().partition("\n")[0] or f"exit code {probe.returncode}"
-    raise StartError(f"{PROGRAM_VARIABLE}: {path} does not run on this machine: {cause}")
+    raise UserError(f"{PROGRAM_VARIABLE}: {path} does not run on this machine: {cause}")
 
 
 def _said(build: subprocess.Popen[str], quiet_s: float) -> tuple[str, str]:
@@ -232,7 +226,7 @@ def _said(build: subprocess.Popen[str], quiet_s: float) -> tuple[str, str]:
 
 
 def spawn(cluster: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:
-    """Runs a board. It writes to the open file `log`, and outlives this process. Raises StartError."""
+    """Runs a board. It writes to the open file `log`, and outlives this process. Raises UserError."""
     place = ["--join", record.join]
     if record.cluster and not record.token:
         place = ["--kubeconfig", str(ClusterFolder(record.cluster).path / "worker.kubeconfig")]

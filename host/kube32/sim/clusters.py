@@ -2,7 +2,6 @@
 
 import json
 import os
-import sys
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -11,7 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from kube32.client.kubeconfig import KubeconfigError, server_of
-from kube32.sim.options import StartError, default_data_dir, prepare_data_dir
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
+from kube32.sim.options import default_data_dir, prepare_data_dir
 from kube32.sim.process import DataDirLock, write_private
 from kube32.system import files
 
@@ -118,7 +119,7 @@ class ClusterFolder:
         """The cluster that it is a board of, "" if it is none."""
         try:
             record = self.record
-        except StartError:
+        except UserError:
             return ""
         return record.cluster if record else ""
 
@@ -132,13 +133,13 @@ class ClusterFolder:
 
     @property
     def record(self) -> Record | None:
-        """How it was started, None if it never was by `up`. Raises StartError if that cannot be read."""
+        """How it was started, None if it never was by `up`. Raises UserError if that cannot be read."""
         try:
             return Record(**json.loads(files.read_shared(self._record)))
         except FileNotFoundError:
             return None
         except (OSError, ValueError, TypeError) as error:
-            raise StartError(
+            raise UserError(
                 f"{self._record}: cannot be read ({error}); delete it and run kube32-sim up or join again"
             ) from None
 
@@ -150,7 +151,7 @@ class ClusterFolder:
         write_private(self._record, json.dumps(asdict(record), indent=2) + "\n")
 
     def remove(self) -> None:
-        """Deletes the folder with everything in it. Raises StartError if a process uses it, OSError."""
+        """Deletes the folder with everything in it. Raises UserError if a process uses it, OSError."""
         gone = self.path.with_name(f".{self.name}.removed")
         with DataDirLock(self.path) as lock:
             files.remove_tree(gone)
@@ -169,7 +170,7 @@ def changing() -> Iterator[None]:
         try:
             files.lock(fd)
         except BlockingIOError:
-            print("kube32-sim: waiting for another kube32-sim command to finish", file=sys.stderr, flush=True)
+            SIM.say("waiting for another kube32-sim command to finish")
             files.lock(fd, wait=True)
         yield
     finally:
@@ -218,7 +219,7 @@ def all_clusters() -> Iterator[ClusterFolder]:
 def find_cluster(name: str, likely: Callable[[ClusterFolder], bool] = lambda _: True) -> ClusterFolder:
     """The cluster of a name; without one, the only cluster there is, or the only `likely` one of several.
 
-    Raises StartError, which names those there are.
+    Raises UserError, which names those there are.
     """
     there = list(all_clusters())
     if not name:
@@ -230,9 +231,9 @@ def find_cluster(name: str, likely: Callable[[ClusterFolder], bool] = lambda _: 
     if found is not None:
         return found
     if not there:
-        raise StartError("there is no cluster; start one with kube32-sim up")
+        raise UserError("there is no cluster; start one with kube32-sim up")
     own = [cluster for cluster in there if not cluster.owner]
     names = ", ".join(cluster.name for cluster in (there if name else own or there))
-    raise StartError(
+    raise UserError(
         f"cluster {name} not found; existing clusters: {names}" if name else f"specify a cluster: {names}"
     )

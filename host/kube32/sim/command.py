@@ -7,6 +7,9 @@ from pathlib import Path
 import click
 
 from kube32 import __version__
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
+from kube32.console.program import Program
 from kube32.contract import PROFILES, limits_for
 from kube32.net.hosts import is_loopback
 from kube32.sim.addresses import everywhere
@@ -17,7 +20,6 @@ from kube32.sim.options import (
     MOST_NODES,
     NodeFlags,
     SimOptions,
-    StartError,
     check_host,
     check_ip,
     check_name,
@@ -82,7 +84,7 @@ _OF_CLI = (
 )
 
 
-class InOrder(click.Group):
+class InOrder(Program):
     """Help lists the verbs in the order of their use."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
@@ -110,6 +112,7 @@ def _show_all_help(context: click.Context, _: click.Parameter, is_given: bool) -
 
 @click.group(
     cls=InOrder,
+    messages=SIM,
     invoke_without_command=True,
     help=(
         "Run a Kube32 cluster on this computer. Without a subcommand, run a control plane and its node in "
@@ -368,18 +371,18 @@ def app(
     async def main() -> None:
         node_name = check_name(name or default_name())
         if profile not in PROFILES:
-            raise StartError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
+            raise UserError(f'--profile "{profile}": the profiles are {", ".join(PROFILES)}')
         if worker and (kubeconfig is None) == (not join):
-            raise StartError("--worker needs --join URL with --token, or --kubeconfig FILE, but not both")
+            raise UserError("--worker needs --join URL with --token, or --kubeconfig FILE, but not both")
         if worker and network:
-            raise StartError(
+            raise UserError(
                 "--network applies only to a control plane; a worker listens on the address that the control "
                 "plane can reach"
             )
         if cluster_limits and (worker or profile != "board-psram"):
-            raise StartError("--cluster-limits applies only to a control plane with --profile board-psram")
+            raise UserError("--cluster-limits applies only to a control plane with --profile board-psram")
         if join and not worker:
-            raise StartError("--join needs --worker")
+            raise UserError("--join needs --worker")
         for flag, given in (
             ("--enable-flash", enable_flash),
             ("--console", console is not None),
@@ -388,19 +391,19 @@ def app(
             ("--mdns", bool(mdns)),
         ):
             if worker and given:
-                raise StartError(
+                raise UserError(
                     f"{flag} applies only to a control plane and cannot be combined with --worker"
                 )
         if ephemeral and snapshot_dir is not None:
-            raise StartError("--ephemeral cannot be combined with --snapshot-dir")
+            raise UserError("--ephemeral cannot be combined with --snapshot-dir")
         if kubeconfig is not None and not worker:
-            raise StartError("--kubeconfig needs --worker")
+            raise UserError("--kubeconfig needs --worker")
         if ephemeral and enable_flash:
-            raise StartError("--ephemeral cannot be combined with --enable-flash")
+            raise UserError("--ephemeral cannot be combined with --enable-flash")
         if ingress and no_ingress:
-            raise StartError("--ingress cannot be combined with --no-ingress")
+            raise UserError("--ingress cannot be combined with --no-ingress")
         if mdns and not check_name(mdns, "--mdns ").endswith(".local"):
-            raise StartError(f'--mdns "{mdns}": give a name such as devkit.local')
+            raise UserError(f'--mdns "{mdns}": give a name such as devkit.local')
         host, port = parse_listen(listen)
         if network and is_loopback(host):
             host = everywhere(host)
@@ -472,16 +475,12 @@ def _ingress(value: str, network: bool) -> tuple[str, int] | None:
 
 
 def _refuse_flags(context: click.Context, verb: str) -> None:
-    """Ends the process if there are options in front of a verb, where they mean nothing."""
+    """Raises UserError if there are options in front of a verb, where they mean nothing."""
     for name in context.params:
         source = context.get_parameter_source(name)
         if source is not None and source.name == "COMMANDLINE":
             flag = f"--{name.replace('_', '-')}"
-            print(
-                f"kube32-sim: {flag} is not allowed before {verb}; see kube32-sim {verb} --help",
-                file=sys.stderr,
-            )
-            raise SystemExit(2)
+            raise UserError(f"{flag} is not allowed before {verb}; see kube32-sim {verb} --help")
 
 
 for _verb in VERBS:
@@ -501,6 +500,6 @@ def run() -> None:
         )
         raise SystemExit(2)
     if typed in _OF_CLI:
-        print(f"kube32-sim: {typed} is a command of kube32-cli; run: {command}", file=sys.stderr)
+        SIM.say(f"{typed} is a command of kube32-cli; run: {command}")
         raise SystemExit(2)
     app()

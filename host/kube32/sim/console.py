@@ -14,8 +14,8 @@ from pathlib import Path
 from typing import Protocol
 
 from kube32 import system
+from kube32.console.errors import UserError
 from kube32.contract import Limits, text
-from kube32.sim.options import StartError
 
 _PREFIX = b"K32_CMD:"
 _READ_BYTES = 4096
@@ -68,7 +68,7 @@ class _Device:
         self._broken_off = False
         if not os.isatty(self._fd):
             os.close(self._fd)
-            raise StartError(text.console.at(path=path, cause=text.console.no_terminal()))
+            raise UserError(text.console.at(path=path, cause=text.console.no_terminal()))
 
     async def read(self) -> bytes:
         """Returns what has come, b"" if the other end has hung up."""
@@ -131,7 +131,7 @@ def _resolve(ready: "asyncio.Future[None]") -> None:
 class Console:
     """Answers on `path`: a socket that it makes, or a character device that is there (a pty).
 
-    `commands` returns the facts for each name. `start` raises StartError with what is wrong with the path.
+    `commands` returns the facts for each name. `start` raises UserError with what is wrong with the path.
     """
 
     def __init__(self, path: Path, commands: dict[str, Command], limits: Limits) -> None:
@@ -146,7 +146,7 @@ class Console:
     async def start(self) -> None:
         """Begins to answer."""
         if refusal := system.needs_unix("--console"):
-            raise StartError(refusal)
+            raise UserError(refusal)
         try:
             if self._path.exists() and stat.S_ISCHR(self._path.stat().st_mode):
                 device = _Device(self._path, self._patience_s)
@@ -155,7 +155,7 @@ class Console:
             self._clear_stale()
             self._server = await asyncio.start_unix_server(self._connected, sock=self._bind())
         except OSError as error:
-            raise StartError(text.console.at(path=self._path, cause=error.strerror or error)) from None
+            raise UserError(text.console.at(path=self._path, cause=error.strerror or error)) from None
 
     def _bind(self) -> socket.socket:
         """The socket, only for its owner: nobody can connect before it listens."""
@@ -182,7 +182,7 @@ class Console:
         if not self._path.is_symlink() and not self._path.exists():
             return
         if not self._path.is_socket():
-            raise StartError(text.console.at(path=self._path, cause=text.console.no_socket()))
+            raise UserError(text.console.at(path=self._path, cause=text.console.no_socket()))
         with socket.socket(socket.AF_UNIX) as probe:
             # A process that has no room for further connections is there all the same.
             probe.setblocking(False)
@@ -193,7 +193,7 @@ class Console:
                 return
             except BlockingIOError:
                 pass
-        raise StartError(text.console.at(path=self._path, cause=text.console.in_use()))
+        raise UserError(text.console.at(path=self._path, cause=text.console.in_use()))
 
     async def stop(self) -> None:
         """Ends all sessions and removes the socket, unless somebody has replaced it."""

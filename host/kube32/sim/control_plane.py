@@ -9,7 +9,6 @@ from http import HTTPStatus
 
 from kube32.api.cluster import Cluster
 from kube32.api.identity.credentials import Credentials
-from kube32.api.identity.pki import PkiError
 from kube32.api.listener.https import HttpsListener
 from kube32.api.plain_door import PlainDoor
 from kube32.api.server import ApiServer
@@ -17,6 +16,7 @@ from kube32.api.status import ApiFailure
 from kube32.client.api import ApiClient
 from kube32.client.kubeconfig import render_kubeconfig
 from kube32.client.tasks import Tasks
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, resource_of, text
 from kube32.controllers.manager import Controllers
 from kube32.egress.dialer import Dialer
@@ -34,7 +34,7 @@ from kube32.sim.joining import Invitation, JoinToken
 from kube32.sim.mdns_responder import answering
 from kube32.sim.node import SimNode, all_ready, facts_of, start_all, stop_all
 from kube32.sim.offer import Offer
-from kube32.sim.options import Seat, SimOptions, StartError
+from kube32.sim.options import Seat, SimOptions
 from kube32.sim.pod_port import pod_port
 from kube32.sim.process import StopSignal, write_private, write_ready_file
 from kube32.sim.stopping import moves_end, saving_pods
@@ -51,7 +51,7 @@ _CALL_MS = 10_000
 async def run_control_plane(options: SimOptions, offers: list[Offer]) -> None:
     """Runs a control plane until a signal. What was started is stopped in the reverse order."""
     if (options.data_dir / NAMES.restore_marker).exists():
-        raise StartError(text.backup.incomplete(folder=options.data_dir))
+        raise UserError(text.backup.incomplete(folder=options.data_dir))
     limits = limits_of(options)
     found = _own_address(options.host)
     offers = settle(options, offers, found, options.host if options.host in ANYWHERE else found)
@@ -210,12 +210,7 @@ async def _serve(
     # The certificate names each address by which others may come; the first one is that of Service default/kubernetes.
     others = [options.node_ip, *own_addresses()] if options.host in ANYWHERE else []
     advertise = [*options.advertise, *others, _reach(options.host), *filter(None, [options.mdns])]
-    try:
-        credentials = await asyncio.to_thread(
-            Credentials.create, options.data_dir, limits, advertise=advertise
-        )
-    except PkiError as error:
-        raise StartError(str(error)) from None
+    credentials = await asyncio.to_thread(Credentials.create, options.data_dir, limits, advertise=advertise)
     store = await open_store(options, limits)
     stack.push_async_callback(store.close)
     _check_dropped_nodes(options, store)
@@ -226,7 +221,7 @@ async def _serve(
         where = str(error.filename or options.data_dir)
         wanted = options.snapshot_dir
         flag = "--snapshot-dir " if wanted is not None and where.startswith(str(wanted)) else ""
-        raise StartError(f"{flag}{where}: {error.strerror or error}") from None
+        raise UserError(f"{flag}{where}: {error.strerror or error}") from None
     stack.push_async_callback(cluster.kubelets.close)
     if options.psram_bytes:
         cluster.has_board_limits = True
@@ -243,8 +238,8 @@ async def _serve(
     except OSError as error:
         where = f"{options.host}:{options.port}"
         if error.errno == errno.EADDRINUSE:
-            raise StartError(f"{where} is in use; choose another with --listen HOST:PORT") from None
-        raise StartError(f"--listen {where}: {error.strerror or error}") from None
+            raise UserError(f"{where} is in use; choose another with --listen HOST:PORT") from None
+        raise UserError(f"--listen {where}: {error.strerror or error}") from None
     cluster._api_hosts.update(advertise)
     cluster._api_ports.add(listener.bound_port)
     if options.plain is not None:
@@ -266,7 +261,7 @@ async def _open_plain_door(place: tuple[str, int], server: ApiServer, stack: Asy
     try:
         await listener.start()
     except OSError as error:
-        raise StartError(f"--plain {host}:{port}: {error.strerror or error}") from None
+        raise UserError(f"--plain {host}:{port}: {error.strerror or error}") from None
     stack.push_async_callback(listener.stop)
     shown = f"[{host}]" if ":" in host else host
     cluster.plain = f"{shown}:{listener.bound_port}"
@@ -276,7 +271,7 @@ async def _open_plain_door(place: tuple[str, int], server: ApiServer, stack: Asy
 
 
 def _check_dropped_nodes(options: SimOptions, store: Store) -> None:
-    """Raises StartError if a lower --nodes would abandon a pod, whose state its replacement would not get."""
+    """Raises UserError if a lower --nodes would abandon a pod, whose state its replacement would not get."""
     for entry in store.scan(resource_of("Pod").prefix)[0]:
         pod = entry.obj
         name, _, number = node_of(pod).rpartition("-")
@@ -284,14 +279,14 @@ def _check_dropped_nodes(options: SimOptions, store: Store) -> None:
         is_movable = (controller_of(pod) or {}).get("kind") != "DaemonSet"
         kept = options.data_dir / f"node-{number}" / "pods" / uid_of(pod) / "kept"
         if is_dropped and is_movable and any(kept.glob("*.k32s")):
-            raise StartError(
+            raise UserError(
                 f"node {node_of(pod)} has the saved pod {'/'.join(key_of(pod))}; start with --nodes {number} "
                 "and drain that node first"
             )
 
 
 async def _take_names(options: SimOptions, credentials: Credentials, store: Store) -> None:
-    """Raises StartError if a worker has the name of one of this process' nodes: two kubelets would run its pods.
+    """Raises UserError if a worker has the name of one of this process' nodes: two kubelets would run its pods.
 
     A deleted Node frees its name; its worker, should it come back, is refused.
     """
@@ -303,7 +298,7 @@ async def _take_names(options: SimOptions, credentials: Credentials, store: Stor
                 if store.journal is None
                 else f", or start with the previous flags and free the name with kubectl delete node {name}"
             )
-            raise StartError(
+            raise UserError(
                 f'a worker has joined as node "{name}": choose another --name or fewer --nodes{free}'
             )
     if joined:

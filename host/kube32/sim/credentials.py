@@ -16,8 +16,9 @@ from cryptography.x509.oid import NameOID
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess
+from kube32.console.errors import UserError
 from kube32.contract import JOIN_PATH, NAMES, VERSIONS
-from kube32.sim.options import Seat, StartError
+from kube32.sim.options import Seat
 from kube32.sim.process import write_private
 
 _ENDED = (
@@ -60,13 +61,13 @@ def _request(key: ec.EllipticCurvePrivateKey, user: str, address: str = "") -> s
 
 
 def load(path: Path) -> WorkerCredentials | None:
-    """The kept credentials, None if the file is missing. Raises StartError if it is damaged."""
+    """The kept credentials, None if the file is missing. Raises UserError if it is damaged."""
     try:
         return WorkerCredentials(**json.loads(path.read_text(encoding="utf-8")))
     except FileNotFoundError:
         return None
     except (OSError, ValueError, TypeError) as error:
-        raise StartError(f"{path}: cannot be read ({error}); delete it to join again") from None
+        raise UserError(f"cannot be read ({error}); delete it to join again", file=path) from None
 
 
 def file_of(seat: Seat) -> Path:
@@ -129,6 +130,6 @@ async def _post(
         if or_none and error.code in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
             return None
         cause = _ENDED if error.code == HTTPStatus.UNAUTHORIZED else error.message
-        raise StartError(f"{access.server} refused to let this node join: {cause}") from None
+        raise UserError(f"{access.server} refused to let this node join: {cause}") from None
     finally:
         await transport.close()

@@ -5,16 +5,17 @@ and one that was read from a board is taken in its size.
 """
 
 import asyncio
-import sys
 import time
 from itertools import chain
 from pathlib import Path
 
 from kube32.boards.cluster_limits import control_plane_limits
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
 from kube32.contract import CONSTANTS, Limits, limits_for
 from kube32.formats.k32l import Geometry
 from kube32.formats.times import clock_is_set
-from kube32.sim.options import SimOptions, StartError
+from kube32.sim.options import SimOptions
 from kube32.store.flash import FileFlash, FlashError
 from kube32.store.journal import Journal, open_log
 from kube32.store.recovery import LogUnreadable
@@ -56,11 +57,11 @@ def _journal_numbers(profile: str) -> dict[str, int]:
 
 
 async def open_store(options: SimOptions, limits: Limits) -> Store:
-    """The store with what its journal has. If that cannot be read it raises StartError and writes nothing."""
+    """The store with what its journal has. If that cannot be read it raises UserError and writes nothing."""
     path = options.data_dir / JOURNAL
     if options.ephemeral:
         if path.exists():
-            raise StartError(
+            raise UserError(
                 f"{options.data_dir} contains a cluster's objects, which --ephemeral would not serve: start "
                 "without that flag, or choose another --data-dir"
             )
@@ -77,19 +78,19 @@ def _open(options: SimOptions, limits: Limits) -> Store:
         path.parent.mkdir(parents=True, exist_ok=True)
         flash = FileFlash.open(path, Geometry(sectors))
     except FlashError as error:
-        raise StartError(str(error)) from None
+        raise UserError(str(error)) from None
     except OSError as error:
-        raise StartError(f"{path.parent}: {error.strerror or error}") from None
+        raise UserError(f"{path.parent}: {error.strerror or error}") from None
     try:
         log = open_log(flash, limits)
     except LogUnreadable as error:
         flash.close()
-        raise StartError(
+        raise UserError(
             f"{path} cannot be read: {error}; nothing was written to it (run kube32-cli journal check for details)"
         ) from None
     except FlashError as error:
         flash.close()
-        raise StartError(str(error)) from None
+        raise UserError(str(error)) from None
     journal = Journal(log, limits, first_revision=_revision_by_the_clock() if log.sizes() else 0)
     store = Store(limits, journal=journal, keeps_periodic=options.snapshots is not None)
     journal.start()
@@ -98,21 +99,21 @@ def _open(options: SimOptions, limits: Limits) -> Store:
 
 
 def _check_size(path: Path, options: SimOptions, limits: Limits) -> None:
-    """Raises StartError, which says what to do, if the journal was made with other flags."""
+    """Raises UserError, which says what to do, if the journal was made with other flags."""
     size = path.stat().st_size if path.exists() else limits.journal_bytes
     made = next((how for profile, how in _STARTS.items() if limits_for(profile).journal_bytes == size), "")
     if size != limits.journal_bytes and made:
-        raise StartError(
+        raise UserError(
             f"{path} was created {made}. Use the same flags, or convert it: kube32-cli journal salvage {path} "
             f"--to NEW --profile {_journal_profile(options)} (then replace the journal with NEW)"
         )
 
 
 def _check_missing(path: Path, options: SimOptions) -> None:
-    """Raises StartError if there are saved pods, but no journal any more: a start would delete them as nobody's."""
+    """Raises UserError if there are saved pods, but no journal any more: a start would delete them as nobody's."""
     saved = chain.from_iterable(seat.directory.glob("pods/*/kept/*.k32s") for seat in options.seats)
     if not path.exists() and (found := next(saved, None)):
-        raise StartError(
+        raise UserError(
             f"{path} is missing, but there are saved pods of its cluster, such as {found}: restore the "
             f"journal, or delete {found.parents[2]} to start an empty cluster"
         )
@@ -143,4 +144,4 @@ def _say(name: str, journal: Journal) -> None:
     ):
         if places:
             more = f" (and {len(places) - 1} more)" if len(places) > 1 else ""
-            print(f"kube32-sim: {name}: {meaning}: {places[0]}{more}", file=sys.stderr, flush=True)
+            SIM.say(f"{name}: {meaning}: {places[0]}{more}")

@@ -1,7 +1,7 @@
 """--hardware and --sim-i2c: gives a simulated node a board."""
 
 from kube32.boards import catalog, limits
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, hardware, text
 from kube32.hardware.board import Board
 from kube32.hardware.discovery import default_scan
@@ -9,13 +9,13 @@ from kube32.hardware.errors import InputError
 from kube32.kubelet.node.status import NodeOptions
 from kube32.model.hardware.layout import Layout
 from kube32.model.hardware.parts import from_option
-from kube32.sim.options import NodeFlags, StartError
+from kube32.sim.options import NodeFlags
 
 
 def add_board(options: NodeOptions, flags: NodeFlags) -> None:
-    """Labels and resources that the user gave take precedence. Raises StartError."""
+    """Labels and resources that the user gave take precedence. Raises UserError."""
     if not flags.hardware:
-        raise StartError("--sim-i2c needs --hardware")
+        raise UserError("--sim-i2c needs --hardware")
     layout = _layout("devkit" if flags.hardware == "generic" else flags.hardware)
     options.hardware = Board(layout)
     try:
@@ -23,7 +23,7 @@ def add_board(options: NodeOptions, flags: NodeFlags) -> None:
         for name, definition in listed.items():
             options.hardware.parts.define(name, definition)
     except (ValueError, InputError) as error:
-        raise StartError(f"--sim-i2c: {error}") from None
+        raise UserError(f"--sim-i2c: {error}") from None
     options.hardware.default_scan = default_scan(listed)
     options.resources = {
         name: str(count) for name, count in layout.capacity(options.pods).items()
@@ -44,13 +44,10 @@ def use_real_limits(options: NodeOptions, *, is_worker: bool) -> None:
 def _layout(name: str) -> Layout:
     """A broken file of another board matters only if no correct file has the name."""
     own = catalog.user_folder()
-    try:
-        if name in catalog.names(own) and (layouts := catalog.board(name, own).hardware):
-            return layouts[0]
-        known = catalog.readable_layouts(own)
-        known = known if name in known else catalog.layouts(own)
-    except BoardError as error:
-        raise StartError(str(error)) from None
+    if name in catalog.names(own) and (layouts := catalog.board(name, own).hardware):
+        return layouts[0]
+    known = catalog.readable_layouts(own)
+    known = known if name in known else catalog.layouts(own)
     if name not in known:
-        raise StartError(f'--hardware "{name}": {text.hardware.unknown_board(boards=", ".join(known))}')
+        raise UserError(f'--hardware "{name}": {text.hardware.unknown_board(boards=", ".join(known))}')
     return known[name]

@@ -14,12 +14,12 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from kube32.client.transport import TransportError, is_untrusted
+from kube32.console.errors import UserError
 from kube32.contract import text as messages
 from kube32.formats.duration import parse_ms
 from kube32.model.join_secrets import NO_END, ca_fingerprint, join_secret
 from kube32.net.hosts import https_url, is_loopback
 from kube32.sim.addresses import ANYWHERE, own_addresses
-from kube32.sim.options import StartError
 from kube32.system.sockets import error_number
 
 API_PORT = 6443
@@ -41,11 +41,11 @@ class JoinToken:
 
     @classmethod
     def read(cls, text: str) -> "JoinToken":
-        """Raises StartError if it is not whole."""
+        """Raises UserError if it is not whole."""
         found = _TOKEN.fullmatch(text.strip())
         if found is None:
             what = "the token is incomplete or malformed" if text.strip() else "the token is missing"
-            raise StartError(
+            raise UserError(
                 f"--token: {what}; copy the line that kube32-sim invite prints on the other computer"
             )
         return cls(*found.groups())
@@ -65,7 +65,7 @@ class JoinToken:
 
 
 def server_url(value: str) -> str:
-    """The URL of an API server; scheme and port may be left out. Raises StartError."""
+    """The URL of an API server; scheme and port may be left out. Raises UserError."""
     text = (
         value
         if "//" in value
@@ -79,7 +79,7 @@ def server_url(value: str) -> str:
     except ValueError:
         host, port = None, 0
     if not host or parts.scheme != "https" or parts.path.strip("/") or parts.query:
-        raise StartError(
+        raise UserError(
             f'invalid URL "{value}": give the address of the control plane, such as https://192.168.1.5:6443'
         )
     return https_url(host, port)
@@ -110,13 +110,13 @@ def why_silent(server: str, error: BaseException) -> str:
 
 
 def _ttl_ms(ttl: str) -> int:
-    """The time for which a token is good, 0 for ever. Raises StartError."""
+    """The time for which a token is good, 0 for ever. Raises UserError."""
     try:
         found = parse_ms(ttl)
     except ValueError:
         found = 0
     if found < _LEAST_TTL_MS and ttl != _FOR_EVER:
-        raise StartError(
+        raise UserError(
             f'--ttl "{ttl}": give a duration of 1s or more, such as 30m or 24h, '
             "or 0 for a token that never expires"
         )
@@ -135,7 +135,7 @@ class Invitation:
     advertised: str
 
     def lines(self, ttl: str = DEFAULT_TTL) -> list[str]:
-        """Says it, with the address that this computer has now, and with a new token. Raises StartError for a `ttl`
+        """Says it, with the address that this computer has now, and with a new token. Raises UserError for a `ttl`
         that is none.
         """
         token = JoinToken.read(self.token).ending(_ttl_ms(ttl))

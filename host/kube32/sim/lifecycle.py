@@ -9,12 +9,13 @@ import click
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change
+from kube32.console.errors import UserError
 from kube32.sim import background, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
-from kube32.sim.exits import one_line_errors
+from kube32.sim.exits import ends_cleanly
 from kube32.sim.joining import DEFAULT_TTL, JoinToken, server_url
 from kube32.sim.members import record_or_none, start_boards, start_node, stop_cluster
-from kube32.sim.options import StartError, check_name, check_nodes, default_name
+from kube32.sim.options import check_name, check_nodes, default_name
 from kube32.sim.startup import connect, invitation, start_cluster
 from kube32.sim.up import checked_options, up
 from kube32.sim.wiring import plug_projects
@@ -33,19 +34,19 @@ _name = click.argument("name", default="", metavar="[NAME]", help="Cluster name;
     metavar="TIME",
     help="Token lifetime, such as 30m, or 0 for a token that never expires.",
 )
-@one_line_errors
+@ends_cleanly
 def invite(name: str, ttl: str) -> None:
     """Print a join command with a new token."""
     cluster = find_cluster(name, lambda one: one.runs and not one.is_worker)
     if cluster.is_worker:
-        raise StartError(f"{cluster.name} is a worker; run this command on the control plane's computer")
+        raise UserError(f"{cluster.name} is a worker; run this command on the control plane's computer")
     if cluster.pid() is None:
-        raise StartError(
+        raise UserError(
             f"cluster {cluster.name} is not running; start it with kube32-sim up {cluster.name} --network"
         )
     lines = invitation(cluster, ttl)
     if not lines:
-        raise StartError(
+        raise UserError(
             f"cluster {cluster.name} listens only on loopback. To open it to the network: kube32-sim stop "
             f"{cluster.name}, then kube32-sim up {cluster.name} --network"
         )
@@ -70,7 +71,7 @@ def invite(name: str, ttl: str) -> None:
 )
 @click.option("--name", default="", help="Node name (default: the hostname).")
 @click.option("--nodes", default=1, show_default=True, metavar="N", help="Number of nodes.")
-@one_line_errors
+@ends_cleanly
 def join(url: str, options: Sequence[str], token: str, name: str, nodes: int) -> None:
     """Join a remote cluster as a background worker."""
     cluster = ClusterFolder(check_name(name or default_name()))
@@ -80,11 +81,11 @@ def join(url: str, options: Sequence[str], token: str, name: str, nodes: int) ->
     check_nodes(nodes, cluster.name, 0)
     with changing():
         if cluster.exists and not cluster.is_worker:
-            raise StartError(
+            raise UserError(
                 f"{cluster.path} belongs to the cluster {cluster.name}: choose another --name for the worker"
             )
         if cluster.pid() is not None:
-            raise StartError(
+            raise UserError(
                 f"worker {cluster.name} is already running; to stop it: kube32-sim stop {cluster.name}"
             )
         shrinking.check_worker(cluster, nodes)
@@ -95,7 +96,7 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
     if record.cluster:
         owner = ClusterFolder(record.cluster)
         if not owner.runs:
-            raise StartError(
+            raise UserError(
                 f"cannot start {cluster.name}: its cluster {owner.name} is not running; "
                 f"run kube32-sim start {owner.name}, or add --alone to run this node without its control plane"
             )
@@ -113,18 +114,18 @@ def _start_worker(cluster: ClusterFolder, record: Record) -> None:
     is_flag=True,
     help="Start a board or worker without waiting for its control plane, as if it were offline.",
 )
-@one_line_errors
+@ends_cleanly
 def start(name: str, alone: bool = False) -> None:
     """Start a stopped cluster and resume its pods."""
     with changing():
         cluster = find_cluster(name, lambda one: one.can_start)
         record = cluster.record
         if record is None:
-            raise StartError(
+            raise UserError(
                 f"{cluster.name} was not created by kube32-sim up; run kube32-sim up {cluster.name} [--nodes N]"
             )
         if alone and (not record.join or record.qemu_image):
-            raise StartError(f"--alone applies only to a board or worker outside QEMU, not to {cluster.name}")
+            raise UserError(f"--alone applies only to a board or worker outside QEMU, not to {cluster.name}")
         if record.join:
             if cluster.pid() is not None:
                 print(f"Worker {cluster.name} is already running.")
@@ -147,7 +148,7 @@ def start(name: str, alone: bool = False) -> None:
 
 @click.command()
 @_name
-@one_line_errors
+@ends_cleanly
 def stop(name: str) -> None:
     """Save pod state and stop a cluster."""
     with changing():
@@ -159,7 +160,7 @@ def stop(name: str) -> None:
 
 @click.command()
 @click.argument("name", help="Cluster name.")
-@one_line_errors
+@ends_cleanly
 def rm(name: str) -> None:
     """Stop a cluster and delete its data and context."""
     with changing():
@@ -176,7 +177,7 @@ def rm(name: str) -> None:
             try:
                 drop_context(target, cluster.context)
             except KubeconfigError as error:
-                raise StartError(
+                raise UserError(
                     f"cluster {cluster.name} is deleted, but its kubeconfig context {cluster.context} "
                     f"could not be removed: {error}"
                 ) from None
@@ -195,7 +196,7 @@ def rm(name: str) -> None:
 
 
 @click.command()
-@one_line_errors
+@ends_cleanly
 def ls() -> None:
     """List your clusters and workers."""
     rows = [("NAME", "STATUS", "NODES", "SERVER", "CONTEXT", "TYPE")]
@@ -221,12 +222,12 @@ def ls() -> None:
 @click.command()
 @_name
 @click.option("--follow", "-f", is_flag=True, help="Follow the log until Ctrl-C or until the cluster stops.")
-@one_line_errors
+@ends_cleanly
 def logs(name: str, follow: bool) -> None:
     """Print the log of a background cluster."""
     cluster = find_cluster(name, lambda one: one.runs)
     if not cluster.log.exists():
-        raise StartError(f"{cluster.name} has no log: it has only run in the foreground")
+        raise UserError(f"{cluster.name} has no log: it has only run in the foreground")
     with cluster.log.open("rb") as log:
         while True:
             ended = follow and cluster.pid() is None

@@ -3,6 +3,7 @@
 from http import HTTPStatus
 
 from kube32.client.transport import Transport
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, text
 from kube32.egress.dialer import Dialer
 from kube32.kubelet.calls.calls import NotDelivered as Refused
@@ -16,7 +17,7 @@ from kube32.proxy.egress import Egress
 from kube32.proxy.listeners import Listeners
 from kube32.proxy.pods import NotDelivered, PodAnswer, PodRequest, RemotePods, failed
 from kube32.proxy.socket_gateway import SocketGateway
-from kube32.sim.options import INGRESS_PORT, Seat, SimOptions, StartError
+from kube32.sim.options import INGRESS_PORT, Seat, SimOptions
 
 _PORTS_TRIED = 100
 
@@ -104,7 +105,7 @@ def make_listeners(
 async def start_listeners(listeners: Listeners, options: SimOptions, offer: NodeOptions) -> None:
     """Starts them and writes the address of the Ingress into the Node.
 
-    Raises StartError if the address that the user chose cannot be had; else the next free port is taken.
+    Raises UserError if the address that the user chose cannot be had; else the next free port is taken.
     """
     following = iter(
         (*range(INGRESS_PORT + 1, INGRESS_PORT + _PORTS_TRIED), 0) if options.any_ingress else ()
@@ -121,7 +122,7 @@ async def start_listeners(listeners: Listeners, options: SimOptions, offer: Node
                     if options.ingress
                     else "cannot start the Ingress listener"
                 )
-                raise StartError(f"{where}: {error.strerror or error}") from None
+                raise UserError(f"{where}: {error.strerror or error}") from None
             listeners.ingress.port = port
     tell_ingress(listeners, offer)
 

@@ -7,20 +7,20 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 
 from kube32.client import mdns
-from kube32.sim.options import StartError
+from kube32.console.errors import UserError
 from kube32.system.sockets import bind_shared
 
 
 @asynccontextmanager
 async def answering(name: str, address: Callable[[], str]) -> AsyncIterator[None]:
-    """Answers the one-shot queries of boards for `name` with the current IPv4 `address`. Raises StartError."""
+    """Answers the one-shot queries of boards for `name` with the current IPv4 `address`. Raises UserError."""
     loop = asyncio.get_running_loop()
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
         try:
             group = mdns.group_address()
             _listen(udp, group, str(ipaddress.IPv4Address(address())))
         except (OSError, ValueError) as error:
-            raise StartError(f"--mdns {name}: {error}") from None
+            raise UserError(f"--mdns {name}: {error}") from None
 
         def answer() -> None:
             with suppress(OSError):

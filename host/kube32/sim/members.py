@@ -2,9 +2,10 @@
 
 from collections.abc import Mapping, Sequence
 
+from kube32.console.errors import UserError
 from kube32.sim import background, boards, qemu
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import StartError, check_name
+from kube32.sim.options import check_name
 from kube32.sim.startup import STATE_LOST
 
 
@@ -29,13 +30,13 @@ def start_boards(
         image = (images or {}).get(kind, "")
         if name in there:
             if image and not (there[name].record or Record(1)).qemu_image:
-                raise StartError(
+                raise UserError(
                     f"board {name} exists and runs without QEMU; to replace it: kube32-sim rm {name}"
                 )
             continue
         one = there[name] = ClusterFolder(name)
         if one.exists:
-            raise StartError(
+            raise UserError(
                 f"{one.path} already exists and is not a board of {cluster.name}; see kube32-sim ls"
             )
         new = Record(
@@ -58,7 +59,7 @@ def start_boards(
 
 
 def stop_cluster(cluster: ClusterFolder) -> bool:
-    """Stops it with its members, saving their pods. Returns whether it was running. Raises StartError."""
+    """Stops it with its members, saving their pods. Returns whether it was running. Raises UserError."""
     # Workers hand their pods to a simulator, which saves them. A board has no capacity for them, so it stops
     # first and each worker saves its own.
     record = record_or_none(cluster)
@@ -77,7 +78,7 @@ def record_or_none(cluster: ClusterFolder) -> Record | None:
     """How it was started, None also if that cannot be read."""
     try:
         return cluster.record
-    except StartError:
+    except UserError:
         return None
 
 
@@ -106,7 +107,7 @@ def _start_simulated_workers(cluster: ClusterFolder) -> None:
     for number in range(2, record.nodes + 1):
         worker = ClusterFolder(f"{cluster.name}-{number}")
         if worker.exists and worker.owner != cluster.name:
-            raise StartError(
+            raise UserError(
                 f"{worker.path} already exists and is not a node of {cluster.name}; see kube32-sim ls"
             )
         if not worker.runs:

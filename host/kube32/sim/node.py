@@ -7,6 +7,7 @@ from typing import Any, Protocol
 
 from kube32.client.api import ApiClient
 from kube32.client.transport import Transport
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.kubelet.endpoints.server import Credentials
 from kube32.kubelet.kubelet import Kubelet
@@ -14,7 +15,7 @@ from kube32.kubelet.node.departure import Departure
 from kube32.kubelet.node.keeper import Keeper
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.listeners import make_listeners, start_listeners, tell_ingress
-from kube32.sim.options import Seat, SimOptions, StartError
+from kube32.sim.options import Seat, SimOptions
 from kube32.wasm import Engine
 
 
@@ -92,15 +93,15 @@ class SimNode:
         self._is_open = True
 
     async def start(self) -> None:
-        """Listens, registers the node and runs its pods, in the background. Raises StartError if a port is taken."""
+        """Listens, registers the node and runs its pods, in the background. Raises UserError if a port is taken."""
         await self._open()
         try:
             await self._kubelet.start()
         except OSError as error:
             if error.errno == errno.ENOMEM:
-                raise StartError(str(error.strerror)) from None
+                raise UserError(str(error.strerror)) from None
             where = f"{self._options.bind}:{self._seat.kubelet_port}"
-            raise StartError(
+            raise UserError(
                 f"the kubelet of node {self.name} cannot listen on {where}: {error.strerror or error}; "
                 "see --node-ip and --kubelet-port"
             ) from None
@@ -138,7 +139,7 @@ class SimNode:
 
 
 async def start_all(nodes: Iterable[SimNode]) -> None:
-    """Starts the nodes of a process side by side. Raises StartError when all have tried."""
+    """Starts the nodes of a process side by side. Raises UserError when all have tried."""
     for failure in await asyncio.gather(*(node.start() for node in nodes), return_exceptions=True):
         if failure is not None:
             raise failure

@@ -3,16 +3,17 @@
 from pathlib import Path
 
 from kube32.api.admission import names
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, limits_for
 from kube32.kubelet.node.status import NodeOptions
-from kube32.sim.options import Seat, SimOptions, StartError, pairs, quantity
+from kube32.sim.options import Seat, SimOptions, pairs, quantity
 
 _STORAGE_CAPABILITY = "SD"
 Offer = tuple[Seat, NodeOptions]
 
 
 def offers_of(options: SimOptions) -> list[Offer]:
-    """What each node of the process offers. Raises StartError with the flag that is wrong."""
+    """What each node of the process offers. Raises UserError with the flag that is wrong."""
     limits = limits_for(options.profile)
     offers = [(seat, _offer_of(seat, options, limits)) for seat in options.seats]
     if options.node.hardware or options.node.i2c_parts:
@@ -33,22 +34,22 @@ def _offer_of(seat: Seat, options: SimOptions, limits: Limits) -> NodeOptions:
     flags = options.node
     for name in flags.capabilities:
         if name not in NAMES.grant_capabilities:
-            raise StartError(f'--capability "{name}": give one of {", ".join(NAMES.grant_capabilities)}')
+            raise UserError(f'--capability "{name}": give one of {", ".join(NAMES.grant_capabilities)}')
     resources = pairs("--resource", flags.resources)
     for name, amount in resources.items():
         if not name.startswith((NAMES.resource_hardware_prefix, NAMES.resource_esp32_prefix)):
             prefixes = f"{NAMES.resource_hardware_prefix} or {NAMES.resource_esp32_prefix}"
-            raise StartError(f'--resource "{name}": the name must begin with {prefixes}')
+            raise UserError(f'--resource "{name}": the name must begin with {prefixes}')
         quantity("--resource", amount)
     labels = pairs("--label", flags.labels)
     for key, value in labels.items():
         if broken := [*names.qualified_name(key), *names.label_value(value)]:
-            raise StartError(f'--label "{key}={value}": {broken[0]}')
+            raise UserError(f'--label "{key}={value}": {broken[0]}')
     role = NAMES.label_control_plane if seat.first and not options.worker else NAMES.label_worker
     labels = {role: "", **labels}
     for name in resources:
         if broken := names.qualified_name(name):
-            raise StartError(f'--resource "{name}": {broken[0]}')
+            raise UserError(f'--resource "{name}": {broken[0]}')
     for name in NAMES.resources_everywhere:
         resources.setdefault(name, str(flags.pods or limits.node_pods))
     memory_bytes = quantity("--memory", flags.memory) if flags.memory else limits.node_memory_bytes
@@ -85,7 +86,7 @@ def _storage(seat: Seat, wanted: Path | None) -> Path:
             # Not those above it: they are missing if the name is mistyped.
             place.mkdir(exist_ok=True, mode=0o700)
         except FileExistsError:
-            raise StartError(f"--storage {place} is not a directory") from None
+            raise UserError(f"--storage {place} is not a directory") from None
         except OSError as error:
-            raise StartError(f"--storage {place}: {error.strerror}") from None
+            raise UserError(f"--storage {place}: {error.strerror}") from None
     return part

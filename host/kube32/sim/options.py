@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from ipaddress import IPv4Network
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, Limits
 from kube32.formats.quantity import parse as parse_quantity
 from kube32.model.names import is_dns_subdomain
@@ -21,10 +22,6 @@ INGRESS_PORT = 8080
 """The first port that is tried for Ingresses if the user did not choose one."""
 MOST_NODES = 50
 """Nodes of one process: enough for any trial, and a slip of the finger does not start thousands of threads."""
-
-
-class StartError(Exception):
-    """Something that the user can mend. It is printed as one line, and the exit code is 2."""
 
 
 @dataclass(slots=True)
@@ -135,9 +132,9 @@ def check_name_or_none(name: str) -> str | None:
 
 
 def check_name(name: str, option: str = "--name ") -> str:
-    """Returns the name, which was typed behind `option`. Raises StartError if it cannot name a node."""
+    """Returns the name, which was typed behind `option`. Raises UserError if it cannot name a node."""
     if check_name_or_none(name) is None:
-        raise StartError(
+        raise UserError(
             f'{option}"{name}": a node name must consist of lowercase letters, digits, "-" and ".", '
             f"start and end with a letter or digit, and have at most {CONSTANTS.node_name_chars} characters"
         )
@@ -145,23 +142,23 @@ def check_name(name: str, option: str = "--name ") -> str:
 
 
 def check_nodes(count: int, name: str, kubelet_port: int, joined: Limits | None = None) -> int:
-    """Returns the number of nodes. Raises StartError if there cannot be so many.
+    """Returns the number of nodes. Raises UserError if there cannot be so many.
 
     `joined`: the limits of the control plane that they join. Each takes one of its watches, and users need some too.
     """
     if not 1 <= count <= MOST_NODES:
-        raise StartError(f"--nodes {count}: give a number from 1 to {MOST_NODES}")
+        raise UserError(f"--nodes {count}: give a number from 1 to {MOST_NODES}")
     if joined is not None and count > max(joined.watch_streams // 2, 1):
-        raise StartError(
+        raise UserError(
             f"--nodes {count}: each node that joins uses one of the control plane's {joined.watch_streams} "
             f"watches, and clients need some too; give at most {joined.watch_streams // 2}, or pass --nodes "
             "to the control plane instead"
         )
     last = f"{name}-{count}"
     if count > 1 and check_name_or_none(last) is None:
-        raise StartError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter name')
+        raise UserError(f'--nodes {count}: "{last}" is too long for a node name; choose a shorter name')
     if kubelet_port + count - 1 > LARGEST_PORT:
-        raise StartError(
+        raise UserError(
             f"--kubelet-port {kubelet_port}: {count} nodes need consecutive ports, and the last would "
             f"exceed {LARGEST_PORT}; choose a lower port"
         )
@@ -174,10 +171,10 @@ def default_data_dir(name: str) -> Path:
 
 
 def parse_listen(value: str, flag: str = "--listen", example: str = "127.0.0.1:6443") -> tuple[str, int]:
-    """Host and port of HOST:PORT, [IPv6]:PORT or :PORT. Raises StartError with the flag."""
+    """Host and port of HOST:PORT, [IPv6]:PORT or :PORT. Raises UserError with the flag."""
     host, colon, port = value.rpartition(":")
     if not colon or not port.isascii() or not port.isdigit() or int(port) > LARGEST_PORT:
-        raise StartError(f'{flag} "{value}": give HOST:PORT, such as {example}')
+        raise UserError(f'{flag} "{value}": give HOST:PORT, such as {example}')
     return host.strip("[]") or "0.0.0.0", int(port)
 
 
@@ -187,7 +184,7 @@ def pairs(flag: str, values: list[str]) -> dict[str, str]:
     for value in values:
         key, equals, rest = value.partition("=")
         if not equals or not key:
-            raise StartError(f'{flag} "{value}": give KEY=VALUE')
+            raise UserError(f'{flag} "{value}": give KEY=VALUE')
         found[key] = rest
     return found
 
@@ -200,50 +197,50 @@ def quantity(flag: str, value: str, unit: int = 1) -> int:
         amount = 0
     if amount <= 0:
         example = "512Mi" if unit == 1 else "500m"
-        raise StartError(f'{flag} "{value}": give a quantity above zero, such as 2 or {example}')
+        raise UserError(f'{flag} "{value}": give a quantity above zero, such as 2 or {example}')
     return amount
 
 
 def check_ip(flag: str, value: str) -> str:
-    """Returns the IP address, in its usual form. Raises StartError."""
+    """Returns the IP address, in its usual form. Raises UserError."""
     try:
         return str(ipaddress.ip_address(value))
     except ValueError:
-        raise StartError(f'{flag} "{value}": give an IP address') from None
+        raise UserError(f'{flag} "{value}": give an IP address') from None
 
 
 def check_host(flag: str, value: str) -> str:
-    """Returns a DNS name or an IP address. Raises StartError."""
+    """Returns a DNS name or an IP address. Raises UserError."""
     try:
         return value if is_dns_subdomain(value.lower()) else check_ip(flag, value)
-    except StartError:
-        raise StartError(f'{flag} "{value}": give a hostname or an IP address') from None
+    except UserError:
+        raise UserError(f'{flag} "{value}": give a hostname or an IP address') from None
 
 
 def prepare_data_dir(path: Path, flag: str = "--data-dir ", advice: str = "choose another directory") -> None:
-    """Makes the data directory, mode 0700. Raises StartError, with `flag` and `advice`, if it cannot be written."""
+    """Makes the data directory, mode 0700. Raises UserError, with `flag` and `advice`, if it cannot be written."""
     try:
         make_private_folder(path)
     except OSError as error:
-        raise StartError(f"{flag}{path}: {error.strerror}; {advice}") from None
+        raise UserError(f"{flag}{path}: {error.strerror}; {advice}") from None
     if not path.is_dir() or not os.access(path, os.W_OK | os.X_OK):
-        raise StartError(f"{flag}{path}: cannot be written; {advice}")
+        raise UserError(f"{flag}{path}: cannot be written; {advice}")
 
 
 def parse_egress_allow(cidr: str) -> str:
-    """Raises StartError unless it is an IPv4 address or range."""
+    """Raises UserError unless it is an IPv4 address or range."""
     try:
         return str(IPv4Network(cidr, strict=False))
     except ValueError:
-        raise StartError(f"--egress-allow {cidr}: give an IPv4 range such as 127.0.0.1/32") from None
+        raise UserError(f"--egress-allow {cidr}: give an IPv4 range such as 127.0.0.1/32") from None
 
 
 def read_egress_roots(path: Path) -> str:
-    """Raises StartError unless the file has certificates in PEM."""
+    """Raises UserError unless the file has certificates in PEM."""
     try:
         roots = path.read_text(encoding="ascii", errors="ignore")
     except OSError as error:
-        raise StartError(f"--egress-ca {path}: {error.strerror}") from None
+        raise UserError(f"--egress-ca {path}: {error.strerror}") from None
     if not any(map(client_context(is_board=False).add_root, split(roots.encode()))):
-        raise StartError(f"--egress-ca {path}: it contains no PEM certificate")
+        raise UserError(f"--egress-ca {path}: it contains no PEM certificate")
     return roots

@@ -3,10 +3,11 @@
 A bare port follows the API server's host, so it is on the network only while the API server is.
 """
 
+from kube32.console.errors import UserError
 from kube32.net.hosts import is_loopback
 from kube32.sim.addresses import everywhere, is_free
 from kube32.sim.clusters import Record
-from kube32.sim.options import LARGEST_PORT, StartError, parse_listen
+from kube32.sim.options import LARGEST_PORT, parse_listen
 
 AUTOMATIC = "auto"
 DEFAULT_PORT = 6480
@@ -14,7 +15,7 @@ _FLAG = "--plain"
 
 
 def configure(record: Record, wanted: str) -> None:
-    """Sets the listener to AUTOMATIC, [HOST:]PORT, or "" for none. Raises StartError."""
+    """Sets the listener to AUTOMATIC, [HOST:]PORT, or "" for none. Raises UserError."""
     if wanted == AUTOMATIC:  # boards store the port, so one that was chosen before stays
         wanted = setting(record).rpartition(":")[2] or str(_free_port())
     elif wanted:
@@ -53,4 +54,4 @@ def _free_port() -> int:
     for port in range(DEFAULT_PORT, LARGEST_PORT + 1):
         if is_free("0.0.0.0", port):
             return port
-    raise StartError(f"{_FLAG}: no port from {DEFAULT_PORT} to {LARGEST_PORT} is free")
+    raise UserError(f"{_FLAG}: no port from {DEFAULT_PORT} to {LARGEST_PORT} is free")

@@ -3,20 +3,21 @@
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits
 from kube32.kubelet.endpoints.local_calls import LocalCalls
 from kube32.proxy.pod_port import PodPort
 from kube32.proxy.pods import Pods, RemotePods
 from kube32.sim.listeners import LocalPods
 from kube32.sim.node import SimNode
-from kube32.sim.options import SimOptions, StartError
+from kube32.sim.options import SimOptions
 
 
 @asynccontextmanager
 async def pod_port(
     nodes: Sequence[SimNode], options: SimOptions, limits: Limits
 ) -> AsyncIterator[dict[str, int]]:
-    """Serves the port of --pod-port, if there is one; for the ready file. Raises StartError if it is taken."""
+    """Serves the port of --pod-port, if there is one; for the ready file. Raises UserError if it is taken."""
     if options.pod_port is None:
         yield {}
         return
@@ -24,7 +25,7 @@ async def pod_port(
     try:
         await port.start()
     except OSError as error:
-        raise StartError(f"--pod-port {options.pod_port}: {error.strerror or error}") from None
+        raise UserError(f"--pod-port {options.pod_port}: {error.strerror or error}") from None
     print(
         f"kube32-sim: pods are served at http://{port.host}:{port.port}/; select one with the header "
         f"{NAMES.header_pod}: NAMESPACE/NAME",

@@ -15,8 +15,9 @@ from typing import Any, Self
 
 import orjson
 
+from kube32.console.errors import UserError
 from kube32.console.terminal import escape_output
-from kube32.sim.options import StartError, prepare_data_dir
+from kube32.sim.options import prepare_data_dir
 from kube32.system import files, loop
 from kube32.system.disk import is_full, write_atomic
 from kube32.system.processes import allow_many_connections, keep_heap_small
@@ -36,17 +37,17 @@ class DataDirLock:
         try:
             self._fd = files.open_fd(self._path, os.O_RDWR | os.O_CREAT)
         except OSError as error:
-            raise StartError(f"{self._path}: {error.strerror}; choose another --data-dir") from None
+            raise UserError(f"{error.strerror}; choose another --data-dir", file=self._path) from None
         if not self._take():
             pid = os.read(self._fd, 32).decode("ascii", "replace").strip()
             owner = f"process {pid}" if pid else "another process"
             os.close(self._fd)
             folder = self._path.parent
             if (folder / "cluster.json").exists():  # another folder would be another, empty cluster
-                raise StartError(
+                raise UserError(
                     f"{folder.name} is already running ({owner}); to stop it: kube32-sim stop {folder.name}"
                 ) from None
-            raise StartError(f"{folder} is in use by {owner}; choose another --data-dir") from None
+            raise UserError(f"{folder} is in use by {owner}; choose another --data-dir") from None
         self.name_holder(os.getpid())
         return self
 
@@ -85,7 +86,7 @@ class DataDirLock:
 
 @contextmanager
 def used_data_dir(path: Path) -> Iterator[None]:
-    """Makes and holds the data directory while the process lives. Raises StartError.
+    """Makes and holds the data directory while the process lives. Raises UserError.
 
     A new one in which nothing came to run is deleted again: `kube32-sim ls` would list it for ever.
     """
@@ -121,7 +122,7 @@ def write_ready_file(path: Path | None, facts: dict[str, Any]) -> None:
             path, orjson.dumps({"pid": os.getpid(), **facts}, option=orjson.OPT_INDENT_2).decode() + "\n"
         )
     except OSError as error:
-        raise StartError(f"--ready-file {path}: {error.strerror}") from None
+        raise UserError(f"--ready-file {path}: {error.strerror}") from None
 
 
 class StopSignal:
@@ -197,22 +198,8 @@ def speak_patiently() -> None:
 
 
 def run_process(main: Callable[[], Coroutine[Any, Any, None]]) -> None:
-    """Runs the process, on uvloop if it is installed.
-
-    A StartError, and a file that cannot be read or written, become one line on stderr and exit code 2.
-    """
+    """Runs the process, on uvloop if it is installed."""
     speak_patiently()
     keep_heap_small()
     allow_many_connections()
-    try:
-        loop.run(main(), uvloop=True)
-    except StartError as error:
-        print(f"kube32-sim: {error}", file=sys.stderr)
-        raise SystemExit(2) from None
-    except OSError as error:
-        if error.filename is None:
-            raise
-        print(f"kube32-sim: {error.filename}: {error.strerror}", file=sys.stderr)
-        raise SystemExit(2) from None
-    except KeyboardInterrupt:  # before the signals have their handlers
-        raise SystemExit(130) from None
+    loop.run(main(), uvloop=True)

@@ -14,13 +14,14 @@ from kube32 import system
 from kube32.boards.catalog import VARIABLE as BOARDS_VARIABLE
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import load_kubeconfig
+from kube32.console.errors import UserError
 from kube32.contract import JOIN_PATH
 from kube32.model.objects import Obj
 from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
 from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import StartError, parse_listen
+from kube32.sim.options import parse_listen
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
 
@@ -31,25 +32,25 @@ _REQUEST_S = 120
 
 
 def build(board: str) -> str:
-    """Checks that QEMU can run the board, builds its image, and returns that folder. Raises StartError."""
+    """Checks that QEMU can run the board, builds its image, and returns that folder. Raises UserError."""
     if refusal := system.needs_linux("--qemu"):
-        raise StartError(refusal)
+        raise UserError(refusal)
     done = subprocess.run([*_COMMAND, "prepare", board], stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        raise StartError(
+        raise UserError(
             done.stdout.strip() or f"the firmware build for {board} exited with code {done.returncode}"
         )
     return done.stdout.splitlines()[-1]
 
 
 def check_same_control_plane(cluster: ClusterFolder, board: str, is_emulated: bool) -> None:
-    """Raises StartError if `up --control-plane` would replace the storage of an existing cluster."""
+    """Raises UserError if `up --control-plane` would replace the storage of an existing cluster."""
     record = cluster.record
     if record is None or not record.control_plane:
         return
     if (is_emulated and not record.qemu_image) or (record.qemu_image and board != record.control_plane):
         where = "in QEMU" if record.qemu_image else "without QEMU"
-        raise StartError(
+        raise UserError(
             f"cluster {cluster.name} runs its control plane on board type {record.control_plane} {where}, "
             "and its data cannot be converted: choose another name, or delete the cluster with "
             f"kube32-sim rm {cluster.name}"
@@ -57,16 +58,14 @@ def check_same_control_plane(cluster: ClusterFolder, board: str, is_emulated: bo
 
 
 def check_control_plane(record: Record) -> None:
-    """Raises StartError for options that a control plane in QEMU cannot follow."""
+    """Raises UserError for options that a control plane in QEMU cannot follow."""
     if record.options:
-        raise StartError(f"{record.options[0]} does not apply to a control plane in QEMU")
+        raise UserError(f"{record.options[0]} does not apply to a control plane in QEMU")
     if record.network:
-        raise StartError(
-            "--network does not apply to a control plane in QEMU, which listens on loopback only"
-        )
+        raise UserError("--network does not apply to a control plane in QEMU, which listens on loopback only")
     for flag, address in (("--listen", record.listen), ("--plain", plaintext.address(record))):
         if address and (parse_listen(address)[0] != _LOOPBACK or not parse_listen(address)[1]):
-            raise StartError(
+            raise UserError(
                 f"{flag} {address}: a control plane in QEMU must listen on {_LOOPBACK} "
                 "and a port other than 0"
             )
@@ -78,12 +77,12 @@ def _is_plaintext_token(token: str) -> bool:
 
 
 def _server_for(worker: Record, is_plaintext: bool) -> str:
-    """The URL at which an emulated worker reaches its cluster. Raises StartError."""
+    """The URL at which an emulated worker reaches its cluster. Raises UserError."""
     owner = ClusterFolder(worker.cluster)
     url, record = owner.server, owner.record
     if is_plaintext:
         if not (address := plaintext.address(record) if record else ""):
-            raise StartError(
+            raise UserError(
                 f"this {worker.board} was provisioned for the plaintext listener, which is disabled: run "
                 f"kube32-sim stop {owner.name}, then kube32-sim up {owner.name} --plain. "
                 "To switch the board to TLS, delete it with kube32-sim rm and add it again"
@@ -91,14 +90,14 @@ def _server_for(worker: Record, is_plaintext: bool) -> str:
         url = f"http://{address.replace('0.0.0.0', _LOOPBACK)}"
     host = urlsplit(url).hostname or ""
     if ":" in host or (is_loopback(host) and host not in (_LOOPBACK, "localhost")):
-        raise StartError(
+        raise UserError(
             f"a board in QEMU cannot reach {url}: give the cluster an address on {_LOOPBACK} with --listen or --plain"
         )
     return url
 
 
 def give_token(name: str, worker: Record, plain: bool = False) -> None:
-    """Gives a cluster's worker a token where `worker.kubeconfig` does not serve. Raises StartError.
+    """Gives a cluster's worker a token where `worker.kubeconfig` does not serve. Raises UserError.
 
     A board in QEMU is provisioned once: with `plain` and without PSRAM, for the plaintext listener. A control plane
     in QEMU issues only tokens that expire.
@@ -137,7 +136,7 @@ def _join(cluster: ClusterFolder, spec: Obj) -> Obj:
         return asyncio.run(asyncio.wait_for(request(), _REQUEST_S))
     except (ApiError, OSError) as error:
         cause = str(error) or f"no response within {_REQUEST_S:g} s"
-        raise StartError(
+        raise UserError(
             f"cluster {cluster.name} did not issue a token for node {spec['nodeName']}: {cause}"
         ) from None
 
@@ -145,7 +144,7 @@ def _join(cluster: ClusterFolder, spec: Obj) -> Obj:
 def spawn(node: ClusterFolder, record: Record, log: int, environment: Mapping[str, str]) -> Process:
     """Runs a control plane or a worker. It writes to the open file `log`, and outlives this process.
 
-    Raises StartError.
+    Raises UserError.
     """
     if not record.kubelet_port or not is_free(_LOOPBACK, record.kubelet_port):
         ports = SystemRandom().sample(_KUBELET_PORTS, 100)
@@ -183,6 +182,6 @@ def _listeners(record: Record) -> list[str]:
         if address:
             host, port = parse_listen(address)
             if not is_free(host, port):
-                raise StartError(f"{address} is in use by another program")
+                raise UserError(f"{address} is in use by another program")
             options += [f"--{name}-port", str(port)]
     return options

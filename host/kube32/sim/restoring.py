@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from kube32.backup import archive, folder, plan, startup
-from kube32.backup.model import SIMULATOR_LIMITS, Backup, BackupError
+from kube32.backup.model import SIMULATOR_LIMITS, Backup
 from kube32.backup.options import Choices
+from kube32.console.errors import UserError
 from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
 from kube32.sim.addresses import everywhere, is_free
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import StartError, parse_listen, prepare_data_dir
+from kube32.sim.options import parse_listen, prepare_data_dir
 
 # They select a journal or limits against which the backup is not checked.
 _OTHER_LIMITS = ("--enable-flash", "--profile", "--cluster-limits")
@@ -18,17 +19,14 @@ _OTHER_LIMITS = ("--enable-flash", "--profile", "--cluster-limits")
 
 @contextmanager
 def opened(file: str) -> Iterator[Backup]:
-    """The verified backup. Raises StartError."""
+    """The verified backup. Raises UserError."""
     with _as_start_error(), archive.opened(file) as backup:
         yield backup
 
 
 @contextmanager
 def _as_start_error() -> Iterator[None]:
-    try:
-        yield
-    except BackupError as error:
-        raise StartError(str(error)) from None
+    yield
 
 
 def adopt(record: Record, backup: Backup, *, is_firmware: bool) -> None:
@@ -41,12 +39,12 @@ def adopt(record: Record, backup: Backup, *, is_firmware: bool) -> None:
 
 @_as_start_error()
 def restore(cluster: ClusterFolder, record: Record, backup: Backup, choices: Choices) -> None:
-    """Writes the backup into a stopped cluster's folder. Raises StartError."""
+    """Writes the backup into a stopped cluster's folder. Raises UserError."""
     if record.qemu_image:
-        raise StartError("--restore does not apply to a control plane in QEMU")
+        raise UserError("--restore does not apply to a control plane in QEMU")
     given = [word.partition("=")[0] for word in record.options]
     if other := [flag for flag in _OTHER_LIMITS if flag in given and not record.control_plane]:
-        raise StartError(
+        raise UserError(
             f"--restore cannot be combined with {other[0]}; for a board's limits, use --control-plane devkit"
         )
     used, kept = folder.check(cluster.path, replace=choices.replace), folder.saved_states(cluster.path)
@@ -73,6 +71,6 @@ def _check_addresses(record: Record) -> None:
         if address:
             host, port = parse_listen(address)
             if not is_free(everywhere(host) if record.network and is_loopback(host) else host, port):
-                raise StartError(
+                raise UserError(
                     f"{address} is in use: stop the program that uses it, or choose another address with {flag}"
                 )

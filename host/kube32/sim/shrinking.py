@@ -7,6 +7,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiClient, ApiError
 from kube32.client.kubeconfig import KubeconfigError
+from kube32.console.errors import UserError
 from kube32.model.checkpoints import is_over, phase_of
 from kube32.model.objects import (
     Obj,
@@ -21,7 +22,6 @@ from kube32.model.objects import (
 )
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.members import start_boards, stop_cluster
-from kube32.sim.options import StartError
 from kube32.sim.startup import start_cluster
 
 _POLL_S = 0.1
@@ -37,7 +37,7 @@ def dropped_nodes(name: str, before: int, after: int) -> list[str]:
 def vacate(cluster: ClusterFolder, record: Record, target: Path, nodes: list[str]) -> None:
     """Runs the cluster as `record` has it, migrates the pods off these nodes, and stops it again.
 
-    Raises StartError if a pod has to stay.
+    Raises UserError if a pod has to stay.
     """
     print(f"Starting {cluster.name} unchanged, to migrate the pods of {', '.join(nodes)}.", flush=True)
     try:
@@ -49,27 +49,27 @@ def vacate(cluster: ClusterFolder, record: Record, target: Path, nodes: list[str
     finally:
         stop_cluster(cluster)
     if obstacle:
-        raise StartError(
+        raise UserError(
             f"cannot remove {', '.join(nodes)}: {obstacle}. Run kube32-sim start {cluster.name}, "
             "move or delete what runs there, stop the cluster, and repeat this command"
         )
 
 
 def forget(cluster: ClusterFolder, nodes: list[str]) -> None:
-    """Deletes the Nodes from the running cluster. Raises StartError."""
+    """Deletes the Nodes from the running cluster. Raises UserError."""
     try:
         asyncio.run(_forget(cluster, nodes))
     except (ApiError, OSError, KubeconfigError) as error:
-        raise StartError(f"{error}; to finish, run kubectl delete node {' '.join(nodes)}") from None
+        raise UserError(f"{error}; to finish, run kubectl delete node {' '.join(nodes)}") from None
     print(f"Removed {', '.join(nodes)}. A higher --nodes brings back a node with its files.")
 
 
 def check_worker(worker: ClusterFolder, nodes: int) -> None:
-    """Raises StartError if a stopped worker has saved pods on more nodes than these."""
+    """Raises UserError if a stopped worker has saved pods on more nodes than these."""
     before = worker.record.nodes if worker.record else 0
     for number in range(nodes + 1, before + 1):
         if any(worker.path.glob(f"node-{number}/pods/*/kept/*.k32s")):
-            raise StartError(
+            raise UserError(
                 f"node {worker.name}-{number} has saved pods; give --nodes {before}, "
                 f"or discard the worker's pods and files with kube32-sim rm {worker.name}"
             )

@@ -1,16 +1,17 @@
 """Starts a background control plane, and writes its kubectl context."""
 
-import sys
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from kube32.client.kubeconfig import KubeconfigError, load_kubeconfig
+from kube32.client.kubeconfig import load_kubeconfig
 from kube32.client.kubeconfig_file import drop_context, file_to_change, put_context
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
 from kube32.sim import background, plaintext
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
-from kube32.sim.options import StartError, parse_listen
+from kube32.sim.options import parse_listen
 from kube32.system import shell
 
 STATE_LOST = (
@@ -36,7 +37,7 @@ def start_cluster(cluster: ClusterFolder, record: Record, target: Path, boards: 
         try:
             background.start(cluster, record, lambda: _put_context(cluster, record, target))
             break
-        except StartError as error:
+        except UserError as error:
             # Another program may have taken an address since it was found free.
             theirs = record.fixed and record.listen in str(error)
             if not tries_left or theirs or "in use" not in str(error):
@@ -49,10 +50,7 @@ def start_cluster(cluster: ClusterFolder, record: Record, target: Path, boards: 
 def _free(wanted: str, what: str, *, tell: bool) -> str:
     address = background.free_address(wanted)
     if tell and address != wanted:
-        print(
-            f"kube32-sim: {wanted} is in use by another program; the {what} now listens on {address}",
-            file=sys.stderr,
-        )
+        SIM.say(f"{wanted} is in use by another program; the {what} now listens on {address}")
     return address
 
 
@@ -98,9 +96,6 @@ def invitation(cluster: ClusterFolder, ttl: str = DEFAULT_TTL) -> list[str]:
     if not told:
         return []
     # The removal of a node may have rotated the join token since the cluster started.
-    try:
-        secret = load_kubeconfig(cluster.path / "worker.kubeconfig").token or ""
-    except KubeconfigError as error:
-        raise StartError(str(error)) from None
+    secret = load_kubeconfig(cluster.path / "worker.kubeconfig").token or ""
     token = JoinToken(JoinToken.read(told["token"]).fingerprint, secret or "")
     return Invitation(**{**told, "token": str(token)}).lines(ttl)

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 
 from kube32.client.api import ApiError
+from kube32.console.messages import SIM
 from kube32.contract import CONSTANTS, Limits, resource_of, text
 from kube32.kubelet.node.departure import Departure
 from kube32.model.checkpoints import phase_of
@@ -71,7 +72,7 @@ def _pods(departures: Sequence[Departure]) -> str:
 
 
 def _say(words: str) -> None:
-    print(f"kube32-sim: {words}", file=sys.stderr, flush=True)
+    SIM.say(words)
 
 
 async def hand_in(nodes: Sequence[SimNode]) -> None:
@@ -112,7 +113,7 @@ async def _save_pods(nodes: Sequence[SimNode]) -> None:
     await asyncio.gather(*(node.keeper.freeze() for node in nodes))
     results = await asyncio.gather(*(node.keeper.save(_Room()) for node in nodes))
     for line in [line for _, lost in results for line in lost]:
-        print(f"kube32-sim: {line}", file=sys.stderr, flush=True)
+        SIM.say(line)
     if saved := sum(count for count, _ in results):
         what = "1 container was" if saved == 1 else f"{saved} containers were"
         print(f"kube32-sim: {what} saved and will resume at the next start", flush=True)

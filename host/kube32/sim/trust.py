@@ -8,9 +8,9 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.sim.joining import JoinToken
-from kube32.sim.options import StartError
 
 _CA_BYTES = 1 << 16
 
@@ -18,7 +18,7 @@ _CA_BYTES = 1 << 16
 async def trusted(server: str, token: JoinToken) -> ClusterAccess:
     """The way to the control plane at `server`, which has proved that it is the one of the token.
 
-    Raises StartError if it is another one, OSError or TimeoutError if it does not answer.
+    Raises UserError if it is another one, OSError or TimeoutError if it does not answer.
     """
     return access_by(server, await _checked_ca(server, token), token)
 
@@ -49,11 +49,11 @@ async def _checked_ca(server: str, token: JoinToken) -> str:
     try:
         certificate = x509.load_pem_x509_certificate(body)
     except ValueError:
-        raise StartError(
+        raise UserError(
             f"{server} is not a Kube32 control plane that accepts nodes: it returned no CA certificate"
         ) from None
     if certificate.fingerprint(SHA256()).hex() != token.fingerprint:
-        raise StartError(
+        raise UserError(
             f"{server} is not the control plane that issued the token: another cluster has this address, or "
             "another host is impersonating it. The token was not sent to it. "
             "Run kube32-sim invite again, and compare the address and the token"

@@ -8,12 +8,13 @@ import click
 
 from kube32.backup.options import Choices, restore_options
 from kube32.client.kubeconfig_file import check_change, file_to_change
+from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, changing
-from kube32.sim.exits import one_line_errors
+from kube32.sim.exits import ends_cleanly
 from kube32.sim.members import start_boards
-from kube32.sim.options import INGRESS_PORT, StartError, check_name, check_nodes, default_name
+from kube32.sim.options import INGRESS_PORT, check_name, check_nodes, default_name
 from kube32.sim.startup import connect, start_cluster
 from kube32.sim.wiring import plug_projects
 
@@ -134,7 +135,7 @@ _PATHS = ("--storage", "--console", "--egress-ca", "--snapshot-dir")
     type=click.Path(path_type=Path),
     help="Write the context to this file instead of $KUBECONFIG or ~/.kube/config.",
 )
-@one_line_errors
+@ends_cleanly
 def up(
     words: Sequence[str],
     nodes: int | None,
@@ -164,7 +165,7 @@ def up(
     firmware as a worker, in its chip's heap. --control-plane runs the firmware as the whole cluster.
     """
     if plain and no_plain:
-        raise StartError("give either --plain or --no-plain")
+        raise UserError("give either --plain or --no-plain")
     plain = "" if no_plain else plain
     named = bool(words) and not words[0].startswith("-")
     backup, choices = None, Choices(replace, revoke, offline, partial)
@@ -172,10 +173,10 @@ def up(
         from kube32.sim import restoring  # slow to import
 
         if emulated and control_plane:
-            raise StartError("--restore does not apply to a control plane in QEMU")
+            raise UserError("--restore does not apply to a control plane in QEMU")
         backup = click.get_current_context().with_resource(restoring.opened(restore))
     elif choices != Choices():
-        raise StartError("--replace, --revoke, --offline and --partial need --restore FILE")
+        raise UserError("--replace, --revoke, --offline and --partial need --restore FILE")
     unnamed = backup.source.name if backup else default_name()
     cluster = ClusterFolder(check_name(words[0], "") if named else check_name(unnamed))
     previous = cluster.record.options if cluster.record else []
@@ -187,11 +188,11 @@ def up(
         firmware_control_plane.check(cluster, control_plane)
         qemu.check_same_control_plane(cluster, control_plane, emulated)
     if chip_heap and (emulated or not control_plane):
-        raise StartError("--chip-heap needs --control-plane BOARD, without --qemu")
+        raise UserError("--chip-heap needs --control-plane BOARD, without --qemu")
     if emulated and not (board or control_plane):
-        raise StartError("--qemu needs --control-plane BOARD or --board BOARD")
+        raise UserError("--qemu needs --control-plane BOARD or --board BOARD")
     if board and sim_i2c and "--hardware" not in boards.with_hardware(options, previous, hardware, None):
-        raise StartError(
+        raise UserError(
             "--sim-i2c needs --hardware. To add a part to a --board node: kube32-cli board NODE plug PART"
         )
     in_qemu = bool(control_plane) and (emulated or bool(cluster.record and cluster.record.qemu_image))
@@ -208,7 +209,7 @@ def up(
         boards.program(fresh=True)
     with changing():
         if cluster.is_worker:
-            raise StartError(
+            raise UserError(
                 f"{cluster.path} belongs to the worker {cluster.name}: choose another name for the cluster"
             )
         before = cluster.record
@@ -217,17 +218,17 @@ def up(
         )
         if cluster.pid() is not None:
             if restore:
-                raise StartError(
+                raise UserError(
                     f"cluster {cluster.name} is already running; to restore over it, run kube32-sim stop "
                     f"{cluster.name} and repeat this command with --replace"
                 )
             if asked or control_plane not in ("", before and before.control_plane):
-                raise StartError(
+                raise UserError(
                     f"cluster {cluster.name} is already running; to change it: kube32-sim stop {cluster.name}, "
                     f"then kube32-sim up {cluster.name} with the new options"
                 )
             if before is None:
-                raise StartError(
+                raise UserError(
                     f"cluster {cluster.name} is already running in the foreground (process {cluster.pid()}); "
                     f"stop it first with kube32-sim stop {cluster.name}"
                 )
@@ -273,13 +274,13 @@ def up(
 def checked_options(options: Sequence[str], previous: Sequence[str] = ()) -> list[str]:
     """Returns the options after --, with absolute paths. `previous` are those that the cluster has stored.
 
-    Raises StartError for an option that `up` sets itself.
+    Raises UserError for an option that `up` sets itself.
     """
     found = []
     for before, word in pairwise(["", *options]):
         flag, equals, value = word.partition("=")
         if flag in _OWN:
-            raise StartError(f"{flag} is not allowed after --; see --help")
+            raise UserError(f"{flag} is not allowed after --; see --help")
         if before in _PATHS:
             word = _stored_path(before, word, previous)
         elif flag in _PATHS and equals:

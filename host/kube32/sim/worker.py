@@ -4,7 +4,6 @@ import asyncio
 import errno
 import os
 import socket
-import sys
 from collections.abc import Awaitable, Callable
 from contextlib import ExitStack
 from functools import partial
@@ -14,6 +13,8 @@ from urllib.parse import urlsplit
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import ClusterAccess, KubeconfigError, load_kubeconfig
 from kube32.client.tasks import Backoff, Tasks
+from kube32.console.errors import UserError
+from kube32.console.messages import SIM
 from kube32.contract import NAMES, Limits, limits_for, text
 from kube32.kubelet.node import resumable
 from kube32.kubelet.node.status import NodeOptions
@@ -23,7 +24,7 @@ from kube32.sim._compiled import compiled_dir
 from kube32.sim.addresses import own_address_towards
 from kube32.sim.node import SimNode, all_ready, facts_of, start_all, stop_all
 from kube32.sim.offer import Offer
-from kube32.sim.options import Seat, SimOptions, StartError
+from kube32.sim.options import Seat, SimOptions
 from kube32.sim.pod_port import pod_port
 from kube32.sim.process import StopSignal, write_ready_file
 from kube32.sim.stopping import hand_in, leave, saving_pods
@@ -93,7 +94,7 @@ async def _access(options: SimOptions) -> ClusterAccess:
         try:
             return load_kubeconfig(options.kubeconfig)
         except KubeconfigError as error:
-            raise StartError(f"--kubeconfig: {error}") from None
+            raise UserError(f"--kubeconfig: {error}") from None
     server, token = joining.server_url(options.join), joining.JoinToken.read(options.token)
     kept = credentials.load(credentials.file_of(options.seats[0]))
     if kept is not None and joining.JoinToken.make(kept.ca_pem, token.secret) == token:
@@ -101,7 +102,7 @@ async def _access(options: SimOptions) -> ClusterAccess:
     try:
         return await trust.trusted(server, token)
     except (OSError, TimeoutError) as error:
-        raise StartError(joining.why_silent(server, error)) from None
+        raise UserError(joining.why_silent(server, error)) from None
 
 
 async def _own_address(server: str) -> str:
@@ -152,7 +153,7 @@ async def _join_or_go_offline(
 async def _resume_all(nodes: list[SimNode]) -> None:
     for node in nodes:
         await node.resume()
-        print(f"kube32-sim: {text.statuses.resumed_offline(node=node.name)}", file=sys.stderr, flush=True)
+        SIM.say(text.statuses.resumed_offline(node=node.name))
 
 
 def _make_node(
@@ -193,12 +194,8 @@ async def _patiently(server: str, seat: Seat, ask: Callable[[], Awaitable[T]]) -
         except (OSError, TimeoutError) as error:
             cause = joining.why_silent(server, error)
             if not joined_before:
-                raise StartError(cause) from None
+                raise UserError(cause) from None
             if told != cause:
-                print(
-                    f"kube32-sim: node {seat.name} cannot connect and keeps retrying: {cause}",
-                    file=sys.stderr,
-                    flush=True,
-                )
+                SIM.say(f"node {seat.name} cannot connect and keeps retrying: {cause}")
                 told = cause
         await backoff.wait()

@@ -23,7 +23,7 @@ from kube32.client.cluster import Target
 from kube32.client.http import HttpTransport
 from kube32.conformance.runner import uninterrupted
 from kube32.conformance.simulator import SIMULATOR
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.net import mock_log
 from kube32.system import files, processes
@@ -87,18 +87,18 @@ class TemporaryCluster:
         await uninterrupted(self._janitor.communicate(b"\n"))
 
     async def start(self) -> None:
-        """Returns when all nodes are Ready. Raises CliError."""
+        """Returns when all nodes are Ready. Raises UserError."""
         for tries_left in reversed(range(_TRIES)):
             try:
                 listen = f"127.0.0.1:{_free_port()}"
                 await self._run("up", NAME, "--listen", listen, "--no-ingress", *self._options)
                 return
-            except CliError as error:
+            except UserError as error:
                 if not tries_left or "in use" not in str(error):
                     raise
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
-        """Adds a simulator node as a process that outlives the control plane's. Raises CliError.
+        """Adds a simulator node as a process that outlives the control plane's. Raises UserError.
 
         Its name must start with WORKER.
         """
@@ -153,11 +153,11 @@ class TemporaryCluster:
         )
 
     async def start_control_plane(self) -> None:
-        """Raises CliError."""
+        """Raises UserError."""
         await self._run("start", NAME)
 
     async def restart(self, *, power_cut: bool) -> None:
-        """Stops all nodes, gracefully or with SIGKILL, and starts them again. Raises CliError."""
+        """Stops all nodes, gracefully or with SIGKILL, and starts them again. Raises UserError."""
         if power_cut:
             await asyncio.to_thread(self._kill)
         else:
@@ -202,7 +202,7 @@ class TemporaryCluster:
                 "\n".join(lines).rpartition("kube32-sim: ")[2]
                 or f"kube32-sim exited with status {process.returncode}"
             )
-            raise CliError(f"the temporary cluster failed: {cause}")
+            raise UserError(f"the temporary cluster failed: {cause}")
 
 
 def _free_port(chosen: Collection[int] = ()) -> int:
@@ -214,4 +214,4 @@ def _free_port(chosen: Collection[int] = ()) -> int:
             tcp.bind(("127.0.0.1", port))
             udp.bind(("127.0.0.1", port))
             return port
-    raise CliError("there is no free port for the temporary cluster")
+    raise UserError("there is no free port for the temporary cluster")

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Mapping
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, containers
 from kube32.model.sockets import host_ports
 from kube32.net.mock_log import PEER_HOST
@@ -43,7 +43,7 @@ class Clients:
             channel.send(step.data)
 
     async def finish(self, step: Send) -> None:
-        """Raises NotYet while the expected bytes may still come, and CliError once they cannot."""
+        """Raises NotYet while the expected bytes may still come, and UserError once they cannot."""
         channel = self._channels[step.port]
         if step.expected and not channel.take(step.expected):
             wanted = script.show(step.expected, step.is_text)
@@ -51,7 +51,7 @@ class Clients:
             problem = f"expected {wanted}, got {received}"
             if channel.is_open:
                 raise NotYet(problem)
-            raise CliError(f"the pod closed the connection: {problem}", 1)
+            raise UserError(f"the pod closed the connection: {problem}", 1)
         if step.closes:
             self._closing.append(self._channels.pop(step.port))
             channel.close()

@@ -7,14 +7,12 @@ from pathlib import Path
 import yaml
 
 from kube32.console import findings as console_findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.model.objects import Obj
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
-from kube32.rules import RulesError
-from kube32.sdk.errors import SdkError
 
 _MOST_PROJECTS = 4
 
@@ -61,11 +59,11 @@ def _is_folder(path: Path) -> bool:
 def devices_of(folder: Path) -> tuple[list[Obj], bool]:
     """Another project's valid Devices, numbers and flags, and whether it could be read without an error."""
     devices: list[Obj] = []
-    with console_findings.collected(CliError, SdkError, RulesError) as findings:
+    with console_findings.collected(UserError) as findings:
         wanted = project_folder.read(folder, "", PodFlags(), secrets={})
         devices += wanted.devices
         with (
-            suppress(CliError),
+            suppress(UserError),
             console_findings.on_trial(),
         ):  # its rules may use the Devices of a third project
             devices += [obj for obj in wanted.rule_objects() if obj["kind"] == "Device"]

@@ -12,7 +12,7 @@ import yaml
 
 from kube32.client.board import RemoteBoard
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.formats.duration import _duration_us
 from kube32.formats.text_files import TextError
@@ -159,7 +159,7 @@ class Plan:
 
 
 def read(file: Path, hardware: str = "cardputer") -> Plan:
-    """`hardware` is the default of that field. Raises CliError with the file and line of the first problem."""
+    """`hardware` is the default of that field. Raises UserError with the file and line of the first problem."""
     try:
         text = file_at(file).read_text(_FILE_BYTES)
         root = yaml_io.compose(text)
@@ -167,13 +167,13 @@ def read(file: Path, hardware: str = "cardputer") -> Plan:
             raise TextError("the file is empty; it needs a list named steps", 1)
         return _plan(root, text, file, hardware)
     except FileNotFoundError:
-        raise CliError(
+        raise UserError(
             f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
         ) from None
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
     except TextError as error:
-        raise CliError(f"{file}:{error.line or 1}: {error.problem}") from None
+        raise UserError(str(error.message), file=file, line=error.line or 1) from None
 
 
 def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
@@ -262,7 +262,9 @@ def _step(node: yaml.Node, file: Path) -> Step:
         raise error_at(node, f"{kind} needs a value; quote text that starts with #")
     try:
         summary, action = _READERS[kind](value, file.parent)
-    except CliError as error:
+    except TextError:
+        raise
+    except UserError as error:
         raise error_at(value, str(error)) from None
     return Step(f"{place} {' '.join(summary.split()):.60}".rstrip(), action)
 

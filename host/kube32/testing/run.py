@@ -9,13 +9,12 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from kube32.boards import limits as boards_limits
-from kube32.boards.fields import BoardError
 from kube32.client import simulated_parts
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster, connected
 from kube32.client.transport import TransportError
 from kube32.conformance.runner import Result
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.hardware import PARTS
 from kube32.contract.mqtt import WORDS as MQTT
 from kube32.model.objects import name_of
@@ -28,7 +27,7 @@ from kube32.testing.steps.runner import Observation, Steps
 from kube32.testing.subject import Subject, _neighbor_nodes, subject_of
 
 SIDES = ("simulator", "firmware")
-_FAILURES = (CliError, ApiError, TransportError, TimeoutError)
+_FAILURES = (UserError, ApiError, TransportError, TimeoutError)
 _LAST_INPUT_S = 0.3  # for the program to handle the input of the last step
 
 
@@ -56,7 +55,7 @@ class Run:
     _reported_hosts: set[tuple[str, str]] = field(default_factory=set)
 
     async def everywhere(self, board: str, hardware: str, is_alone: bool = False) -> None:
-        """With `is_alone`, the board is its own control plane. Raises CliError if a cluster does not start."""
+        """With `is_alone`, the board is its own control plane. Raises UserError if a cluster does not start."""
         subject = subject_of(self.folder, NAME, self.lines, plan=self.plan)  # fails before a cluster starts
         subject.check(self.plan)
         pins = ["--hardware", hardware] if hardware else []
@@ -257,7 +256,7 @@ def summary(results: list[Result]) -> str:
 def _limits_of(hardware: str, *, is_worker: bool) -> boards_limits.BoardLimits | None:
     try:
         return boards_limits.named(hardware, is_worker=is_worker)
-    except BoardError:  # the simulator reports it
+    except UserError:  # the simulator reports it
         return None
 
 

@@ -4,7 +4,7 @@ import struct
 import zlib
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, read_bounded
 
 _MAX_BYTES = 1 << 22
@@ -27,14 +27,14 @@ def pixels_of(png: bytes) -> bytes:
 
 
 def read_reference(file: Path) -> bytes:
-    """The pixels of a reference image. Raises CliError."""
+    """The pixels of a reference image. Raises UserError."""
     advice = 'run the step without the field "matches", and copy its screenshot from build/test'
     try:
         return pixels_of(read_bounded(file, _MAX_BYTES))
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}; {advice}") from None
+        raise UserError(f"{error.strerror}; {advice}", file=file) from None
     except (ValueError, TextError):
-        raise CliError(
+        raise UserError(
             f"{file} is not a screenshot saved by kube32-cli, or has been re-encoded; {advice}"
         ) from None
 

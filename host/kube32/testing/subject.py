@@ -7,7 +7,7 @@ from pathlib import Path
 
 from kube32.boards.capacity.needs import node_ports_of
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import planning, workflow
 from kube32.deploy.plan import Options
 from kube32.model.objects import Obj, name_of, namespace_of
@@ -46,11 +46,11 @@ class Subject:
     """The port of this computer that stands for each host port of the workload, as of "53/udp"."""
 
     def check(self, plan: Plan) -> None:
-        """Raises CliError for the first step that cannot apply."""
+        """Raises UserError for the first step that cannot apply."""
         for problem in step_checks.problems(
             plan, self.devices, has_code=self.has_code, has_log=bool(self.name), host_ports=self._host_ports
         ):
-            raise CliError(problem)
+            raise UserError(problem)
 
 
 def _neighbor_nodes(plan: Plan | None) -> list[str]:
@@ -61,17 +61,17 @@ def _neighbor_nodes(plan: Plan | None) -> list[str]:
 def subject_of(
     folder: Path, node: str, lines: SourceLines, *, strict: bool = False, plan: Plan | None = None
 ) -> Subject:
-    """The project in a folder, with everything on `node`, and the plan's other projects. Raises CliError."""
+    """The project in a folder, with everything on `node`, and the plan's other projects. Raises UserError."""
     secrets = plan.secrets if plan else {}
     wanted = _read(folder, node, secrets)
     projects = [wanted]
     for neighbor, board in zip(plan.neighbors if plan else (), _neighbor_nodes(plan), strict=True):
         other = _read(neighbor.folder, board, secrets)
         if any(other.project == each.project for each in projects):
-            raise CliError(f"{neighbor.place}: the test already has a project named {other.project}")
+            raise UserError(f"{neighbor.place}: the test already has a project named {other.project}")
         if other.rules and planning._rules_name(other) in map(planning._rules_name, projects):
-            raise CliError(
-                f"{other.rules}: another project's rules have the same name; set 'name' in the file"
+            raise UserError(
+                "another project's rules have the same name; set 'name' in the file", file=other.rules
             )
         projects.insert(-1, other)
     host_ports = {project.node: _move_host_ports(project) for project in projects}
@@ -142,7 +142,7 @@ def _move_host_ports(wanted: Wanted) -> dict[str, int]:
 
 
 def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:
-    """Each project with the objects of its rules, after the projects whose Devices these use. Raises CliError."""
+    """Each project with the objects of its rules, after the projects whose Devices these use. Raises UserError."""
     ordered: list[tuple[Wanted, list[Obj]]] = []
     known: list[Obj] = []
     pending = list(projects)
@@ -151,7 +151,7 @@ def _in_order(projects: Sequence[Wanted]) -> list[tuple[Wanted, list[Obj]]]:
         project = pending.pop(0)
         try:
             rules = project.rule_objects(known)
-        except CliError:
+        except UserError:
             failures += 1
             if failures > len(pending):  # the others have failed too
                 raise

@@ -4,7 +4,7 @@ from contextlib import suppress
 from typing import Any
 
 from kube32.boards import limits
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.quantity import whole_quantity
 from kube32.model.blockers import blockers_of
@@ -67,7 +67,7 @@ def node_item(node: Obj) -> Item:
 
 def _real_board(node: Obj) -> limits.BoardLimits | None:
     """The board that a node simulates, if its file is known."""
-    with suppress(BoardError):
+    with suppress(UserError):
         return limits.of_node(node) if limits.is_simulated(node) else None
     return None
 

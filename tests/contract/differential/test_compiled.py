@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from kube32_build.system_packages import MissingPackages
 
+from kube32.console.errors import UserError
 from kube32.sdk import compilers
-from kube32.sdk.errors import SdkError
 from tests.contract.differential.engines import TARGETS, Case, differences, reference
 
 SOURCES = Path(__file__).parent / "sources"
@@ -40,7 +40,7 @@ def rust(level, _tools):
     with pytest.MonkeyPatch.context() as patch:
         try:
             compilers.cargo()
-        except SdkError:
+        except UserError:
             patch.setenv("PATH", "/usr/bin", prepend=os.pathsep)  # Debian's compiler may have the target
             compilers.cargo()
         rustc = shutil.which("rustc")
@@ -102,7 +102,7 @@ def compiled(request, tools, tmp_path_factory):
     language, level = request.param
     try:
         command = language(level, tools)
-    except SdkError as missing:
+    except UserError as missing:
         pytest.skip(str(missing))
     folder = tmp_path_factory.mktemp("build")
     compilers.run(command, "the source does not compile", folder)

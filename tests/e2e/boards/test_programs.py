@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.formats.wasm_module import parse_module
 from kube32.project.build import build
 from kube32.project.new import new_project
 from kube32.project.source import Project
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 from kube32.wasm.traits import function_sizes
 from tests.contract.prober import RESULTS, prober
@@ -80,7 +80,7 @@ def compiled(tmp_path_factory):
             need(language, patch)
             try:
                 return build(Project(folder)).read_bytes()
-            except SdkError as error:
+            except UserError as error:
                 if "npm cannot install" in str(error) or "Install the target" in str(error):
                     pytest.skip(str(error))
                 raise

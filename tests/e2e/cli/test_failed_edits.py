@@ -7,7 +7,7 @@ from unittest import mock
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.devices import driver_module
 from kube32.deploy import sequence
 from kube32.deploy.safe_edit import restore, store
@@ -127,7 +127,7 @@ def test_a_program_that_stopped_for_a_new_device_is_restored_with_the_new_secret
     secrets.write_text("WORD: new")
     devices = {"lamp": switch(4), "fan": switch(5) | {"memory": "64Ki"}}
     devices |= {f"pump{pin}": switch(pin) | {"memory": "64Ki"} for pin in (6, 7, 15, 16)}
-    with mock.patch.object(sequence, "_apply_device", side_effect=CliError("the Device was refused", 1)):
+    with mock.patch.object(sequence, "_apply_device", side_effect=UserError("the Device was refused", 1)):
         done = deploy(devkit, 2, "--memory", "128Ki", devices=devices)
     assert "deployment.apps/shed stopped until the Devices and rules run" in done.stdout
     assert done.stderr.endswith("the Device was refused; the previous version was restored and runs again\n")

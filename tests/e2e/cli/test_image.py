@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 from kube32_build.packaging import container as image
 from kube32_build.packaging import release
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.conftest import SimCluster, own_port
 from tests.patience import PATIENCE, PATIENCE_S
 
@@ -29,7 +29,7 @@ def archive(tmp_path_factory: pytest.TempPathFactory) -> Path:
         pytest.skip("the image's file system is made and started by root on Debian")
     try:
         return image.make(release.make_wheel(folder), folder, release.epoch())
-    except BuildError as error:
+    except UserError as error:
         if "Temporary failure" in str(error) or "Could not resolve" in str(error):
             pytest.skip(f"Debian's packages cannot be had: {error}")
         raise

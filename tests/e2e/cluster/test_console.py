@@ -13,9 +13,9 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.sim.console import Console
-from kube32.sim.options import StartError
 from tests.conftest import SimCluster
 from tests.patience import PATIENCE_S
 
@@ -174,7 +174,7 @@ async def test_a_process_with_no_room_for_connections_is_there_all_the_same(tmp_
             except BlockingIOError:
                 full = True
         assert full
-        with pytest.raises(StartError, match="another process is listening on it"):
+        with pytest.raises(UserError, match="another process is listening on it"):
             await asyncio.wait_for(console_on(path).start(), PATIENCE_S)
     for client in clients:
         client.close()
@@ -182,7 +182,7 @@ async def test_a_process_with_no_room_for_connections_is_there_all_the_same(tmp_
 
 @pytest.mark.parametrize("device", ["/dev/null", "/dev/zero", "/dev/urandom"])
 async def test_a_device_that_is_no_terminal_is_refused(device: str) -> None:
-    with pytest.raises(StartError, match=f"--console {device}: the device is not a terminal"):
+    with pytest.raises(UserError, match=f"--console {device}: the device is not a terminal"):
         await console_on(device).start()
 
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from kube32.boards import limits as boards_limits
 from kube32.client.api import ApiError
 from kube32.client.cluster import Target, connected
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.devices import NO_READING
 from kube32.deploy import removal, workflow
 from kube32.deploy.plan import Options
@@ -225,7 +225,7 @@ class Site:
             try:
                 self.run(lambda cluster: workflow.run(cluster, wanted, Options(), quiet=True))
                 failure, log = self._probe(case)
-            except (CliError, ApiError) as error:
+            except (UserError, ApiError) as error:
                 failure = f"{error} {printed.getvalue()}"
         self.remove(wanted.project)
         lines = (printed.getvalue() + log).splitlines()

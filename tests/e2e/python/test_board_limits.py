@@ -7,7 +7,7 @@ from contextlib import closing
 import pytest
 import wasmtime
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import workflow
 from kube32.deploy.fit import board as fit_board
 from kube32.deploy.plan import Options
@@ -63,7 +63,7 @@ def test_a_worker_has_more_memory_and_fewer_pods(tmp_path):
     wanted = read(tmp_path / "app", devices(17, memory="32Ki"))
     (problem,) = fit_board.check(wanted, "devkit", is_worker=True).problems
     assert "a real devkit runs at most 16 pods" in problem
-    with pytest.raises(CliError, match='unknown board "attic"'):
+    with pytest.raises(UserError, match='unknown board "attic"'):
         fit_board.check(wanted, "attic")
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.deploy.fit import board as fit_board
 from kube32.project import delivery
@@ -111,7 +111,7 @@ def test_a_program_that_a_small_board_cannot_store_is_refused(tmp_path):
     assert "0 errors" in SimCluster(tmp_path).cli("check", str(folder))
 
     card = {"metadata": {"name": "card"}, "status": {"allocatable": {"memory": "128Ki"}}}
-    with pytest.raises(CliError, match=f"nothing was changed: app {refusal}"):
+    with pytest.raises(UserError, match=f"nothing was changed: app {refusal}"):
         delivery.wrap(wanted.program.main, [card])
 
 

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from kube32.cli.command import app
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from tests.e2e.python.cluster import ask, write
 from tests.unit.python import file_operations
 
@@ -113,7 +113,7 @@ def test_every_name_and_folder_moves_and_a_card_names_those_it_cannot_have(own_c
 @pytest.mark.parametrize("way_back", ["abandoned move", "rollout undo"])
 def test_the_files_that_a_program_last_used_move_with_it(own_cluster, tmp_path, monkeypatch, way_back):
     async def interrupt(*_):
-        raise CliError("interrupted", 1)
+        raise UserError("interrupted", 1)
 
     own_cluster.control_plane("control")
     own_cluster.worker("second")

@@ -16,7 +16,7 @@ from click.testing import CliRunner
 
 from kube32.cli.command import app
 from kube32.client.cluster import Target, connected
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import dev_python
 from kube32.model.objects import is_deleting, is_true
 from kube32.project.manifests import PodFlags
@@ -447,7 +447,7 @@ def test_a_program_with_files_follows_its_devices_after_an_interruption(
     own_cluster, tmp_path, monkeypatch, step
 ):
     async def interrupt(*_):
-        raise CliError("interrupted", 1)
+        raise UserError("interrupted", 1)
 
     own_cluster.control_plane("control", "--hardware", "cardputer")
     own_cluster.board("card", "--hardware", "cardputer")

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.source_lines import SourceLines
 from kube32.testing import plan
 from kube32.testing.subject import subject_of
@@ -176,7 +176,7 @@ def test_rules_may_use_the_devices_of_another_project_in_either_direction(tmp_pa
         _, tested = subject(tmp_path / own, {"test.yaml": f"projects: [../{other}]\nsteps: [restart]"})
         assert tested.devices.keys() == {"air", "heater", "boost", "setpoint", "lamp"}
         assert ("lamp" in tested._homes) == (other == "lamp")
-    with pytest.raises(CliError, match="rules have the same name"):
+    with pytest.raises(UserError, match="rules have the same name"):
         subject(tmp_path / "heating", {"../lamp/rules.yaml": "flags: [dark]"})
 
 
@@ -218,7 +218,7 @@ def test_a_failed_step_shows_the_log_of_the_rules_beside_a_program(tmp_path):
     ],
 )
 def test_a_mistake_in_these_fields_has_its_line(tmp_path, text, problem):
-    with pytest.raises(CliError, match=f"test.yaml:2: .*{problem}"):
+    with pytest.raises(UserError, match=f"test.yaml:2: .*{problem}"):
         plan.read(write(tmp_path, {"test.yaml": f"steps: [restart]\n{text}"}) / "test.yaml")
 
 

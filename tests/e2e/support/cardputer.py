@@ -10,8 +10,8 @@ from unittest import mock
 
 import pytest
 from kube32_build.compile.build import need_32_bits
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from tests.patience import PATIENCE_S
 from tests.support.builds import build
@@ -22,7 +22,7 @@ def cardputer():
     """The program; skips where it cannot be built."""
     try:
         need_32_bits("cardputer")
-    except BuildError as missing:
+    except UserError as missing:
         pytest.skip(f"no 32-bit build: {missing}")
     program = Path(os.environ.get("KUBE32_TINY_PROGRAM") or build("cardputer", target="k32node") / "k32node")
     if not program.exists():

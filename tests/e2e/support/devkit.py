@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 from kube32_build.compile.build import need_32_bits
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.conftest import OTHER_PROGRAM, SimCluster, own_port
 from tests.e2e.support.world import World
 from tests.patience import PATIENCE_S
@@ -30,7 +30,7 @@ def k32node():
 def devkit_program():
     try:
         need_32_bits("devkit")
-    except BuildError as missing:
+    except UserError as missing:
         pytest.skip(f"no 32-bit build: {missing}")
     return Path(os.environ.get("KUBE32_SOAK_PROGRAM") or build("devkit", target="k32node") / "k32node")
 

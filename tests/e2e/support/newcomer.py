@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 from kube32_build.system_packages import MissingPackages
 
+from kube32.console.errors import UserError
 from kube32.sdk import compilers
-from kube32.sdk.errors import SdkError
 from tests.conftest import BIN, SimCluster
 from tests.patience import PATIENCE_S
 
@@ -144,10 +144,10 @@ def need(language: str, monkeypatch: pytest.MonkeyPatch) -> None:
         return
     try:
         compilers.cargo()
-    except SdkError:
+    except UserError:
         # rustup's own server may be out of reach; Debian has a compiler too.
         monkeypatch.setenv("PATH", f"/usr/bin{os.pathsep}{os.environ['PATH']}")
         try:
             compilers.cargo()
-        except SdkError:
+        except UserError:
             raise MissingPackages(DEBIAN_RUST) from None

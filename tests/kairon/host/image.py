@@ -5,9 +5,10 @@ import os
 import shutil
 from pathlib import Path
 
-from kube32_build.steps import BuildError, alone, run
+from kube32_build.steps import alone, run
 from kube32_build.system_packages import MissingPackages
 
+from kube32.console.errors import UserError
 from kube32.contract import paths
 
 _PACKAGES = (
@@ -47,7 +48,7 @@ def host_image() -> Path:
             if shutil.which("mmdebstrap") is None:
                 raise MissingPackages(["mmdebstrap"])
             if os.geteuid() != 0:
-                raise BuildError("building the VM host's image requires root")
+                raise UserError("building the VM host's image requires root")
             shutil.rmtree(parent, ignore_errors=True)
             _build(parent / "draft")
             (parent / "draft").rename(parent / recipe)

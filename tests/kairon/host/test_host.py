@@ -9,8 +9,8 @@ import re
 
 import pytest
 from kube32_build.rigs.fleet import BIN, is_ready
-from kube32_build.steps import BuildError
 
+from kube32.console.errors import UserError
 from tests.conftest import own_port
 from tests.kairon.host.emulated import DEVICE, SLOW_S, UNIT, Host, allocate_device, boot_sector
 from tests.kairon.kubernetes.installation import KAIRON, Installation
@@ -145,7 +145,7 @@ def test_a_frozen_machine_uses_no_cpu_time_and_refuses_changes(kairon):
     kairon.ctl("freeze", "m")
     try:
         used = cpu_stat(kairon, "usage_usec")
-        with pytest.raises(BuildError, match="thaw it first"):
+        with pytest.raises(UserError, match="thaw it first"):
             kairon.ctl("state", "save", "m", "cold")
         assert cpu_stat(kairon, "usage_usec") == used
     finally:

@@ -6,7 +6,6 @@ import re
 
 import pytest
 import yaml
-from kube32_build.steps import BuildError
 
 from kairon.ctl import tickets
 from kairon.ctl.cluster import Cluster
@@ -14,6 +13,7 @@ from kairon.kinds.relay import MACHINE_ROUTES, NODE_ROUTES
 from kairon.kinds.tables import read
 from kube32.client.api import ApiError
 from kube32.client.connect import connect
+from kube32.console.errors import UserError
 from tests.conftest import own_port
 from tests.e2e.support.browser import browser
 from tests.kairon.kubernetes import csi_driver, scenarios
@@ -116,7 +116,7 @@ async def test_the_dashboard_changes_power_states_and_drains(kairon, tmp_path):
         await page.run("document.querySelector('[data-action=close]')?.click()")
         await press(page, "a", "uncordon")
         kairon.until("the uncordon", lambda: not kairon.api("/api/v1/nodes/a")["spec"].get("unschedulable"))
-    with pytest.raises(BuildError, match="network mode tap"):
+    with pytest.raises(UserError, match="network mode tap"):
         kairon.ctl("network", "stats", "power")
 
 
@@ -156,7 +156,7 @@ def test_the_accounts_are_separate_and_the_alerts_are_included(kairon):
         ("node", "delete machines"),
         ("storage", "patch nodes"),
     ):
-        with pytest.raises(BuildError, match=r"\nno\b"):
+        with pytest.raises(UserError, match=r"\nno\b"):
             kairon.run(
                 "kubectl",
                 "auth",

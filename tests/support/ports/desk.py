@@ -17,7 +17,7 @@ from tests.support.ports.scripted import ScriptedKube32
 from tests.unit.build.device import images
 from tests.unit.build.device.conftest import Ended
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 
 _REQUEST = b"x" * 1200 + b"\n"  # as long as a TLS handshake's messages
 _REQUEST_S = 10
@@ -123,7 +123,7 @@ class Desk:
     async def _try_context(self, target, request):
         board = self._named(target.context.removeprefix("kube32-"))
         if board.kube32.ports and not self.responds(board):
-            raise CliError("the API server is unreachable")
+            raise UserError("the API server is unreachable")
 
 
 @contextmanager

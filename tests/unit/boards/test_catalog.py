@@ -9,10 +9,9 @@ from click.testing import CliRunner
 from kube32_build.main import app
 
 from kube32.boards import catalog
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.sim import boards as simulated
-from kube32.sim.options import StartError
 
 WRONG = sorted((Path(__file__).parent / "boards").glob("invalid_*.yaml"))
 
@@ -31,7 +30,7 @@ def test_a_wrong_board_is_refused_with_its_line(file: Path, tmp_path: Path) -> N
     """The file's first line says what is expected."""
     expected = file.read_text(encoding="utf-8").splitlines()[0].removeprefix("# ")
     shutil.copy(file, tmp_path / "wrong.yaml")
-    with pytest.raises(BoardError) as refused:
+    with pytest.raises(UserError) as refused:
         catalog.read(tmp_path / "wrong.yaml")
     assert str(refused.value).removeprefix(str(tmp_path / "wrong.yaml")) == expected
 
@@ -39,7 +38,7 @@ def test_a_wrong_board_is_refused_with_its_line(file: Path, tmp_path: Path) -> N
 def test_what_is_no_text_is_named(tmp_path: Path) -> None:
     (tmp_path / "b.yaml").write_bytes(b"\xff\xfe\x00")
     for path in (tmp_path / "b.yaml", tmp_path / "none.yaml"):
-        with pytest.raises(BoardError, match=rf"{path}: cannot be read: "):
+        with pytest.raises(UserError, match=rf"{path}: cannot be read: "):
             catalog.read(path)
 
 
@@ -98,7 +97,7 @@ def test_a_board_is_read_as_it_was_saved(tmp_path, encoding, typed, name):
     ("count", "message"), [(100_000, ":7: .*nesting depth"), (2 << 20, "exceeds the limit")]
 )
 def test_oversized_input_is_rejected(tmp_path, count, message):
-    with pytest.raises(BoardError, match=message):
+    with pytest.raises(UserError, match=message):
         catalog.read(attic(tmp_path, "name: " + "[" * count))
 
 
@@ -118,5 +117,5 @@ def test_the_simulator_reads_the_same_boards(tmp_path, monkeypatch):
     monkeypatch.delenv("KUBE32_BOARDS")
     assert simulated.room("attic", folder) == capacity
     attic(tmp_path, "nam: a")
-    with pytest.raises(StartError, match=r'attic\.yaml:7: unknown field "nam"'):
+    with pytest.raises(UserError, match=r'attic\.yaml:7: unknown field "nam"'):
         simulated.room("attic", folder)

@@ -10,8 +10,7 @@ from kube32_build.generate import firmware, partitions, project
 from kube32_build.main import app
 
 from kube32.boards import catalog
-from kube32.boards.fields import BoardError
-from kube32.boards.partition_table import PartitionError
+from kube32.console.errors import UserError
 
 UNTESTED = ["atoms3-lite", "generic-s3", "generic-s3-4mb", "n16r8", "xiao-s3"]
 
@@ -112,12 +111,12 @@ def test_sizes_may_have_a_unit(write, typed):
     ],
 )
 def test_a_mistake_is_reported_at_its_file_and_line(write, tmp_path, files, message):
-    with pytest.raises(BoardError, match="^" + re.escape(f"{tmp_path}/{message}")):
+    with pytest.raises(UserError, match="^" + re.escape(f"{tmp_path}/{message}")):
         write(**files)
 
 
 def test_a_conflict_with_an_inherited_field_names_both_files(write):
-    with pytest.raises(BoardError, match=r"devkit\.yaml:\d+: .*GPIO 35 .*\(inherited by .*/a\.yaml\)$"):
+    with pytest.raises(UserError, match=r"devkit\.yaml:\d+: .*GPIO 35 .*\(inherited by .*/a\.yaml\)$"):
         write(a="extends: devkit\npsram_mode: octal")
 
 
@@ -147,12 +146,12 @@ def test_only_a_worker_may_have_a_small_journal(write, tmp_path):
     table = (catalog.FOLDER / "partitions-4mb.csv").read_text()
     (tmp_path / "t.csv").write_text(table)
     with pytest.raises(
-        PartitionError,
+        UserError,
         match=r"t\.csv:10: journal must have type data, subtype 0x40, offset 0x6a0000",
     ):
         partitions.of_board(write(attic="extends: devkit\npartitions: t.csv"))
     (tmp_path / "t.csv").write_text(table.replace("0x3E0000, 0x20000", "0x3E0000, 0x8000"))
-    with pytest.raises(PartitionError, match=r"t\.csv:10: .* at least 0x20000 bytes"):
+    with pytest.raises(UserError, match=r"t\.csv:10: .* at least 0x20000 bytes"):
         partitions.of_board(write(attic="extends: generic-s3\npartitions: t.csv"))
 
 

@@ -3,8 +3,8 @@
 import pytest
 from click.testing import CliRunner
 
-from kube32.bridge.clusters import BridgeError
-from kube32.cli.bridge import bridge
+from kube32.cli.command import app
+from kube32.console.errors import UserError
 from kube32.model.objects import labels_of
 
 
@@ -14,14 +14,14 @@ async def test_a_new_node_gets_its_labels_and_provider_id(pair):
     assert labels_of(node).items() >= {("zone", "barn"), ("kubernetes.azure.com/managed", "false")}
     assert node["spec"]["providerID"] == "kube32://shed"
     await pair.stop()
-    with pytest.raises(BridgeError, match="has the provider ID kube32://shed, which cannot change"):
+    with pytest.raises(UserError, match="has the provider ID kube32://shed, which cannot change"):
         await pair.start(provider_id="kube32://other")
 
 
 async def test_an_existing_node_needs_an_administrator_for_its_provider_id(pair):
     await pair.start()
     await pair.stop()
-    with pytest.raises(BridgeError, match="run kubectl patch node shed"):
+    with pytest.raises(UserError, match="run kubectl patch node shed"):
         await pair.start(provider_id="kube32://shed")
 
 
@@ -30,4 +30,4 @@ async def test_an_existing_node_needs_an_administrator_for_its_provider_id(pair)
     [("zone", "not one KEY=VALUE"), ("a=b,c=d", "not one"), ("kube32.io/site=x", "itself")],
 )
 def test_a_wrong_label_is_refused(label, cause):
-    assert cause in CliRunner().invoke(bridge, ["--name", "shed", "--node-label", label]).output
+    assert cause in CliRunner().invoke(app, ["bridge", "--name", "shed", "--node-label", label]).output

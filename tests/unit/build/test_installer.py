@@ -9,12 +9,12 @@ from click.testing import CliRunner
 from kube32_build.generate import project
 from kube32_build.installer import page, web_tools
 from kube32_build.main import app
-from kube32_build.steps import BuildError
 from kube32_build.system_packages import MissingPackages
 from tests.unit.build.device import images
 from tests.unit.build.device.web import served
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 
 
 @pytest.fixture
@@ -85,7 +85,7 @@ def test_refusals_write_nothing(installer, tmp_path):
 
 def test_npm_is_needed(monkeypatch, tmp_path):
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(BuildError, match="apt install npm"):
+    with pytest.raises(UserError, match="apt install npm"):
         web_tools.files()
 
 
@@ -111,5 +111,5 @@ def test_the_users_registry_is_asked_and_must_have_the_pinned_bytes(monkeypatch,
         for setting, value in settings.items():
             monkeypatch.delenv(f"NPM_CONFIG_{setting.upper()}", raising=False)
             monkeypatch.setenv(f"npm_config_{setting}", str(value))
-        with pytest.raises(BuildError, match="does not match its pinned checksum"):
+        with pytest.raises(UserError, match="does not match its pinned checksum"):
             web_tools.files()

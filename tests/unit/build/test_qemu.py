@@ -6,10 +6,10 @@ import pytest
 from kube32_build.generate import partitions
 from kube32_build.image import images
 from kube32_build.qemu import flash, machine
-from kube32_build.steps import BuildError
 from tests.unit.build.device import images as stand_ins
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 
 DEVKIT = catalog.board("devkit-qemu")
@@ -34,7 +34,7 @@ def test_ports_are_on_loopback_and_pods_cannot_call_the_gateway():
 
 
 def test_a_flash_size_that_qemu_lacks_is_refused():
-    with pytest.raises(BuildError, match="32 MB of flash, but QEMU's esp32s3 can have only 2, 4, 8, 16 MB"):
+    with pytest.raises(UserError, match="32 MB of flash, but QEMU's esp32s3 can have only 2, 4, 8, 16 MB"):
         machine.check(replace(DEVKIT, flash_bytes=32 << 20))
 
 
@@ -70,9 +70,9 @@ def test_another_partition_table_or_a_truncated_flash_is_refused_unchanged(tmp_p
     file = tmp_path / machine.FLASH_FILE
     flash.prepare(DEVKIT, image(tmp_path, 1), tmp_path)
     before = file.read_bytes()
-    with pytest.raises(BuildError, match="a different partition table"):
+    with pytest.raises(UserError, match="a different partition table"):
         flash.prepare(DEVKIT, image(tmp_path, 2, partitions.read()[:-1]), tmp_path)
     assert file.read_bytes() == before
     file.write_bytes(before[:4096])
-    with pytest.raises(BuildError, match="has 4096 bytes"):
+    with pytest.raises(UserError, match="has 4096 bytes"):
         flash.prepare(DEVKIT, tmp_path / "image", tmp_path)

@@ -12,7 +12,7 @@ from kube32_build.main import app
 from tests.unit.build.device.images import archive, write
 
 from kube32.boards import catalog
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.firmware import Standing
 
 KNOWN = [catalog.board("cardputer"), catalog.board("devkit"), catalog.board("native")]
@@ -57,7 +57,7 @@ def test_a_node_is_known_by_its_name_the_end_of_it_or_its_board(
 def test_a_name_that_is_nobodys_or_several_nodes_is_answered_by_what_there_is(
     name: str, there: list[Standing], says: str
 ) -> None:
-    with pytest.raises(CliError) as error:
+    with pytest.raises(UserError) as error:
         meant(name, there, KNOWN)
     assert says in str(error.value)
 
@@ -71,11 +71,11 @@ def update(tmp_path, monkeypatch):
         async def standings(cluster):
             return [replace(nodes(attic="esp32s3")[0], board=board)]
 
-        def run_in_cluster(target, verb, program, *, any_release):
+        def run_in_cluster(target, verb, *, any_release):
             assert any_release
             try:
                 asyncio.run(verb(None))
-            except CliError as error:
+            except UserError as error:
                 print(error)
 
         monkeypatch.setattr(updating, "standings", standings)

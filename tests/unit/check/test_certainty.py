@@ -4,7 +4,7 @@ import pytest
 from tests.support.checking import assert_marked, findings, run
 from tests.unit.python.project_rig import project
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 
 HEAD = "import asyncio, machine, os, sys\n"
 FAILING = "machine.WDT()"
@@ -78,7 +78,7 @@ def test_a_module_counts_if_it_is_always_imported(tmp_path, main, other):
 
 
 def test_deploy_refuses_a_certain_failure_with_its_line_and_remedy(tmp_path):
-    with pytest.raises(CliError, match=r"main\.py:2: .* no machine\.WDT: use a liveness probe"):
+    with pytest.raises(UserError, match=r"main\.py:2: .* no machine\.WDT: use a liveness probe"):
         project(tmp_path, HEAD + FAILING)
 
 

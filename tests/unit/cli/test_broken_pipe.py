@@ -4,7 +4,6 @@ import os
 import subprocess
 
 import pytest
-from kube32_build.commands import failing
 from tests.conftest import BIN
 from tests.patience import PATIENCE_S
 
@@ -26,9 +25,3 @@ def test_a_closed_pipe_prints_no_error(tmp_path, command, unbuffered, code):
             timeout=PATIENCE_S,
         )
     assert (done.returncode, done.stderr) == (code, "")
-
-
-def test_a_closed_pipe_is_not_reported_as_a_file_error(capsys):
-    with pytest.raises(BrokenPipeError), failing.told():
-        raise BrokenPipeError
-    assert capsys.readouterr().err == ""

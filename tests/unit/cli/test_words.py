@@ -5,7 +5,7 @@ from click.testing import CliRunner
 
 from kube32.cli.command import app
 from kube32.cli.words import in_front, of_another
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.names import plain_name
 from kube32.sim.command import app as simulator
 from kube32.sim.command import run
@@ -35,7 +35,7 @@ def test_a_name_may_have_its_kind_in_front() -> None:
         assert plain_name("Pod", written) == "web"
     assert plain_name("Checkpoint", "checkpoints.kube32.io/a") == "a"
     assert plain_name("Node", "") == ""
-    with pytest.raises(CliError, match="service/web: wrong resource type; give the name of a pod"):
+    with pytest.raises(UserError, match="service/web: wrong resource type; give the name of a pod"):
         plain_name("Pod", "service/web")
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.project.memory import check_capacity
 
 DISPLAY = "hardware.kube32.io/tft-display"
@@ -17,7 +17,7 @@ def pod(limits, requests=None, **spec):
 
 
 def test_more_than_any_node_with_the_hardware_has_is_refused():
-    with pytest.raises(CliError, match=r"requests 65Ki .* tiny, has 64Ki; try less$"):
+    with pytest.raises(UserError, match=r"requests 65Ki .* tiny, has 64Ki; try less$"):
         check_capacity(pod({"memory": "65Ki", DISPLAY: 1}), NODES, "try less")
 
 

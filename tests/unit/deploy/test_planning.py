@@ -7,7 +7,7 @@ import textwrap
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.project import device_project
 from kube32.project.manifests import PodFlags
@@ -15,7 +15,6 @@ from kube32.project.python import pods
 from kube32.project.source import Project
 from kube32.python.builder import source
 from kube32.python.stubs import generating
-from kube32.sdk.errors import SdkError
 
 DRIVER = "from kube32 import driver\n"
 
@@ -109,7 +108,7 @@ def test_only_imported_modules_are_deployed(project):
     ids=range(10),
 )
 def test_a_mistake_is_named_with_its_place(project, main, message):
-    with pytest.raises(CliError) as error:
+    with pytest.raises(UserError) as error:
         pods.planned(project(main, **{"bad.py": "x = 1\n  y = 2"}), "", PodFlags())
     assert message in str(error.value)
 
@@ -164,7 +163,7 @@ def test_a_driver_completes_its_device(project):
     ],
 )
 def test_a_bad_driver_is_refused(project, fields, code, message):
-    with pytest.raises(CliError) as error:
+    with pytest.raises(UserError) as error:
         device_project.read(project(**{"devices.yaml": f"devices: {{m: {{{fields}}}}}", "d.py": code}))
     assert message in str(error.value)
 
@@ -187,7 +186,7 @@ def test_the_stubs_have_signatures_and_no_code():
 def test_another_source_archive_is_refused(tmp_path, monkeypatch):
     (tmp_path / "other.tar.xz").write_bytes(b"other")
     monkeypatch.setenv(source.SOURCE_VARIABLE, str(tmp_path / "other.tar.xz"))
-    with pytest.raises(SdkError, match=source.SHA256):
+    with pytest.raises(UserError, match=source.SHA256):
         source.archive(tmp_path)
 
 
@@ -197,5 +196,5 @@ def test_a_failed_download_names_its_cause(tmp_path, monkeypatch):
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         monkeypatch.setattr(source, "URLS", [f"http://127.0.0.1:{closed.getsockname()[1]}/source"])
-        with pytest.raises(SdkError, match=r"/source: Connection refused\. To use a copy"):
+        with pytest.raises(UserError, match=r"/source: Connection refused\. To use a copy"):
             source.archive(tmp_path)

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import deletions, owners, placement, workloads
 from kube32.deploy.change import Change
 from kube32.deploy.fit import capacity
@@ -53,7 +53,7 @@ def test_only_an_unchanged_object_is_shared(kind, before, changes, force, after)
         check()
         assert owners_of(manifest) == list(after)
     else:
-        with pytest.raises(CliError, match="x belongs to project b"):
+        with pytest.raises(UserError, match="x belongs to project b"):
             check()
 
 
@@ -141,7 +141,7 @@ def test_a_program_counts_with_the_devices(free, slots, old, new, driver, node, 
             "recreates": "strategy" in manifest["spec"],
         }
         result = next(filter(found.get, found), "rolls")
-    except CliError as error:
+    except UserError as error:
         result = str(error)
     assert expected in result
 
@@ -198,7 +198,7 @@ def test_the_apps_that_fill_the_only_suitable_node_are_named():
         Inventory("default", {}, {}, pods, nodes),
         changes=[Change(manifest, {}, manifest, [], is_main=True)],
     )
-    with pytest.raises(CliError, match="node card is occupied by notes, quiz; remove one"):
+    with pytest.raises(UserError, match="node card is occupied by notes, quiz; remove one"):
         capacity._fit(plan, {})
 
 

@@ -9,7 +9,7 @@ from tests.devices import drivers
 from tests.e2e.python.cluster import write
 from tests.support.checking import findings
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import stored_choices
 from kube32.project import folder as project_folder
@@ -58,7 +58,7 @@ def test_one_line_chooses(tmp_path, line):
 
 @pytest.mark.parametrize("value", ["", "true", "[wait]", "{wait: 1}"])
 def test_another_value_is_refused(tmp_path, value):
-    with pytest.raises(CliError, match=r"devices\.yaml:2: callbacks must be wait or interrupt"):
+    with pytest.raises(UserError, match=r"devices\.yaml:2: callbacks must be wait or interrupt"):
         read(tmp_path, f"callbacks: {value}")
 
 
@@ -81,7 +81,7 @@ async def test_a_stored_library_that_runs_callbacks_as_handlers_needs_a_choice(t
     code = program_with(timer) if timer else archive.program({"main.py": b""})
     template["metadata"]["annotations"][NAMES.ann_python_code] = code
     plan = SimpleNamespace(steps=[], changes=[SimpleNamespace(manifest=main, before=stored, after=main)])
-    with pytest.raises(CliError, match='"callbacks: wait"') if waits and not line else nullcontext():
+    with pytest.raises(UserError, match='"callbacks: wait"') if waits and not line else nullcontext():
         await stored_choices.check(None, plan, wanted)
 
 

@@ -5,7 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations import device_actions
 
 STARTING = {"phase": "Pending", "message": "the driver pod is starting"}
@@ -50,12 +50,12 @@ def test_an_action_waits_for_a_driver_that_is_starting(turn_on):
 
 
 def test_a_device_that_stays_pending_gets_no_action(turn_on):
-    with pytest.raises(CliError, match="device lamp is Pending: the driver pod is starting"):
+    with pytest.raises(UserError, match="device lamp is Pending: the driver pod is starting"):
         turn_on(STARTING)
     assert (turn_on.sent, sum(turn_on.pauses)) == ([], 5)
 
 
 def test_a_failed_device_is_reported_at_once(turn_on):
-    with pytest.raises(CliError, match="device lamp is Failed: pin 4 is taken"):
+    with pytest.raises(UserError, match="device lamp is Failed: pin 4 is taken"):
         turn_on({"phase": "Failed", "message": "pin 4 is taken"})
     assert (turn_on.sent, turn_on.pauses) == ([], [])

@@ -6,7 +6,7 @@ import pytest
 
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations import driver_start, rollout
 
 DEVICE = {"metadata": {"name": "part", "generation": 1}, "spec": {"python": "code"}}
@@ -59,7 +59,7 @@ async def test_a_ready_pod_is_not_enough(monkeypatch, capsys, states, was_runnin
     try:
         await rollout.wait_for_driver(cluster, DEVICE, was_running=was_running)
         said = capsys.readouterr().err
-    except CliError as error:
+    except UserError as error:
         said = str(error)
     assert now == len(states) - 1
     assert outcome in said if outcome else not said

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from kube32.console.errors import CliError
-from kube32.formats.firmware_image import FirmwareImage, ImageError, is_older, read
+from kube32.console.errors import UserError
+from kube32.formats.firmware_image import FirmwareImage, is_older, read
 from kube32.operations.firmware import Standing, plan, why_not
 
 
@@ -39,7 +39,7 @@ def test_each_node_gets_the_image_for_its_kind_or_a_reason() -> None:
         ("pond", None, "is not Ready"),
     ]
     assert plan(nodes, images, older=True)[1].image is images[1]
-    with pytest.raises(CliError, match="are both for esp32s3: give only one"):
+    with pytest.raises(UserError, match="are both for esp32s3: give only one"):
         plan(nodes, [image(), image(sha256="other")], older=False)
 
 
@@ -70,9 +70,9 @@ def test_a_file_says_what_it_is_for(tmp_path: Path) -> None:
         (b"", "is not a Kube32 firmware image"),
     ):
         file.write_bytes(content)
-        with pytest.raises(ImageError, match=words):
+        with pytest.raises(UserError, match=words):
             read(file)
-    with pytest.raises(ImageError, match="cannot be read"):
+    with pytest.raises(UserError, match="cannot be read"):
         read(tmp_path)
 
 

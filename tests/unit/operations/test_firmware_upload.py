@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from kube32.client.api import ApiError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.firmware_image import FirmwareImage
 from kube32.operations import firmware
 
@@ -60,6 +60,6 @@ async def test_an_image_is_sent_again_while_the_heap_is_briefly_full(update):
 @pytest.mark.parametrize(("refusal", "uploads"), [(FULL, 4), (ApiError(403, "Forbidden", "not signed"), 1)])
 async def test_a_lasting_refusal_is_reported_with_its_cause(update, refusal, uploads):
     client = Client(*[refusal] * 10)
-    with pytest.raises(CliError, match=refusal.message):
+    with pytest.raises(UserError, match=refusal.message):
         await update(client)
     assert len(client.uploads) == uploads

@@ -12,7 +12,7 @@ from tests.conftest import BIN
 from tests.patience import PATIENCE_S
 
 from kube32.cli.command import app
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.formats.k32l import Geometry, RecordType, resolve, scan
 from kube32.operations import journal
@@ -223,7 +223,7 @@ def test_salvage_refuses_what_would_cost_something(worn: Path, tmp_path: Path) -
         'kube32-cli: --profile "x": the profiles are laptop, sim, board-psram, board\n',
     )
     (tmp_path / "noise").write_bytes(random.Random(1).randbytes(1 << 20))
-    with pytest.raises(CliError, match=" has no readable object; nothing was written"):
+    with pytest.raises(UserError, match=" has no readable object; nothing was written"):
         journal.salvage(tmp_path / "noise", tmp_path / "new")
     assert sorted(p.name for p in tmp_path.iterdir()) == ["link", "noise", "there"]
     assert (tmp_path / "there").read_text() == "mine"

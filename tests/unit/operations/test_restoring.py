@@ -3,7 +3,7 @@
 import pytest
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.saved_pod import SavedPod
 from kube32.operations.migration import restoring
 from kube32.operations.migration.saved_states import SavedState
@@ -18,7 +18,7 @@ async def test_a_configuration_error_ends_the_wait_at_once():
             yield "MODIFIED", created | {"status": {"containerStatuses": [{"state": {"waiting": waiting}}]}}
             pytest.fail("restore kept waiting")
 
-    with pytest.raises(CliError, match='pod twin: secret "key" not found'):
+    with pytest.raises(UserError, match='pod twin: secret "key" not found'):
         await restoring._runs(Cluster(Client(), "default", "", "", ""), created, "a.k32s")
 
 

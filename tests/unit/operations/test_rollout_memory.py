@@ -4,7 +4,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations import rollout
 
 
@@ -28,6 +28,6 @@ async def test_a_lack_of_memory_ends_the_wait_early(monkeypatch, capsys, is_dele
         return SimpleNamespace(items=[new] if label_selector else [new, old])
 
     cluster = SimpleNamespace(client=SimpleNamespace(get=get, list=listed), namespace="default")
-    with pytest.raises(CliError, match=outcome):
+    with pytest.raises(UserError, match=outcome):
         await rollout.wait(cluster, "app", "use less")
     assert "hint: use less" in capsys.readouterr().err

@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.k32s import Snapshot, encode
 from kube32.operations.migration.saved_states import parse
 
@@ -20,7 +20,7 @@ WHOLE = encode(
 
 def test_a_file_that_is_cut_off_or_empty_is_called_so() -> None:
     assert parse("counter.k32s", WHOLE).header.memory_bytes == 100
-    with pytest.raises(CliError, match=r"^counter.k32s: .* truncated after 99 bytes; copy it again$"):
+    with pytest.raises(UserError, match=r"^counter.k32s: .* truncated after 99 bytes; copy it again$"):
         parse("counter.k32s", WHOLE[:99])
-    with pytest.raises(CliError, match=r"^counter.k32s is empty$"):
+    with pytest.raises(UserError, match=r"^counter.k32s is empty$"):
         parse("counter.k32s", b"")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.sinks import check, opened
 
 
@@ -20,11 +20,11 @@ async def write(target: Path, data: bytes, fails: bool = False) -> None:
 
 async def test_a_file_that_is_not_whole_never_replaces_one_that_is(tmp_path: Path) -> None:
     file = tmp_path / "pod.k32s"
-    with pytest.raises(CliError, match="went away"):
+    with pytest.raises(UserError, match="went away"):
         await write(file, b"half", fails=True)
     assert list(tmp_path.iterdir()) == []
     await write(file, b"whole")
-    with pytest.raises(CliError, match="went away"):
+    with pytest.raises(UserError, match="went away"):
         await write(file, b"half", fails=True)
     assert file.read_bytes() == b"whole" and list(tmp_path.iterdir()) == [file]
 
@@ -54,13 +54,13 @@ async def test_devices_stay_devices() -> None:
 
 
 async def test_a_folder_is_named_as_the_cause(tmp_path: Path) -> None:
-    with pytest.raises(CliError, match="Is a directory"):
+    with pytest.raises(UserError, match="Is a directory"):
         await write(tmp_path, b"whole")
 
 
 def test_a_file_that_cannot_be_made_is_known_before_the_work(tmp_path: Path) -> None:
     for target, cause in ((tmp_path, "Is a directory"), (tmp_path / "no" / "a.k32s", "No such file")):
-        with pytest.raises(CliError, match=cause):
+        with pytest.raises(UserError, match=cause):
             check(str(target))
     for good in ("-", "/dev/stdout", str(tmp_path / "a.k32s")):
         check(good)

@@ -9,7 +9,7 @@ import pytest
 from kube32_build.system_packages import MissingPackages
 from tests.unit.page.rig import Rig
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import dry_run
 from kube32.model.cards import card_of
 from kube32.page.history import History
@@ -68,7 +68,7 @@ def plotted(page):
     ],
 )
 def test_a_mistake_is_named_with_its_line(read, layout, problem):
-    with pytest.raises(CliError, match=f"devices.yaml:3: .*{problem}"):
+    with pytest.raises(UserError, match=f"devices.yaml:3: .*{problem}"):
         read(f"layout: {layout}")
 
 
@@ -94,7 +94,7 @@ def test_a_key_may_name_a_sequence(read):
     ],
 )
 def test_a_mistake_about_a_sequence_is_named(read, layout, problem):
-    with pytest.raises(CliError, match=f"devices.yaml:3: .*{problem}"):
+    with pytest.raises(UserError, match=f"devices.yaml:3: .*{problem}"):
         read(f"layout: {layout}", SEQUENCES)
 
 

@@ -10,7 +10,7 @@ from itertools import product
 import pytest
 from kube32_build.system_packages import MissingPackages
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import dry_run
 from kube32.model.names import is_dns_label
@@ -58,13 +58,13 @@ def recorded(wanted):
     ],
 )
 def test_a_mistake_is_named_with_its_line(read, page, problem):
-    with pytest.raises(CliError, match=f"devices.yaml:2: .*{problem}"):
+    with pytest.raises(UserError, match=f"devices.yaml:2: .*{problem}"):
         read(page)
 
 
 @pytest.mark.parametrize("password", ["seven77", "ü" * 65, "two\nlines"])
 def test_an_unusable_password_is_refused_and_not_quoted(read, password):
-    with pytest.raises(CliError, match="PAGE_PASSWORD must be one line") as refusal:
+    with pytest.raises(UserError, match="PAGE_PASSWORD must be one line") as refusal:
         read("true", password)
     assert password not in str(refusal.value).partition("secrets.yaml")[2]
     assert read("public", password).secrets is None

@@ -7,7 +7,7 @@ import pytest
 from click.testing import CliRunner
 
 from kube32.cli.command import app
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.project import device_file
 from kube32.project.source import DEVICE_TEMPLATES
 from kube32.testing import plan
@@ -85,7 +85,7 @@ def test_the_node_of_the_file_is_only_a_default(tmp_path):
     ids=lambda value: value[:30],
 )
 def test_a_mistake_names_its_line(tmp_path, text, cause):
-    with pytest.raises(CliError, match=cause):
+    with pytest.raises(UserError, match=cause):
         read(tmp_path, text)
 
 
@@ -128,12 +128,12 @@ def test_a_misspelled_setting_is_refused(tmp_path, words):
     ],
 )
 def test_a_bad_setting_names_its_line(tmp_path, spec, cause):
-    with pytest.raises(CliError, match=re.escape(cause)):
+    with pytest.raises(UserError, match=re.escape(cause)):
         read(tmp_path, "devices:\n  fan:\n    " + spec.replace("\n", "\n    "))
 
 
 def test_a_bad_setting_of_a_manifest_names_its_line(tmp_path):
-    with pytest.raises(CliError, match=":2: fan: the driver switch has no setting 'activ'"):
+    with pytest.raises(UserError, match=":2: fan: the driver switch has no setting 'activ'"):
         read(tmp_path, (MANIFEST % "").replace("switch", "switch,\n  config: {activ: low}"))
 
 
@@ -187,12 +187,12 @@ def test_a_project_is_named_by_its_file_or_its_folder(tmp_path, folder, text, na
 
 def test_an_invalid_project_name_is_refused(tmp_path):
     read(tmp_path, "devices: {a: {driver: aht20, config: {}}}\nname: My Garden")
-    with pytest.raises(CliError, match=":2: 'My Garden' is not a name"):
+    with pytest.raises(UserError, match=":2: 'My Garden' is not a name"):
         device_file.project_name(tmp_path)
 
 
 def test_a_file_with_too_many_devices_is_refused_before_they_are_checked(tmp_path):
     entries = "".join(f"  d{number}: {{driver: unknown, pin: 4}}\n" for number in range(3400))
     (tmp_path / "devices.yaml").write_text(f"devices:\n{entries}")
-    with pytest.raises(CliError, match="has 3400 Devices, and the limit is 1000"):
+    with pytest.raises(UserError, match="has 3400 Devices, and the limit is 1000"):
         device_file.read(tmp_path / "devices.yaml")

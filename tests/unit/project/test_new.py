@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.contract import ABI
 from kube32.project.build import build
 from kube32.project.new import new_project
 from kube32.project.source import Project
 from kube32.sdk import compilers
-from kube32.sdk.errors import SdkError
 from kube32.sdk.languages import LANGUAGES
 from kube32.sdk.rendering import bindings
 
@@ -35,7 +35,7 @@ def test_each_language_has_every_function_and_error(file: str) -> None:
 
 
 def test_an_unknown_template_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(SdkError, match="the templates are http, screen, sensor, driver"):
+    with pytest.raises(UserError, match="the templates are http, screen, sensor, driver"):
         new_project(tmp_path / "hello", "c", "game")
     assert not (tmp_path / "hello").exists()
 
@@ -54,13 +54,13 @@ def test_what_cannot_be_made_says_why(tmp_path: Path) -> None:
         ("hello", "cobol", '--lang "cobol"'),
         ("full/notes.txt", "c", "cannot be the name"),
     ):
-        with pytest.raises(SdkError, match=re.escape(cause)):
+        with pytest.raises(UserError, match=re.escape(cause)):
             new_project(tmp_path / name, language)
     assert [p.name for p in tmp_path.rglob("*")] == ["full", "notes.txt"]
 
 
 def test_a_folder_without_a_source_says_how_to_get_one(tmp_path: Path) -> None:
-    with pytest.raises(SdkError, match="kube32-cli new"):
+    with pytest.raises(UserError, match="kube32-cli new"):
         build(Project(tmp_path))
 
 
@@ -90,14 +90,14 @@ def test_a_missing_compiler_is_named_with_what_brings_it(
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr("importlib.util.find_spec", lambda _: None)
     compilers.c_compiler.cache_clear()
-    with pytest.raises(SdkError, match=re.escape(command)):
+    with pytest.raises(UserError, match=re.escape(command)):
         build(Project(tmp_path / "hello"))
 
 
 def test_the_compilers_own_words_are_shown(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     new_project(tmp_path / "hello", "c")
     (tmp_path / "hello" / "main.c").write_text("int broken(void) { return }\n")
-    with pytest.raises(SdkError, match=r"main\.c does not compile") as raised:
+    with pytest.raises(UserError, match=r"main\.c does not compile") as raised:
         build(Project(tmp_path / "hello"))
     assert raised.value.code == 1
     assert "main.c:1:27: error: expected expression" in capfd.readouterr().err
@@ -105,16 +105,16 @@ def test_the_compilers_own_words_are_shown(tmp_path: Path, capfd: pytest.Capture
 
 def test_a_broken_manifest_is_named_with_its_place(tmp_path: Path) -> None:
     (tmp_path / "pod.yaml").write_text("kind: Pod\n")
-    with pytest.raises(SdkError, match=r"pod\.yaml: object 1 needs apiVersion"):
+    with pytest.raises(UserError, match=r"pod\.yaml: object 1 needs apiVersion"):
         _ = Project(tmp_path).manifests
     (tmp_path / "pod.yaml").write_text("kind: [\n")
-    with pytest.raises(SdkError, match="line 2"):
+    with pytest.raises(UserError, match="line 2"):
         _ = Project(tmp_path).manifests
 
 
 def test_a_manifest_that_is_no_yaml_is_told_with_its_line(tmp_path: Path) -> None:
     (tmp_path / "pod.yaml").write_text("kind: Pod\nmetadata: {name: [}\n")
-    with pytest.raises(SdkError, match=r"pod.yaml: not YAML \(line 2\): [^\n<]*'}'$"):
+    with pytest.raises(UserError, match=r"pod.yaml: not YAML \(line 2\): [^\n<]*'}'$"):
         _ = Project(tmp_path).manifests
 
 
@@ -136,5 +136,5 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t uptime_ms) { return MINE + (int
 
 
 def test_a_missing_project_directory_is_reported(tmp_path):
-    with pytest.raises(SdkError, match="helo does not exist: give a project's directory"):
+    with pytest.raises(UserError, match="helo does not exist: give a project's directory"):
         assert Project(tmp_path / "helo").language

@@ -7,7 +7,7 @@ from tests.e2e.python.cluster import write
 from tests.support.checking import assert_marked, findings, run
 from tests.unit.python.packed_rig import start
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, paths
 from kube32.project import folder as project_folder
 from kube32.project.manifests import PodFlags
@@ -85,7 +85,7 @@ def test_the_line_that_new_wrote_changes_nothing_and_check_says_so(tmp_path):
     ],
 )
 def test_another_release_is_refused_with_its_upgrade_step(tmp_path, files, message):
-    with pytest.raises(CliError, match=message):
+    with pytest.raises(UserError, match=message):
         read(tmp_path, files)
 
 
@@ -116,7 +116,7 @@ def test_boot_py_runs_first_whatever_it_imports(tmp_path, boot):
 
 
 def test_a_faulty_boot_py_is_refused(tmp_path):
-    with pytest.raises(CliError, match=r"boot\.py:2: there is no module webrepl; use kube32-cli repl"):
+    with pytest.raises(UserError, match=r"boot\.py:2: there is no module webrepl; use kube32-cli repl"):
         read(tmp_path, {"boot.py": "print(1)\nimport webrepl"})
 
 
@@ -125,7 +125,7 @@ def test_a_broken_link_is_refused(tmp_path, name):
     write(tmp_path, {"devices.yaml": LAMP, "main.py": "", "boot.py": ""})
     (tmp_path / name).unlink()
     (tmp_path / name).symlink_to("gone.py")
-    with pytest.raises(CliError, match=name):
+    with pytest.raises(UserError, match=name):
         project_folder.read(tmp_path, "", PodFlags())
 
 

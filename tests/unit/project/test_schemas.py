@@ -8,7 +8,7 @@ from jsonschema import Draft7Validator
 from tests.conftest import ROOT
 from tests.support.checking import run, write
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats import yaml_io
 from kube32.project import schemas
 from kube32.project.source import TEMPLATES
@@ -116,7 +116,7 @@ def test_the_fields_of_rules_are_those_of_their_reader():
 
 def test_the_fields_of_a_test_are_those_of_its_reader(tmp_path):
     def listed(text):
-        with pytest.raises(CliError) as refusal:
+        with pytest.raises(UserError) as refusal:
             plan.read(write(tmp_path, {"test.yaml": text}) / "test.yaml")
         return set(re.findall(r"[\w-]+", str(refusal.value).partition("the fields are")[2]))
 

@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.project.new import new_project
 from kube32.project.watching import Sources
-from kube32.sdk.errors import SdkError
 
 
 @pytest.fixture
@@ -48,5 +48,5 @@ def test_what_is_built_and_what_editors_keep_causes_no_build(folder: Path) -> No
 def test_a_folder_that_is_deleted_says_so(folder: Path) -> None:
     sources = Sources(folder)
     folder.rename(folder.with_name("elsewhere"))
-    with pytest.raises(SdkError, match="hello no longer exists"):
+    with pytest.raises(UserError, match="hello no longer exists"):
         sources.changed()

@@ -9,7 +9,7 @@ from tests.unit.python.packed_rig import notes, pod_text, start
 from tests.unit.python.project_rig import App, project
 from tests.unit.python.rig import http_server
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.project import folder
 from kube32.project.manifests import PodFlags
 from kube32.project.python import installing
@@ -410,7 +410,7 @@ def test_a_module_that_does_not_compile_fails_only_when_it_is_imported(read):
     assert f"rotation.py:1: SyntaxError: {cause}. The program fails only" in notes(wanted)
     log = start(wanted).log
     assert (log[0], log[-1]) == ("started", f"SyntaxError: rotation.py:1: {cause}")
-    with pytest.raises(CliError, match="can't delete"):
+    with pytest.raises(UserError, match="can't delete"):
         read("if __name__ == '__main__':\n    import rotation", "", rotation="del 1")
 
 
@@ -418,5 +418,5 @@ def test_latin_1_is_accepted_only_in_comments(tmp_path):
     (tmp_path / "main.py").write_bytes(b"print(1)  # 20 \xb0C\r\n")
     assert start(folder.read(tmp_path, "app", PodFlags())).log == ["1"]
     (tmp_path / "main.py").write_bytes(b"print('20 \xb0C')\n")
-    with pytest.raises(CliError, match=r"main\.py:1: invalid UTF-8"):
+    with pytest.raises(UserError, match=r"main\.py:1: invalid UTF-8"):
         folder.read(tmp_path, "app", PodFlags())

@@ -6,8 +6,8 @@ import time
 import pytest
 from tests.unit.python.rig import AGAIN, Pod, http_server
 
+from kube32.console.errors import UserError
 from kube32.python import program
-from kube32.sdk.errors import SdkError
 
 
 @pytest.fixture
@@ -42,7 +42,7 @@ def test_a_module_for_another_port_is_an_error_only_if_it_is_always_imported(bui
     others = {"port": "import board_pins", "board_pins": "import pyb"}
     built = build("import sys\nif sys.platform == 'pyboard':\n    import port\nprint(1)", **others)
     assert log_of(built) == ["1"] and "board_pins.py:1: there is no module pyb" in built.warnings[0]
-    with pytest.raises(SdkError, match="no module pyb"):
+    with pytest.raises(UserError, match="no module pyb"):
         build("import port", **others)
 
 

@@ -9,10 +9,10 @@ from aiohttp.test_utils import TestServer
 
 from kube32.api.identity.credentials import Credentials
 from kube32.conformance.broker import self_signed
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.python.builder import source
 from kube32.python.source import packages
-from kube32.sdk.errors import SdkError
 
 
 @pytest.fixture(params=["source", "package"])
@@ -40,7 +40,7 @@ async def download(request, tmp_path, monkeypatch):
 
 
 async def test_a_ca_is_trusted_once_the_system_has_it(download, tmp_path, monkeypatch):
-    with pytest.raises(SdkError, match="certificate verify failed"):
+    with pytest.raises(UserError, match="certificate verify failed"):
         await download()
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "private.pem"))
     assert await download() == b"content"
@@ -50,5 +50,5 @@ async def test_an_explicit_bundle_replaces_the_systems_cas(download, tmp_path, m
     (tmp_path / "other.pem").write_text(self_signed("other")[0])
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "private.pem"))
     monkeypatch.setenv("REQUESTS_CA_BUNDLE", str(tmp_path / "other.pem"))
-    with pytest.raises(SdkError, match="certificate verify failed"):
+    with pytest.raises(UserError, match="certificate verify failed"):
         await download()

@@ -7,7 +7,7 @@ import sys
 import pytest
 from tests.unit.python.project_rig import App, has_claim, project
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 
 DATA = {"settings.json": '{"limit": 45}', "www/index.html": "<p>Grüße €\n" * 60 + "end", "www/empty": ""}
 LISTED = "files: [settings.json, www]\n"
@@ -124,7 +124,7 @@ def test_a_program_that_has_its_volumes_gets_no_warning_and_no_further_code(tmp_
 
 def test_unlisted_files_are_named(tmp_path):
     main = "def load(path):\n open(path)\nload('settings.json')"
-    with pytest.raises(CliError, match=r"main\.py:2: settings\.json is not deployed"):
+    with pytest.raises(UserError, match=r"main\.py:2: settings\.json is not deployed"):
         project(tmp_path, main, files=DATA)
     main = main.replace("\nload", "\nif id(1): load")
     read, others = project(tmp_path, main, files=DATA | {"README.md": ""}).notes
@@ -149,5 +149,5 @@ def test_a_wrong_setting_is_refused(tmp_path, settings, error):
     (tmp_path / "app").mkdir()
     (tmp_path / "outside").touch()
     (tmp_path / "app/link").symlink_to(tmp_path / "outside")
-    with pytest.raises(CliError, match=f"devices.yaml:1: .*{error}"):
+    with pytest.raises(UserError, match=f"devices.yaml:1: .*{error}"):
         project(tmp_path / "app", "", settings, {"secrets.yaml": "A: b", "large": "x" * 32769})

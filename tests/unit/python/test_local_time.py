@@ -6,7 +6,7 @@ from datetime import datetime
 import pytest
 from tests.unit.python.project_rig import App, project
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.rules.log import _zone
 from kube32.project.program import use_default_objects
 from kube32.rules.zone_database import newest_zone
@@ -42,12 +42,12 @@ def test_python_has_the_zone_of_the_rules_or_of_the_devices(tmp_path):
     assert (App(wanted, tmp_path).log, wanted.notes) == (["01:00 1 8"], [])
     use_default_objects(wanted.program, "renamed")  # as the planner does
     assert _zone(wanted.program.main) == DENVER
-    with pytest.raises(CliError, match="yaml:1: the time zone is Asia/Tokyo, but rules"):
+    with pytest.raises(UserError, match="yaml:1: the time zone is Asia/Tokyo, but rules"):
         project(tmp_path / "app", MAIN, "timezone: Asia/Tokyo")
 
 
 def test_a_display_gets_the_zone_that_it_needs(tmp_path):
-    with pytest.raises(CliError, match="needs a time zone"):
+    with pytest.raises(UserError, match="needs a time zone"):
         project(tmp_path, "import kube32", DISPLAY)
     assert project(tmp_path, "import kube32", files=RULES).devices[0]["spec"]["config"][
         "utc-offsets"

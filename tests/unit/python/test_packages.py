@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 import pytest
 from click.testing import CliRunner
 
-from kube32.cli.install import install
+from kube32.cli.command import app
 from kube32.python import program
 from kube32.python.source import packages
 
@@ -26,7 +26,7 @@ class Site:
 
     def run(self, *arguments):
         options = ["--project", str(self.project), "--index", self.url]
-        return CliRunner().invoke(install, [*arguments, *options], catch_exceptions=False)
+        return CliRunner().invoke(app, ["install", *arguments, *options], catch_exceptions=False)
 
     def refusal(self, *arguments):
         result = self.run(*arguments)

@@ -8,7 +8,7 @@ from tests.e2e.python.cluster import write
 from tests.unit.python.rig import Pod
 
 from kube32.cli import repl
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy.fit import sizing
 from kube32.operations import repl as operations_repl
 from kube32.project import folder
@@ -88,12 +88,12 @@ def test_boot_py_runs_first_with_the_same_variables(read):
         "set",
     ]
     assert read("Pin(4, Pin.OUT)", boot="from machine import Pin").needs.outputs == {4}
-    with pytest.raises(CliError, match="there is no module webrepl"):
+    with pytest.raises(UserError, match="there is no module webrepl"):
         read("", boot="import webrepl")
 
 
 def test_mistakes_with_kube32_are_found_before_the_pod_runs(read):
-    with pytest.raises(CliError, match=r"main\.py:1: kube32 has no rout; did you mean route\?"):
+    with pytest.raises(UserError, match=r"main\.py:1: kube32 has no rout; did you mean route\?"):
         read("from kube32 import env, rout")
     (warning,) = read("from kube32 import route\n@route('/<n>')\ndef f(n): pass").warnings
     assert warning.endswith("main.py:3: each request will fail: write def f(request, n)")
@@ -105,7 +105,7 @@ def test_tabs_and_spaces_may_be_mixed(read):
 
 @pytest.mark.parametrize("prefix", ["", "0x"])
 def test_a_huge_number_is_refused(read, prefix):
-    with pytest.raises(CliError, match=r"main\.py:1: .*digits"):
+    with pytest.raises(UserError, match=r"main\.py:1: .*digits"):
         read(f"x = {prefix}{'1' * 100_000}")
 
 

@@ -5,11 +5,11 @@ import random
 import pytest
 from tests.unit.python.small_modules import Running, index_of, module_of
 
+from kube32.console.errors import UserError
 from kube32.python.builder._recursion import guard_recursion, reserve_frames
 from kube32.python.builder._shrinking import shrink
 from kube32.python.builder.binary import GLOBAL_GET
 from kube32.python.builder.exceptions import lower_exceptions
-from kube32.sdk.errors import SdkError
 
 THROWERS = """
     (func $fail (param i32) (if (local.get 0) (then (throw $jump (local.get 0)))))
@@ -74,7 +74,7 @@ def test_a_recursion_without_a_frame_is_stopped(call, names):
     """
     module = module_of(functions, "$a")
     check = index_of(module, "check")
-    with pytest.raises(SdkError, match="no function inlined"):
+    with pytest.raises(UserError, match="no function inlined"):
         guard_recursion(module, check, ["inlined"])
     guard_recursion(module, check, names)
     lower_exceptions(module)

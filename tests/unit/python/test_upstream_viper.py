@@ -3,7 +3,7 @@
 from tests.unit.python import upstream
 from tests.unit.python.project_rig import App, project
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 
 REFUSED = {
     "args": "SyntaxError: invalid micropython decorator",  # CPython cannot parse its `def f(*)`
@@ -16,7 +16,7 @@ REFUSED = {
 def log_of(source, folder):
     try:
         wanted = project(folder / "app", source)
-    except CliError as error:
+    except UserError as error:
         return [str(error)]
     return App(wanted, folder / "node", memory=128 << 10).run(100).log
 

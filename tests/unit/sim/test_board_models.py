@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 from tests.e2e.support.cardputer import cardputer
 
+from kube32.console.errors import UserError
 from kube32.sim import boards
-from kube32.sim.options import StartError
 
 
 @pytest.fixture
@@ -16,7 +16,7 @@ def builds(monkeypatch):
 
     def built(board, _folder, *, fresh):
         if board not in possible:
-            raise StartError("missing packages:\n  libc6-dev-i386")
+            raise UserError("missing packages:\n  libc6-dev-i386")
         return Path(board)
 
     monkeypatch.delenv(boards.PROGRAM_VARIABLE, raising=False)
@@ -44,12 +44,12 @@ def test_a_prebuilt_program_with_a_heap_runs_only_its_own_board(monkeypatch):
     assert boards.model("cardputer") == boards.Model(cardputer())
     for other in (boards.program, lambda: boards.model("devkit")):
         with pytest.raises(
-            StartError, match="has the heap of the board cardputer, so it runs only as --board"
+            UserError, match="has the heap of the board cardputer, so it runs only as --board"
         ):
             other()
 
 
 def test_without_any_build_the_start_fails(builds):
     builds.clear()
-    with pytest.raises(StartError, match="the firmware for this machine cannot be built"):
+    with pytest.raises(UserError, match="the firmware for this machine cannot be built"):
         boards.model("cardputer")

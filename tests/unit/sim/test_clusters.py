@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.sim import background, lifecycle, startup
 from kube32.sim.clusters import ClusterFolder, Record, changing, find_cluster
-from kube32.sim.options import StartError
 from kube32.sim.process import DataDirLock, used_data_dir
 
 
@@ -25,13 +25,13 @@ def clusters(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 def test_the_only_cluster_that_a_command_can_mean_needs_no_name() -> None:
-    with pytest.raises(StartError, match="specify a cluster: desk, lab, try"):
+    with pytest.raises(UserError, match="specify a cluster: desk, lab, try"):
         find_cluster("", lambda one: one.runs)
     with DataDirLock(ClusterFolder("desk").path):
         assert find_cluster("", lambda one: one.runs).name == "desk"
         assert find_cluster("", lambda one: one.can_start).name == "lab"
         assert find_cluster("try", lambda one: one.runs).name == "try"
-        with pytest.raises(StartError, match="specify a cluster"):
+        with pytest.raises(UserError, match="specify a cluster"):
             find_cluster("")
 
 
@@ -39,7 +39,7 @@ def test_a_cluster_that_runs_already_is_not_advised_to_begin_elsewhere() -> None
     path = ClusterFolder("desk").path
     with (
         DataDirLock(path),
-        pytest.raises(StartError, match=r"desk is already running .*: kube32-sim stop desk$"),
+        pytest.raises(UserError, match=r"desk is already running .*: kube32-sim stop desk$"),
         DataDirLock(path),
     ):
         pass
@@ -56,7 +56,7 @@ def test_an_address_that_another_program_takes_at_the_last_moment_is_replaced(
             if len(tried) == 1:
                 host, _, port = record.ingress.rpartition(":")
                 others.enter_context(socket.create_server((host, int(port))))
-                raise StartError(f"--ingress {record.ingress}: address already in use")
+                raise UserError(f"--ingress {record.ingress}: address already in use")
 
         monkeypatch.setattr(background, "start", start)
         startup.start_cluster(
@@ -68,13 +68,13 @@ def test_an_address_that_another_program_takes_at_the_last_moment_is_replaced(
 def test_a_folder_in_which_nothing_came_to_run_is_not_left_behind() -> None:
     new, known = ClusterFolder("new"), ClusterFolder("try")
     for cluster in (new, known):
-        with pytest.raises(StartError, match="in use"), used_data_dir(cluster.path):
+        with pytest.raises(UserError, match="in use"), used_data_dir(cluster.path):
             (cluster.path / "pki").mkdir()
-            raise StartError("127.0.0.1:6443 is in use")
+            raise UserError("127.0.0.1:6443 is in use")
     assert not new.path.exists() and (known.path / "pki").exists()
-    with pytest.raises(StartError), used_data_dir(new.path):
+    with pytest.raises(UserError), used_data_dir(new.path):
         (new.path / "kubeconfig").touch()
-        raise StartError("later")
+        raise UserError("later")
     assert new.exists
 
 
@@ -93,5 +93,5 @@ def test_a_home_that_cannot_be_written_is_not_called_an_option(
     (tmp_path / "file").touch()
     monkeypatch.setenv("HOME", str(tmp_path / "file"))
     expected = r"^/.*file/.kube32: .* stored here: make it writable, or set KUBE32_HOME$"
-    with pytest.raises(StartError, match=expected), changing():
+    with pytest.raises(UserError, match=expected), changing():
         pass

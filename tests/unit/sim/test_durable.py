@@ -5,9 +5,10 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.sim.durable import JOURNAL, limits_of, open_store
-from kube32.sim.options import NodeFlags, SimOptions, StartError
+from kube32.sim.options import NodeFlags, SimOptions
 
 MIB = 1 << 20
 OBJECT = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "x", "namespace": "default"}}
@@ -76,11 +77,11 @@ def test_a_boards_journal_is_taken_in_its_size(tmp_path: Path, made: str, taken:
 def test_a_journal_of_other_flags_is_left_alone_and_says_how_to_start(tmp_path: Path) -> None:
     objects(options(tmp_path, enable_flash=True), put=True)
     with pytest.raises(
-        StartError, match=r"was created with --enable-flash\. Use the same flags, or convert it"
+        UserError, match=r"was created with --enable-flash\. Use the same flags, or convert it"
     ) as refused:
         objects(options(tmp_path))
     assert "--profile laptop" in str(refused.value)
-    with pytest.raises(StartError, match="contains a cluster's objects, which --ephemeral would not serve"):
+    with pytest.raises(UserError, match="contains a cluster's objects, which --ephemeral would not serve"):
         objects(options(tmp_path, ephemeral=True))
     assert objects(options(tmp_path, enable_flash=True)) == 1
 
@@ -89,7 +90,7 @@ def test_saved_pods_without_their_journal_are_not_deleted(tmp_path: Path) -> Non
     saved = tmp_path / "node" / "pods" / "uid" / "kept" / "main.k32s"
     saved.parent.mkdir(parents=True)
     saved.touch()
-    with pytest.raises(StartError, match="is missing, but there are saved pods of its cluster"):
+    with pytest.raises(UserError, match="is missing, but there are saved pods of its cluster"):
         objects(options(tmp_path))
     assert saved.exists() and not (tmp_path / JOURNAL).exists()
 

@@ -10,9 +10,9 @@ from aiohttp import web
 from kube32.api.identity.pki import SERVER_FILE, Authority
 from kube32.client.http import HttpTransport
 from kube32.client.transport import TransportError
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS, NAMES
 from kube32.sim.joining import Invitation, JoinToken, server_url
-from kube32.sim.options import StartError
 from kube32.sim.trust import trusted
 
 SECRET = "s" * 43
@@ -34,25 +34,25 @@ def test_an_address_is_taken_as_people_write_it(typed: str, url: str) -> None:
 
 @pytest.mark.parametrize("typed", ["", "http://192.168.1.5", "https://desk/path", "desk:port", "https://"])
 def test_what_is_no_address_is_refused(typed: str) -> None:
-    with pytest.raises(StartError, match="give the address of the control plane, such as https"):
+    with pytest.raises(UserError, match="give the address of the control plane, such as https"):
         server_url(typed)
 
 
 @pytest.mark.parametrize("text", ["x", "0" * 64, f"{'0' * 63}.{SECRET}", f"{'0' * 64}.{SECRET} more"])
 def test_half_a_token_is_refused(text: str) -> None:
-    with pytest.raises(StartError, match="the token is incomplete or malformed"):
+    with pytest.raises(UserError, match="the token is incomplete or malformed"):
         JoinToken.read(text)
 
 
 def test_a_token_that_is_not_there_is_not_called_half() -> None:
-    with pytest.raises(StartError, match="--token: the token is missing; copy the line"):
+    with pytest.raises(UserError, match="--token: the token is missing; copy the line"):
         JoinToken.read("")
 
 
 @pytest.mark.parametrize("ttl", ["", "soon", "-1h", "999ms", "0.1ns", "0s", "1d"])
 def test_a_time_that_is_none_is_refused(ttl: str) -> None:
     invitation = Invitation("192.168.1.5", 6443, f"{'0' * 64}.{SECRET}", "")
-    with pytest.raises(StartError, match=f'--ttl "{ttl}": give a duration of 1s or more, such as 30m'):
+    with pytest.raises(UserError, match=f'--ttl "{ttl}": give a duration of 1s or more, such as 30m'):
         invitation.lines(ttl)
 
 
@@ -144,6 +144,6 @@ async def test_another_cluster_is_refused_before_it_is_told_the_secret(
     ours: Authority, stranger: Server
 ) -> None:
     token = JoinToken("0" * 64, SECRET)
-    with pytest.raises(StartError, match="is not the control plane that issued the token"):
+    with pytest.raises(UserError, match="is not the control plane that issued the token"):
         await trusted(stranger.url, token)
     assert stranger.asked == [NAMES.path_ca]

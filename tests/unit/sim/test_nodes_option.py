@@ -4,9 +4,10 @@ from pathlib import Path
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.sim.offer import offers_of
-from kube32.sim.options import MOST_NODES, NodeFlags, SimOptions, StartError, check_nodes
+from kube32.sim.options import MOST_NODES, NodeFlags, SimOptions, check_nodes
 
 
 def options(nodes: int, kubelet_port: int = 0, **flags: Path) -> SimOptions:
@@ -54,14 +55,14 @@ def test_storage_that_is_not_a_directory_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "file"
     file.touch()
     wanted = options(1, storage=file)
-    with pytest.raises(StartError, match=f"--storage {file} is not a directory"):
+    with pytest.raises(UserError, match=f"--storage {file} is not a directory"):
         offers_of(wanted)
 
 
 def test_storage_is_made_if_only_its_own_folder_is_missing(tmp_path: Path) -> None:
     offers_of(options(1, storage=tmp_path / "lab-files"))
     assert (tmp_path / "lab-files").is_dir()
-    with pytest.raises(StartError, match="No such file or directory"):
+    with pytest.raises(UserError, match="No such file or directory"):
         offers_of(options(1, storage=tmp_path / "mistyped" / "lab-files"))
 
 
@@ -73,7 +74,7 @@ def test_a_possible_number_is_taken(count: int) -> None:
 def test_nodes_that_join_leave_watches_to_others() -> None:
     most = LIMITS.watch_streams // 2
     assert check_nodes(most, "desk", 0, LIMITS) == most
-    with pytest.raises(StartError, match=f"uses one of the control plane's {LIMITS.watch_streams} watches"):
+    with pytest.raises(UserError, match=f"uses one of the control plane's {LIMITS.watch_streams} watches"):
         check_nodes(most + 1, "desk", 0, LIMITS)
 
 
@@ -88,7 +89,7 @@ def test_nodes_that_join_leave_watches_to_others() -> None:
     ],
 )
 def test_an_impossible_number_is_refused_with_the_rule(count: int, name: str, port: int, words: str) -> None:
-    with pytest.raises(StartError, match=words):
+    with pytest.raises(UserError, match=words):
         check_nodes(count, name, port)
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.sim import plaintext
 from kube32.sim.clusters import Record
-from kube32.sim.options import StartError
 
 
 @pytest.mark.parametrize(
@@ -25,5 +25,5 @@ def test_the_address(before, wanted, address):
 
 @pytest.mark.parametrize("wanted", ["desk", "70000"])
 def test_an_invalid_address_is_refused(wanted):
-    with pytest.raises(StartError, match="give HOST:PORT"):
+    with pytest.raises(UserError, match="give HOST:PORT"):
         plaintext.configure(Record(1), wanted)

@@ -2,9 +2,9 @@
 
 import pytest
 
+from kube32.console.errors import UserError
 from kube32.sim import shrinking
 from kube32.sim.clusters import ClusterFolder, Record
-from kube32.sim.options import StartError
 
 
 def test_a_worker_keeps_the_nodes_that_have_saved_pods(tmp_path, monkeypatch):
@@ -15,5 +15,5 @@ def test_a_worker_keeps_the_nodes_that_have_saved_pods(tmp_path, monkeypatch):
     (kept / "main.k32s").touch()
     worker.write(Record(3, join="https://desk:6443"))
     shrinking.check_worker(worker, 2)
-    with pytest.raises(StartError, match="node shed-2 has saved pods; give --nodes 3"):
+    with pytest.raises(UserError, match="node shed-2 has saved pods; give --nodes 3"):
         shrinking.check_worker(worker, 1)

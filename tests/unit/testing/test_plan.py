@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner
 
 from kube32.cli.command import app
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.hardware.screen import Screen
 from kube32.testing import plan, screenshots
 
@@ -65,13 +65,13 @@ def read(folder, text):
     ],
 )
 def test_an_error_names_its_file_and_line(tmp_path, step, line, cause):
-    with pytest.raises(CliError, match=rf"test\.yaml:{line}: .*{re.escape(cause)}"):
+    with pytest.raises(UserError, match=rf"test\.yaml:{line}: .*{re.escape(cause)}"):
         read(tmp_path, f"steps:\n  - migrate\n  - {step}\n")
 
 
 @pytest.mark.parametrize("text", ["", "steps: []", "timeout: 5", "- migrate"])
 def test_a_file_without_steps_is_refused(tmp_path, text):
-    with pytest.raises(CliError, match=r"test\.yaml:1: .*steps"):
+    with pytest.raises(UserError, match=r"test\.yaml:1: .*steps"):
         read(tmp_path, text)
 
 

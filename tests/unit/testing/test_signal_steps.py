@@ -2,7 +2,7 @@
 
 import pytest
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.operations.board import actions
 from kube32.testing import plan
 
@@ -61,7 +61,7 @@ async def test_an_nec_frame(tmp_path, address, frame):
     ids=lambda value: value[:40],
 )
 def test_invalid_steps(tmp_path, step, cause):
-    with pytest.raises(CliError, match=rf"test\.yaml:2: .*{cause}"):
+    with pytest.raises(UserError, match=rf"test\.yaml:2: .*{cause}"):
         action_of(tmp_path, step)
 
 

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager, closing
 import pytest
 from tests.patience import PATIENCE_S
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.testing import host_ports, outside, plan, step_checks
 from kube32.testing.not_yet import NotYet
 from kube32.testing.socket_peers import SocketPeers, _first_request
@@ -76,13 +76,13 @@ async def connected(ports):
     ids=lambda value: value[:50],
 )
 def test_a_mistake_is_named(step, text, cause):
-    with pytest.raises(CliError, match=r"test\.yaml:1: ") as refusal:
+    with pytest.raises(UserError, match=r"test\.yaml:1: ") as refusal:
         step(text)
     assert cause in str(refusal.value)
 
 
 def test_setup_takes_only_the_script_of_a_peer(tmp_path):
-    with pytest.raises(CliError, match="a peer without send or reset"):
+    with pytest.raises(UserError, match="a peer without send or reset"):
         read(tmp_path, f"setup: [peer: {{{DB}, reset: true}}]\nsteps: [restart]")
 
 
@@ -196,7 +196,7 @@ async def test_send_keeps_its_connection_until_one_side_closes_it(step):
         with closing(host_ports.Clients({"21": server.sockets[0].getsockname()[1]})) as clients:
             await send(1, ", close: true")
             await send(1)
-            with pytest.raises(CliError, match="the pod closed the connection: expected '3', got '2'"):
+            with pytest.raises(UserError, match="the pod closed the connection: expected '3', got '2'"):
                 await send(3)
             await send(1)
             await send(2)

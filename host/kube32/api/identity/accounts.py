@@ -17,6 +17,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from kube32.api.http import UserInfo
 from kube32.api.identity import jwt, pki
 from kube32.api.rbac.own_objects import POD_NAME, POD_UID
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, resource_of
 from kube32.store import Store
 
@@ -56,7 +57,7 @@ class Accounts:
 
     @classmethod
     def open(cls, directory: Path, limits: Limits) -> "Accounts":
-        """Loads the signing key from a pki directory, or creates it if missing. Raises PkiError, OSError."""
+        """Loads the signing key from a pki directory, or creates it if missing. Raises UserError, OSError."""
         path = directory / KEY_FILE
         try:
             data = path.read_bytes()
@@ -65,14 +66,14 @@ class Accounts:
             pki.write_private(path, pki.key_pem(key).encode())
             return cls(key, limits)
         except OSError as error:
-            raise pki.PkiError(f"cannot read {path}: {error.strerror}") from error
+            raise UserError(f"cannot read {path}: {error.strerror}") from error
         advice = "restore it from a backup, or delete it, which makes all ServiceAccount tokens invalid"
         try:
             found = serialization.load_pem_private_key(data, password=None)
         except (ValueError, TypeError) as error:
-            raise pki.PkiError(f"{path}: damaged (it contains no valid key); {advice}") from error
+            raise UserError(f"damaged (it contains no valid key); {advice}", file=path) from error
         if not isinstance(found, ec.EllipticCurvePrivateKey) or not isinstance(found.curve, ec.SECP256R1):
-            raise pki.PkiError(f"{path}: its key is not ECDSA P-256; {advice}")
+            raise UserError(f"its key is not ECDSA P-256; {advice}", file=path)
         return cls(found, limits)
 
     @property

@@ -27,6 +27,7 @@ from kube32.api.identity.digests import ADVICE, digest_of, read_object
 from kube32.api.identity.users import Users
 from kube32.api.nodes.names import node_server_name
 from kube32.api.rbac.authorizer import node_of
+from kube32.console.errors import UserError
 from kube32.contract import JOIN, NAMES, Limits
 from kube32.model.join_secrets import NO_END, expiry_of, joins
 
@@ -88,7 +89,7 @@ class Credentials:
     """Issues and checks tokens and certificates. It holds the keys that sign them."""
 
     def __init__(self, directory: Path, limits: Limits, authority: pki.Authority) -> None:
-        """Raises PkiError or OSError if a file in `directory` is damaged or not writable."""
+        """Raises UserError or OSError if a file in `directory` is damaged or not writable."""
         self._directory = directory
         self._limits = limits
         self._authority = authority
@@ -108,7 +109,7 @@ class Credentials:
     def create(cls, data_dir: Path, limits: Limits, *, advertise: list[str]) -> "Credentials":
         """Opens <data_dir>/pki and creates what is missing.
 
-        `advertise` are additional names of this server. Raises PkiError if a file is damaged, OSError if the
+        `advertise` are additional names of this server. Raises UserError if a file is damaged, OSError if the
         directory is not writable.
         """
         directory = data_dir / "pki"
@@ -321,7 +322,7 @@ class Credentials:
         for name in ("admin", "join", "controllers"):
             token = tokens.get(name)
             if not isinstance(token, str) or not re.fullmatch(r"[\x21-\x7e]{16,}", token):
-                raise pki.PkiError(f"{path}: damaged (it has no valid token {name!r}); {ADVICE}")
+                raise UserError(f"damaged (it has no valid token {name!r}); {ADVICE}", file=path)
         self.admin_token, self.join_token, self.controller_token = (
             tokens[name] for name in ("admin", "join", "controllers")
         )
@@ -346,8 +347,8 @@ class Credentials:
                 )
                 digest = bytes.fromhex(record.token_sha256)
             except (TypeError, KeyError, ValueError) as error:
-                raise pki.PkiError(
-                    f"{path}: damaged (the entry of node {name!r} is invalid); {ADVICE}"
+                raise UserError(
+                    f"damaged (the entry of node {name!r} is invalid); {ADVICE}", file=path
                 ) from error
             self._nodes[name] = record
             self._users[digest] = _node_user(name)

@@ -6,7 +6,7 @@ from typing import Any, cast
 
 import orjson
 
-from kube32.api.identity.pki import PkiError
+from kube32.console.errors import UserError
 
 ADVICE = "restore it from a backup, or delete it, which discards its credentials and revocations"
 
@@ -17,15 +17,15 @@ def digest_of(token: str) -> bytes:
 
 
 def read_object(path: Path) -> dict[str, Any] | None:
-    """Reads a JSON object from a file. Returns None if the file does not exist; raises PkiError if it is damaged."""
+    """Reads a JSON object from a file. Returns None if the file does not exist; raises UserError if it is damaged."""
     try:
         value = orjson.loads(path.read_bytes())
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise PkiError(f"cannot read {path}: {error.strerror}") from error
+        raise UserError(f"cannot read {path}: {error.strerror}") from error
     except orjson.JSONDecodeError as error:
-        raise PkiError(f"{path}: damaged or truncated: {error}; {ADVICE}") from error
+        raise UserError(f"damaged or truncated: {error}; {ADVICE}", file=path) from error
     if not isinstance(value, dict):
-        raise PkiError(f"{path}: damaged (it is not a JSON object); {ADVICE}")
+        raise UserError(f"damaged (it is not a JSON object); {ADVICE}", file=path)
     return cast(dict[str, Any], value)

@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from kube32.api.nodes.names import node_server_name
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, text
 from kube32.system.clocks import utc
 from kube32.system.disk import write_atomic
@@ -25,10 +26,6 @@ from kube32.system.files import make_private_folder, restrict_folder
 
 CA_FILE = "ca.pem"
 SERVER_FILE = "apiserver.pem"
-
-
-class PkiError(Exception):
-    """A file in the pki directory is unusable. str() names the file and says what to do."""
 
 
 class RequestRefused(Exception):
@@ -82,23 +79,23 @@ def private_directory(directory: Path) -> None:
 
 
 def read_pair(path: Path) -> Pair | None:
-    """Reads a key pair. Returns None if the file does not exist; raises PkiError if it is damaged."""
+    """Reads a key pair. Returns None if the file does not exist; raises UserError if it is damaged."""
     try:
         data = path.read_bytes()
     except FileNotFoundError:
         return None
     except OSError as error:
-        raise PkiError(f"cannot read {path}: {error.strerror}") from error
+        raise UserError(f"cannot read {path}: {error.strerror}") from error
     advice = "restore it from a backup, or delete it to regenerate it (with a new CA, all nodes must rejoin)"
     try:
         key = serialization.load_pem_private_key(data, password=None)
         cert = x509.load_pem_x509_certificate(data)
     except (ValueError, TypeError, UnsupportedAlgorithm) as error:
-        raise PkiError(f"{path}: damaged (it lacks a valid key or certificate); {advice}") from error
+        raise UserError(f"damaged (it lacks a valid key or certificate); {advice}", file=path) from error
     if not isinstance(key, ec.EllipticCurvePrivateKey) or not isinstance(key.curve, ec.SECP256R1):
-        raise PkiError(f"{path}: its key is not ECDSA P-256; {advice}")
+        raise UserError(f"its key is not ECDSA P-256; {advice}", file=path)
     if cert.public_key() != key.public_key():
-        raise PkiError(f"{path}: damaged (the key and certificate do not match); {advice}")
+        raise UserError(f"damaged (the key and certificate do not match); {advice}", file=path)
     return Pair(key, cert)
 
 
@@ -129,7 +126,7 @@ class Authority:
 
     @classmethod
     def open(cls, directory: Path, limits: Limits) -> "Authority":
-        """Loads the CA from a pki directory, or creates it if missing. Raises PkiError, OSError."""
+        """Loads the CA from a pki directory, or creates it if missing. Raises UserError, OSError."""
         path = directory / CA_FILE
         pair = read_pair(path)
         if pair is None:
@@ -143,7 +140,7 @@ class Authority:
             pair = Pair(key, builder.sign(key, hashes.SHA256()))
             write_pair(path, pair)
         elif not _is_authority(pair.cert):
-            raise PkiError(f"{path}: its certificate is not a CA certificate; restore it from a backup")
+            raise UserError("its certificate is not a CA certificate; restore it from a backup", file=path)
         return cls(pair, limits)
 
     @property
@@ -203,7 +200,7 @@ class Authority:
         return self.issue(_request_key(request), user, groups)
 
     def client_pair(self, path: Path, user: str) -> Pair:
-        """Returns the client certificate in a file, which is made anew if it is not ours. Raises PkiError, OSError."""
+        """Returns the client certificate in a file, which is made anew if it is not ours. Raises UserError, OSError."""
         pair = read_pair(path)
         if pair is None or not _signed_by(pair.cert, self._pair.cert):
             pair = self.make(user)

@@ -18,6 +18,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from kube32.api.http import UserInfo
 from kube32.api.identity import pki
 from kube32.api.identity.digests import digest_of, read_object
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits
 
 USERS_FILE = "users.json"
@@ -145,9 +146,10 @@ class Users:
             self._listed_only = bool(content.get("listedOnly"))
             self._set(records, removed)
         except (TypeError, KeyError, ValueError, AttributeError) as error:
-            raise pki.PkiError(
-                f"{self._path}: damaged; restore it from a backup, or delete it, which invalidates all user "
-                "tokens and makes revoked certificates valid until you add and remove their users again"
+            raise UserError(
+                "damaged; restore it from a backup, or delete it, which invalidates all user "
+                "tokens and makes revoked certificates valid until you add and remove their users again",
+                file=self._path,
             ) from error
 
 

@@ -11,10 +11,10 @@ from kube32.conformance.board import Bench, on_each_board
 from kube32.conformance.errors import Skipped
 from kube32.conformance.helpers import request
 from kube32.conformance.session import Session
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.programs import as_upload
 from kube32.python import program, runtime
-from kube32.sdk.errors import SdkError
 
 _OUTPUT = """
 from kube32 import driver
@@ -49,7 +49,7 @@ def _packed(source: str) -> str:
 async def _runtime_image(s: Session) -> str:
     try:
         module = (await asyncio.to_thread(runtime.runtime)).data  # the first call may build it
-    except SdkError as error:
+    except UserError as error:
         raise Skipped(str(error)) from None
     image = await pods.uploaded(s, "python", module)
     # It is too large to stay for the other scenarios.

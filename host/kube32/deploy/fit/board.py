@@ -13,9 +13,8 @@ from kube32.boards import limits as boards_limits
 from kube32.boards.capacity import fit, needs, resources
 from kube32.boards.capacity.offers import offers as offers_of
 from kube32.boards.capacity.resources import Need
-from kube32.boards.fields import BoardError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.controllers.load import Load
 from kube32.controllers.scheduling import choose
@@ -44,15 +43,12 @@ class Verdict:
 
 
 def check(wanted: Wanted, board: str, *, is_worker: bool = False, others: list[Obj] | None = None) -> Verdict:
-    """For the project, with valid Devices, alone on a board. It needs no cluster. Raises CliError.
+    """For the project, with valid Devices, alone on a board. It needs no cluster. Raises UserError.
 
     Each node that its Devices name is such a board. `others` are the Devices of other projects, which its rules may
     use. With the board "", it only builds the objects.
     """
-    try:
-        limits = boards_limits.named(board, is_worker=is_worker) if board else None
-    except BoardError as error:
-        raise CliError(str(error)) from None
+    limits = boards_limits.named(board, is_worker=is_worker) if board else None
     wanted = copy.deepcopy(wanted)
     plan = _plan_without_cluster(wanted, board, others)
     if limits is None:
@@ -122,7 +118,7 @@ def _table(plan: Plan, site: Site) -> list[str]:
 
 def _flash_bytes(plan: Plan, name: str) -> int:
     """That of a running node by its board's file, or 0. The node reports only what is free."""
-    with suppress(BoardError):
+    with suppress(UserError):
         if board := boards_limits.of_node((plan.inventory.nodes or {})[name]):
             return offers_of(board).get(resources.FLASH, 0)
     return 0
@@ -247,7 +243,7 @@ def _simulated_board(plan: Plan, node: Obj) -> boards_limits.BoardLimits | None:
         return None
     try:
         return boards_limits.of_node(node)
-    except BoardError as error:
+    except UserError as error:
         warning = (
             f"the limits of node {name_of(node)}'s board are not checked: {error}; "
             "for a custom board, set KUBE32_BOARDS"

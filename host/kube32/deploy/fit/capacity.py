@@ -9,7 +9,7 @@ from kube32.boards.capacity import fit, needs, offers, resources
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32S, KUBELET, NAMES, limits_for, resource_of, text
 from kube32.contract.devices import BUILT_IN_MEMORY
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of
@@ -56,7 +56,7 @@ class _Refusal:
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
-    """Also decides which old pods must stop before the new ones start. Raises CliError."""
+    """Also decides which old pods must stop before the new ones start. Raises UserError."""
     _check_shared_pins(plan, cluster.namespace_option)
     found = plan.inventory
     if found.nodes is None:
@@ -64,8 +64,8 @@ async def check(cluster: Cluster, plan: Plan) -> None:
         return
     if plan.rules_outcome == "configured" and found.is_down(node := node_of(plan.rules_pod)):
         advice = "when the node is back" if plan.rules and plan.rules.node else "after their failover"
-        raise CliError(
-            f"{plan.rules_file}: node {node} runs the rules and is not Ready; try again {advice}", 1
+        raise UserError(
+            f"node {node} runs the rules and is not Ready; try again {advice}", 1, file=plan.rules_file
         )
     if _is_bare_pod(plan):
         return
@@ -147,13 +147,13 @@ def _with_crashed_pods(plan: Plan, budget: Obj) -> Obj:
     }
 
 
-def _error(plan: Plan, refusal: _Refusal) -> CliError:
+def _error(plan: Plan, refusal: _Refusal) -> UserError:
     parts = [refusal.message]
     if plan.program and plan.main and refusal.resource is resources.REQUESTS:
         parts.append(project_program.memory_advice(plan.program, plan.main.manifest))
     if plan.unlisted:
         parts.append(f"{plan.command} --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}")
-    return CliError("; ".join(filter(None, parts)), 1)
+    return UserError("; ".join(filter(None, parts)), 1)
 
 
 def _in_place(start: _Start, node: str) -> _Start:
@@ -232,7 +232,7 @@ def _check_shared_pins(plan: Plan, namespace_option: str) -> None:
             else:
                 advice = f"; to free it, run kubectl delete device {holder}{namespace_option}"
             findings.report(
-                CliError(f"{step.place}: {step.name}: GPIO {pin} is also used by {holder}{advice}")
+                UserError(f"{step.place}: {step.name}: GPIO {pin} is also used by {holder}{advice}")
             )
 
 

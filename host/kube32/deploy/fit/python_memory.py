@@ -1,4 +1,4 @@
-"""The planner's part for the memory of Python pods. The functions raise CliError."""
+"""The planner's part for the memory of Python pods. The functions raise UserError."""
 
 import copy
 from collections.abc import AsyncIterator, Iterator

@@ -6,7 +6,7 @@ from contextlib import suppress
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import workloads
 from kube32.deploy.plan import Plan
@@ -35,7 +35,7 @@ def manifests(wanted: Wanted, devices: list[Obj]) -> list[Obj]:
 
 
 async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
-    """Call it when the plan has its Devices and numbers. Raises CliError or ApiError."""
+    """Call it when the plan has its Devices and numbers. Raises UserError or ApiError."""
     devices = [step.after for step in plan.steps]
     plan.layout = wanted.layout
     plan.warnings += [
@@ -45,7 +45,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         before, title = await objects.stored(cluster, manifest), objects.short_title(manifest)
         if title in map(objects.short_title, wanted.objects) or (before and not is_layout(before)):
             place = next(iter(wanted.layout.places.values()))
-            raise CliError(f"{place}: the layout needs the name {title}; rename that or the project", 1)
+            raise UserError(f"{place}: the layout needs the name {title}; rename that or the project", 1)
         plan.changes.append(await workloads.change_for(cluster, plan, manifest, before))
     if not wanted.layout.settings:  # it holds no data, so it needs no --prune
         unused = list(filter(is_layout, plan.inventory.objects_of(plan.project)))

@@ -1,14 +1,14 @@
 """Revokes a page's old password and logins at the moment when its Secret gets a new one.
 
 A pod reads the password at its start. The deployed page therefore stops before the Secret changes, and starts again
-directly afterwards, before any step that could fail. The functions raise CliError or ApiError.
+directly afterwards, before any step that could fail. The functions raise UserError or ApiError.
 """
 
 from contextlib import suppress
 from dataclasses import dataclass
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.deploy import replacing
 from kube32.deploy.actions import Actions
 from kube32.deploy.change import STOPPED, Change
@@ -48,7 +48,7 @@ class _Renewal:
 
     async def wait(self) -> None:
         """The old version's failure to start must not prevent the deployment of one that does."""
-        with suppress(CliError):
+        with suppress(UserError):
             await rollout.wait(self.cluster, name_of(self.page.before))
             await self.history.give(self.page.pods)
         for change in self.plan.changes:

@@ -1,4 +1,4 @@
-"""The planner's part for the project's page. The functions raise CliError or ApiError."""
+"""The planner's part for the project's page. The functions raise UserError or ApiError."""
 
 from contextlib import suppress
 from dataclasses import dataclass
@@ -7,7 +7,7 @@ from http import HTTPStatus
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.deploy import placement, replacing, workloads
 from kube32.deploy.actions import Actions
@@ -30,7 +30,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
     if (settings := wanted.page) is None:
         return
     if not (settings.is_public or settings.password):
-        raise CliError(settings.missing_password)
+        raise UserError(settings.missing_password)
     if settings.node:
         await cluster.check_node(settings.node)
     devices, summary = _devices_of(plan), plan.rules.summary if plan.rules else {}
@@ -55,7 +55,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
             operations_objects.short_title(manifest),
         )
         if title in taken or (before and not is_of_page(before)):
-            raise CliError(
+            raise UserError(
                 f"{settings.place}: the page needs the name {title}; rename that or the project", 1
             )
         try:
@@ -63,7 +63,7 @@ async def add(cluster: Cluster, plan: Plan, wanted: Wanted) -> None:
         except ApiError as error:
             if error.code != HTTPStatus.UNPROCESSABLE_ENTITY:
                 raise
-            raise CliError(f"{settings.place}: {error.message}", 1) from None
+            raise UserError(f"{settings.place}: {error.message}", 1) from None
     plan.page = page
 
 

@@ -12,7 +12,7 @@ from http import HTTPStatus
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import CONSTANTS, NAMES
 from kube32.contract.devices import DRIVERS, driver_module
 from kube32.deploy import inventory
@@ -29,7 +29,7 @@ def refusal(subject: str, error: ApiError) -> Exception:
     """The error to raise for a refused object. The API server names a module in it only by its annotation."""
     if error.code != HTTPStatus.INSUFFICIENT_STORAGE:
         return error
-    return CliError(f"nothing was changed: {_about(subject, NAMES.ann_wasm_base64, error)}", 1)
+    return UserError(f"nothing was changed: {_about(subject, NAMES.ann_wasm_base64, error)}", 1)
 
 
 def _about(subject: str, name: str, error: ApiError) -> str:
@@ -37,7 +37,7 @@ def _about(subject: str, name: str, error: ApiError) -> str:
 
 
 async def reserve(cluster: Cluster, plan: Plan) -> None:
-    """Call it within `released`, once the Python runtime is installed. Raises CliError."""
+    """Call it within `released`, once the Python runtime is installed. Raises UserError."""
     wanted = dict(_modules_of(plan))
     is_only_change = len(wanted) == 1 and not any(step.restarts for step in plan.steps)
     if not wanted or is_only_change or not await _is_tight(cluster, plan):
@@ -49,7 +49,7 @@ async def reserve(cluster: Cluster, plan: Plan) -> None:
             await upload(cluster, data, name)
         except ApiError as error:
             if error.code == HTTPStatus.INSUFFICIENT_STORAGE:
-                raise CliError(f"nothing was changed: {_about(subject, name, error)}", 1) from None
+                raise UserError(f"nothing was changed: {_about(subject, name, error)}", 1) from None
             return  # the user may not push, or the store is full; the objects themselves may still fit
 
 

@@ -12,7 +12,7 @@ from contextlib import asynccontextmanager
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.controllers.workloads.deployments.history import REVISION
 from kube32.deploy import files
 from kube32.deploy.change import STOPPED, Change, stop_of
@@ -47,11 +47,11 @@ async def after_failure(cluster: Cluster, plan: Plan) -> AsyncIterator[None]:
     original = main.before
     try:
         yield
-    except (CliError, ApiError) as error:
+    except (UserError, ApiError) as error:
         if not (outcome := await _restore(cluster, plan, main, original)):
             raise
-        code = error.code if isinstance(error, CliError) else 1
-        raise CliError(f"{str(error).removesuffix(NOTHING_RUNS)}; {outcome}", code) from None
+        code = error.code if isinstance(error, UserError) else 1
+        raise UserError(f"{str(error).removesuffix(NOTHING_RUNS)}; {outcome}", code) from None
 
 
 async def _restore(cluster: Cluster, plan: Plan, change: Change, original: Obj) -> str:
@@ -68,7 +68,7 @@ async def _restore(cluster: Cluster, plan: Plan, change: Change, original: Obj) 
     try:
         await _revert(cluster, plan, change, original, current)
         await _wait(cluster, original)
-    except (CliError, ApiError, OSError) as error:
+    except (UserError, ApiError, OSError) as error:
         return f"no version is running, because the previous one could not be restored: {error}"
     return "the previous version was restored and runs again"
 
@@ -117,7 +117,7 @@ async def _wait(cluster: Cluster, original: Obj) -> None:
     await _keep_revisions(cluster, original, earlier)
     try:
         await rollout.wait(cluster, name_of(original))
-    except CliError:
+    except UserError:
         refusal = rollout._refusal_of(await objects.stored(cluster, original))
         if not (refusal and await _keep_revisions(cluster, original, set())):
             raise

@@ -11,7 +11,7 @@ import orjson
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, limits_for, text
 from kube32.controllers.workloads.deployments.history import History
 from kube32.deploy.change import Change
@@ -47,7 +47,7 @@ class _Write:
 
 
 async def check(cluster: Cluster, plan: Plan) -> None:
-    """Also moves the plan's deletions to its start if only that makes it fit. Raises CliError."""
+    """Also moves the plan's deletions to its start if only that makes it fit. Raises UserError."""
     writes = list(_writes(plan))
     freed = list(_deletions(plan))
     found = await _usage(cluster, plan, _peak(writes))
@@ -55,17 +55,17 @@ async def check(cluster: Cluster, plan: Plan) -> None:
         return
     if shortage := _shortage(freed + writes, found):
         prune = f"; {plan.command} --prune removes {', '.join(plan.unlisted)}{prune_caveat(plan)}"
-        raise CliError(f"nothing was changed: {shortage}{prune if plan.unlisted else ''}", 1)
+        raise UserError(f"nothing was changed: {shortage}{prune if plan.unlisted else ''}", 1)
     plan.deletes_first = True
 
 
 async def check_again(cluster: Cluster, plan: Plan, change: Change) -> None:
-    """Before a Deployment's old pod stops, once the earlier steps have taken their true sizes. Raises CliError."""
+    """Before a Deployment's old pod stops, once the earlier steps have taken their true sizes. Raises UserError."""
     writes = list(_of_change(change))
     found = await _usage(cluster, plan, _peak(writes))
     if found and (shortage := _shortage(writes, found)):
         subject = objects.short_title(change.manifest)
-        raise CliError(f"{subject} was not changed, and the previous version keeps running: {shortage}", 1)
+        raise UserError(f"{subject} was not changed, and the previous version keeps running: {shortage}", 1)
 
 
 def _needs(writes: Iterable[_Write]) -> Iterator[tuple[int, str]]:

@@ -36,7 +36,7 @@ def load_all(text: str) -> list[Any]:
 
 def not_yaml(error: TextError) -> str:
     """Formats an error for a message that starts with the file name."""
-    return f"not YAML (line {error.line}): {error.problem}" if error.line else error.problem
+    return f"not YAML (line {error.line}): {error.message}" if error.line else error.message
 
 
 def _json(text: str) -> Any:

@@ -1,4 +1,4 @@
-"""What `kube32-cli board` and the steps of `kube32-cli test` do to a board. Invalid input raises CliError."""
+"""What `kube32-cli board` and the steps of `kube32-cli test` do to a board. Invalid input raises UserError."""
 
 import asyncio
 import math
@@ -11,7 +11,7 @@ import orjson
 
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.hardware import ARROW_CODES, HARDWARE_LIMITS, KEY_CODES, KEYBOARD, MODIFIER_BITS, PARTS
 from kube32.model.hardware.parts import from_option, normalized
 from kube32.model.objects import Obj
@@ -27,7 +27,7 @@ def codes_of(text: str) -> bytes:
     """The key codes that type a text."""
     for character in text:
         if ord(character) not in KEY_CODES:
-            raise CliError(f"the keyboard has no key for {character!r}")
+            raise UserError(f"the keyboard has no key for {character!r}")
     return text.encode()
 
 
@@ -41,7 +41,7 @@ def stroke_of(key: str) -> bytes:
         held, rest = held | bits[parts[0].lower()], parts[2]
     named = {name.lower(): ARROW_CODES.get(code, ord(code)) for name, code in KEYBOARD.named.items()}
     if rest.lower() not in named and (len(rest) != 1 or ord(rest) not in KEY_CODES):
-        raise CliError(
+        raise UserError(
             f"{key!r} is not a key; give one character, {', '.join(KEYBOARD.named)} or G0. "
             f"Modifiers come first: {', '.join(f'{name}+' for name in MODIFIER_BITS)}"
         )
@@ -78,9 +78,9 @@ async def send_pulses(
     """Starts a train of pulses of one of LEVELS on a pin. With `wait`, returns when its last period has ended."""
     width_us, period_us = round(1e6 * width_s), round(1e6 * period_s)
     if not 0 <= count <= HARDWARE_LIMITS.train_pulses:
-        raise CliError(f"the number of pulses must be 0 to {HARDWARE_LIMITS.train_pulses}")
+        raise UserError(f"the number of pulses must be 0 to {HARDWARE_LIMITS.train_pulses}")
     if not 0 < width_us < period_us <= HARDWARE_LIMITS.train_period_us:
-        raise CliError(
+        raise UserError(
             f"the width of a pulse ({width_us / 1000:g}ms) must be above 0 and less than the period "
             f"({period_us / 1000:g}ms), which is at most {HARDWARE_LIMITS.train_period_us // 10**6}s"
         )
@@ -98,7 +98,7 @@ async def set_values(remote: RemoteBoard, target: str, values: Mapping[str, str]
             await remote.request("PUT", target, name, body=value.encode(errors="surrogateescape"))
     elif target == "chip":
         if list(given) != ["temperature_c"] or not -40 <= (degrees := number_of(*given.popitem())) <= 125:
-            raise CliError("set chip accepts only temperature_c=N, with N from -40 to 125")
+            raise UserError("set chip accepts only temperature_c=N, with N from -40 to 125")
         await remote.request("PUT", "temperature", body=b"%d" % round(1000 * degrees))
     else:
         is_reader = "tag" in given and "tag" in (await remote.state()).get("parts", {}).get(target, {})
@@ -110,7 +110,7 @@ async def set_values(remote: RemoteBoard, target: str, values: Mapping[str, str]
             if not error.is_not_found or target in (parts := (await remote.state()).get("parts", {})):
                 raise
             known = f"its parts are {', '.join(parts)}" if parts else "no part is plugged in"
-            raise CliError(f"{error.message}; {known}", 1) from None
+            raise UserError(f"{error.message}; {known}", 1) from None
 
 
 def number_of(name: str, value: str) -> float:
@@ -120,7 +120,7 @@ def number_of(name: str, value: str) -> float:
             return number
     except ValueError:
         pass
-    raise CliError(f"{name}: {value!r} is not a number")
+    raise UserError(f"{name}: {value!r} is not a number")
 
 
 async def plug(remote: RemoteBoard, part: str) -> None:
@@ -134,7 +134,7 @@ async def plug(remote: RemoteBoard, part: str) -> None:
         try:
             parts = from_option(part or "?")
         except ValueError as error:
-            raise CliError(str(error)) from None
+            raise UserError(str(error)) from None
     for name, fields in parts.items():
         await remote.request("PUT", "parts", name, body=orjson.dumps(fields))
 
@@ -151,9 +151,9 @@ def read_part(file: Path) -> dict[str, Obj]:
         ]
         return {file.stem: normalized(file.stem, built_in[0] | fields if built_in else fields)}
     except OSError as error:
-        raise CliError(f"{file}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=file) from None
     except (ValueError, TextError, yaml_io.YamlError) as error:
-        raise CliError(f"{file}: {error}") from None
+        raise UserError(str(error), file=file) from None
 
 
 async def unplug(remote: RemoteBoard, part: str) -> None:
@@ -178,11 +178,11 @@ def check_condition(kind: str, value: str) -> None:
     if kind in signals.CONDITIONS:
         signals.parse(kind, value)
     if kind == "text" and not (value.strip() and re.fullmatch("[ -~\xa0-\xff]+", value)):
-        raise CliError(f"the screen cannot show {value!r}: give printable Latin-1 text")
+        raise UserError(f"the screen cannot show {value!r}: give printable Latin-1 text")
     if kind == "led" and not re.fullmatch("#?[0-9a-fA-F]{6}", value):
-        raise CliError(f"{value!r} is not a color; give six hex digits, such as ff0000")
+        raise UserError(f"{value!r} is not a color; give six hex digits, such as ff0000")
     if kind == "pin" and not re.fullmatch(f"[0-9]+=({'|'.join(LEVELS)})", value):
-        raise CliError(f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO number")
+        raise UserError(f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO number")
 
 
 async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
@@ -193,7 +193,7 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
         number, _, level = value.partition("=")
         levels = {str(pin["pin"]): pin.get("level") for pin in state["pins"]}
         if number not in levels or level not in LEVELS:
-            raise CliError(
+            raise UserError(
                 f"{value!r} is not PIN=0 or PIN=1, where PIN is a GPIO of this board: {', '.join(levels)}"
             )
         return bool(levels[number] == (LEVELS[level] == "high"))
@@ -201,5 +201,5 @@ async def holds(remote: RemoteBoard, state: Obj, kind: str, value: str) -> bool:
     if kind == "text":
         return any(screen.shows(value) for screen in (await remote.screens(state)).values())
     if "led" not in state:
-        raise CliError("the board has no LED", 1)
+        raise UserError("the board has no LED", 1)
     return bool(state["led"]["color"][1:] == value[-6:].lower())

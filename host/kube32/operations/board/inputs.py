@@ -4,7 +4,7 @@ from collections.abc import Mapping
 
 from kube32.client import simulated_parts
 from kube32.client.board import RemoteBoard
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.hardware import HARDWARE_LIMITS
 from kube32.model.objects import Obj, name_of, spec_of
 from kube32.operations.board import actions
@@ -14,7 +14,7 @@ BOOLEANS = {"true": True, "false": False}
 
 
 async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str]) -> None:
-    """Values are as the Device reports them, after its calibration. Raises CliError, ApiError."""
+    """Values are as the Device reports them, after its calibration. Raises UserError, ApiError."""
     spec, name, described = spec_of(device), name_of(device), known(device)
     driver = "" if spec.get("image") else spec["driver"]
     measured = dict(_uncalibrated(spec, reading, value) for reading, value in values.items())
@@ -24,21 +24,21 @@ async def set_readings(board: RemoteBoard, device: Obj, values: Mapping[str, str
         volts = actions.number_of("voltage_v", measured["voltage_v"]) / described.setting("multiplier", 1)
         raw = round(volts * 1000 / HARDWARE_LIMITS.adc_full_scale_mv * HARDWARE_LIMITS.adc_max)
         if not 0 <= raw <= HARDWARE_LIMITS.adc_max:
-            raise CliError(f"{name}: that would be {volts:.3g} V at its pin, which measures 0 to 3.1 V")
+            raise UserError(f"{name}: that would be {volts:.3g} V at its pin, which measures 0 to 3.1 V")
         await actions.set_values(board, "adc", {str(spec["pins"]["pin"] - 1): str(raw)})
     elif driver in ("button", "cover"):
         reading = "open" if driver == "cover" else next(iter(described.readings or ()))
         if measured.keys() != {reading} or measured[reading] not in BOOLEANS:
-            raise CliError(f"{name}: give {reading}=true or {reading}=false")
+            raise UserError(f"{name}: give {reading}=true or {reading}=false")
         is_closed = BOOLEANS[measured[reading]] != (reading == "open")
         is_high = is_closed == (described.config.get("active") == "high")
         await actions.drive_pin(board, spec["pins"]["pin"], "high" if is_high else "low")
     elif driver == "analog":
-        raise CliError(f"{name}: give one of its readings: {', '.join(described.readings or ())}")
+        raise UserError(f"{name}: give one of its readings: {', '.join(described.readings or ())}")
     else:
         await simulated_parts.plug(board, [device])
         if not (part := simulated_parts.part_name(await board.state(), device)):
-            raise CliError(
+            raise UserError(
                 f"the Device {name} has no simulated part; operate an output or a number with kube32-cli devices set, "
                 "and send pulses to a meter"
             )

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj
 
 CONDITIONS = {
@@ -14,12 +14,12 @@ _SHOWN = 8
 
 
 def parse(kind: str, value: str) -> tuple[str, list[str]]:
-    """The pin and the words of a condition. Raises CliError."""
+    """The pin and the words of a condition. Raises UserError."""
     pattern, meaning = CONDITIONS[kind]
     pin, _, rest = value.lower().partition("=")
     words = rest.split()
     if not re.fullmatch("[0-9]{1,2}", pin) or not words or not all(re.fullmatch(pattern, w) for w in words):
-        raise CliError(f"{value!r} is not a GPIO number, = and {meaning}")
+        raise UserError(f"{value!r} is not a GPIO number, = and {meaning}")
     return str(int(pin)), [word.removeprefix("#") for word in words]
 
 
@@ -28,10 +28,10 @@ def _pixels(strip: Obj) -> list[str]:
 
 
 def holds(state: Obj, kind: str, value: str) -> bool:
-    """Whether a condition is met. Raises CliError."""
+    """Whether a condition is met. Raises UserError."""
     pin, words = parse(kind, value)
     if not state["simulated"]:
-        raise CliError(f"wait {kind} needs a simulated board", 1)
+        raise UserError(f"wait {kind} needs a simulated board", 1)
     if kind == "spi":
         sent = state.get("spi", {}).get(pin, {}).get("sent", "")
         return bytes.fromhex("".join(words)) in bytes.fromhex(sent)

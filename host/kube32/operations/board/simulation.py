@@ -13,7 +13,7 @@ from kube32.client import simulated_parts
 from kube32.client.board import RemoteBoard
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.contract.hardware import PARTS
 from kube32.model.objects import Obj, name_of, spec_of
@@ -34,7 +34,7 @@ async def is_python_device(board: RemoteBoard, name: str, devices: Mapping[str, 
 async def measure(
     cluster: Cluster, board: RemoteBoard, target: str, values: Mapping[str, str], devices: Mapping[str, Obj]
 ) -> None:
-    """As inputs.set_target, also for a Python Device. Raises CliError, ApiError."""
+    """As inputs.set_target, also for a Python Device. Raises UserError, ApiError."""
     if not await is_python_device(board, target, devices):
         await set_target(board, target, values, devices)
         return
@@ -43,9 +43,9 @@ async def measure(
     units = description["readings"]
     for name, value in (_uncalibrated(spec_of(devices[target]), *pair) for pair in values.items()):
         if name not in units:
-            raise CliError(f"{target}: give one of its readings: {', '.join(map(ascii, units))}")
+            raise UserError(f"{target}: give one of its readings: {', '.join(map(ascii, units))}")
         if name == "on" and name in description["actions"].get("set", ()):
-            raise CliError(f"{target}: operate an output with kube32-cli devices set")
+            raise UserError(f"{target}: operate an output with kube32-cli devices set")
         readings[name] = _as_json(name, value, units[name])
     await _tell(cluster, board, target, readings)
 
@@ -55,7 +55,7 @@ def _as_json(name: str, value: str, unit: str) -> str:
         return json.dumps(value, ensure_ascii=False)
     if unit == "bool":
         if value not in BOOLEANS:
-            raise CliError(f"give {name}=true or {name}=false")
+            raise UserError(f"give {name}=true or {name}=false")
         return value
     return str(int(value)) if re.fullmatch("-?[0-9]{1,18}", value) else repr(actions.number_of(name, value))
 
@@ -63,7 +63,7 @@ def _as_json(name: str, value: str, unit: str) -> str:
 async def connect(
     cluster: Cluster, board: RemoteBoard, name: str, devices: Mapping[str, Obj], *, is_plugged: bool
 ) -> None:
-    """`name` is one of `devices`, or what board_actions.plug takes. Raises CliError, ApiError."""
+    """`name` is one of `devices`, or what board_actions.plug takes. Raises UserError, ApiError."""
     if await is_python_device(board, name, devices):
         if is_plugged and name in PARTS:  # its driver may use that part
             await actions.plug(board, name)
@@ -75,7 +75,7 @@ async def connect(
             state = await board.state()
         part = simulated_parts.part_name(state, devices[name])
         if not part and name not in PARTS:
-            raise CliError(f"the Device {name_of(devices[name])} has no simulated part", 1)
+            raise UserError(f"the Device {name_of(devices[name])} has no simulated part", 1)
         name = part or name
     await (actions.plug if is_plugged else actions.unplug)(board, name)
 
@@ -85,7 +85,7 @@ async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | 
     from kube32.operations import repl as operations_repl  # slow to import
 
     if not (await board.state()).get("simulated"):
-        raise CliError(f"the Device {name} is on a physical board, whose parts cannot be simulated", 1)
+        raise UserError(f"the Device {name} is on a physical board, whose parts cannot be simulated", 1)
     text = json.dumps(change, ensure_ascii=False)
     statement = f"__import__('kube32').driver._simulate({text!a})"
     pod, number = await operations_repl.running_pod(cluster, f"{name}-driver"), secrets.token_hex(4)
@@ -96,4 +96,4 @@ async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | 
         await python_pods.annotate(cluster, pod, NAMES.ann_python_repl, None)
     if _DONE not in lines:
         cause = lines[-1] if lines else "see its log"
-        raise CliError(f"{name}: {'deploy it again first' if '_simulate' in cause else ascii(cause)}", 1)
+        raise UserError(f"{name}: {'deploy it again first' if '_simulate' in cause else ascii(cause)}", 1)

@@ -5,7 +5,7 @@ from contextlib import aclosing
 
 from kube32.client.cluster import Cluster
 from kube32.client.polling import states_of
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32S, KUBELET, NAMES, resource_of, text
 from kube32.formats.k32s import Reader, SnapshotRefused
 from kube32.model.objects import Obj, containers, node_of
@@ -51,7 +51,7 @@ async def follow(cluster: Cluster, name: str, on_phase: Phase) -> Obj:
                 on_phase(current)
             if phase in FINAL_PHASES:
                 return current
-    raise CliError(f"checkpoint {name} was deleted before it finished", 1)
+    raise UserError(f"checkpoint {name} was deleted before it finished", 1)
 
 
 async def download(cluster: Cluster, name: str, target: str) -> int:
@@ -68,7 +68,7 @@ async def export(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
         size = len(data)
         announced = int(response.headers.get("Content-Length", size))
         if size != announced:
-            raise CliError(f"{target}: the download stopped after {size} of {announced} bytes; try again", 1)
+            raise UserError(f"{target}: the download stopped after {size} of {announced} bytes; try again", 1)
         data = await for_file(cluster, target, data)
         file.write(data)
     return len(data), data[-K32S.trailer_bytes :].hex()
@@ -98,7 +98,7 @@ async def stream(cluster: Cluster, name: str, target: str) -> tuple[int, str]:
                 chunks.append(chunk)
             reader.finish()
         except SnapshotRefused as refusal:
-            raise CliError(f"{target}: {refusal.cause}; try again", 1) from None
+            raise UserError(f"{target}: {refusal.cause}; try again", 1) from None
         data = await for_file(cluster, target, b"".join(chunks))
         file.write(data)
     return len(data), data[-K32S.trailer_bytes :].hex()

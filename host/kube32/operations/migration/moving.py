@@ -9,7 +9,7 @@ from typing import Any
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.checkpoints import is_open
 from kube32.model.objects import Obj, name_of, spec_of, status_of
 from kube32.operations.migration import checkpoints
@@ -61,11 +61,11 @@ def show(answer: dict[str, Any]) -> None:
 
 
 async def cancel(cluster: Cluster, pod: str) -> Obj:
-    """Cancels the pod's move, and returns its Checkpoint when it is over. Raises CliError if the pod is not moving."""
+    """Cancels the pod's move, and returns its Checkpoint when it is over. Raises UserError if the pod is not moving."""
     found = (await cluster.client.list("Checkpoint", cluster.namespace)).items
     moves = [c for c in found if is_open(c) and spec_of(c).get("podName") == pod]
     if not moves:
-        raise CliError(f"pod {pod} has no migration in progress", 1)
+        raise UserError(f"pod {pod} has no migration in progress", 1)
     for move_ in moves:
         await _cancel(cluster, name_of(move_))
     over = [await checkpoints.follow(cluster, name_of(move_), lambda _: None) for move_ in moves]
@@ -87,7 +87,7 @@ def failure(pod: str, result: Obj, *, cancel: bool) -> str:
 async def move(cluster: Cluster, pod: str, target: Obj, on_phase: checkpoints.Phase | None) -> Obj:
     """Moves the pod and returns the Checkpoint when it is over. Ctrl-C asks whether to cancel the move.
 
-    Raises CliError when the user leaves. Then the move goes on.
+    Raises UserError when the user leaves. Then the move goes on.
     """
     obj = checkpoints.manifest(pod, "Move", target)
     name = name_of(await cluster.client.create("Checkpoint", obj, cluster.namespace))
@@ -130,8 +130,8 @@ async def _wants_to_cancel(
     return False
 
 
-def _left(pod: str, namespace: str) -> CliError:
-    return CliError(
+def _left(pod: str, namespace: str) -> UserError:
+    return UserError(
         f"the migration of pod {pod} continues. To cancel it: kube32-cli move --cancel {pod} -n {namespace}",
         _INTERRUPTED,
     )

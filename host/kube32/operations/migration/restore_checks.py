@@ -1,13 +1,13 @@
 """Checks a snapshot against its module, before `restore` creates anything."""
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.k32s import Expectation, Reader, SnapshotRefused
 from kube32.formats.wasm_module import ModuleRefused, parse_module
 from kube32.operations.migration.saved_states import WIDEST_LIMITS, SavedState
 
 
 def check_resumable(state: SavedState, module: bytes) -> None:
-    """Raises CliError if the module cannot run, or the state does not fit it."""
+    """Raises UserError if the module cannot run, or the state does not fit it."""
     try:
         info = parse_module(module, WIDEST_LIMITS)
         expected = Expectation(
@@ -24,4 +24,4 @@ def check_resumable(state: SavedState, module: bytes) -> None:
         reader.feed(state.data)
         reader.finish()
     except (ModuleRefused, SnapshotRefused) as refused:
-        raise CliError(f"{state.shown} cannot be restored: {refused}", 1) from None
+        raise UserError(f"{state.shown} cannot be restored: {refused}", 1) from None

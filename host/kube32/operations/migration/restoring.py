@@ -11,7 +11,7 @@ from pathlib import Path
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.polling import states_of
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import K32S, LIMITS, NAMES, resource_of, text
 from kube32.contract.admission import LISTS
 from kube32.model.images import module_of
@@ -40,12 +40,12 @@ _PLACEMENT = (NAMES.ann_pinned_to, NAMES.ann_away, NAMES.ann_newer_state_on)
 
 
 async def restore(cluster: Cluster, source: str, name: str, node: str) -> Obj:
-    """Returns the pod once it runs. Raises CliError."""
+    """Returns the pod once it runs. Raises UserError."""
     state = for_node(await load(cluster, source))
     pod = _pod(state, name or _name(state), node)
     name = pod["metadata"]["name"]
     if await _is_taken(cluster, name):
-        raise CliError(
+        raise UserError(
             f'pods "{name}" already exists: choose another name with --name, or delete that pod',
             1,
         )
@@ -69,7 +69,7 @@ def _name(state: SavedState) -> str:
         return state.pod.name
     stem = Path(state.shown).stem
     if state.checkpoint or stem == "-":
-        raise CliError(f"{state.shown} does not record its pod's name, so --name is required")
+        raise UserError(f"{state.shown} does not record its pod's name, so --name is required")
     return check_name(stem)
 
 
@@ -110,7 +110,7 @@ def _drop_unsupported_probes(pod: Obj) -> None:
 async def _set_module(cluster: Cluster, state: SavedState, pod: Obj) -> bytes | None:
     """Pins the container to the module of the state, and returns the module if this user can read it.
 
-    Raises CliError if the cluster does not have it.
+    Raises UserError if the cluster does not have it.
     """
     container, annotations = _container(state, pod), pod["metadata"]["annotations"]
     image = str(container.get("image", ""))
@@ -138,15 +138,15 @@ def _carried_module(state: SavedState, annotations: dict[str, str]) -> bytes | N
     return None
 
 
-def _missing(state: SavedState, module: str, other: str | None) -> CliError:
+def _missing(state: SavedState, module: str, other: str | None) -> UserError:
     push = f"push that build: kube32-cli push {module}.wasm --name {module}"
     if other:
-        return CliError(
+        return UserError(
             f"{state.shown} is from another build of module {module}: it needs SHA-256 {state.image}, but the "
             f"cluster has {other}. A snapshot is valid only for its own build; {push}",
             1,
         )
-    return CliError(
+    return UserError(
         f"the module of {state.shown} is not in the cluster: {module}, SHA-256 {state.image}; {push}", 1
     )
 
@@ -200,14 +200,14 @@ async def _is_taken(cluster: Cluster, name: str) -> bool:
 
 
 async def _runs(cluster: Cluster, pod: Obj, shown: str) -> Obj:
-    """Waits until the pod runs with its state. Raises CliError if it cannot, or takes long."""
+    """Waits until the pod runs with its state. Raises UserError if it cannot, or takes long."""
     meta, seen = pod["metadata"], [pod]
     try:
         async with asyncio.timeout(_PATIENCE_S):
             return await _watched(cluster, seen, shown)
     except TimeoutError:
         waits = "; ".join(words for _, words in troubles_of(seen[-1])) or "it is still starting"
-        raise CliError(f"pod/{meta['name']} is not running after {_PATIENCE_S} s: {waits}", 1) from None
+        raise UserError(f"pod/{meta['name']} is not running after {_PATIENCE_S} s: {waits}", 1) from None
 
 
 async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
@@ -228,14 +228,14 @@ async def _watched(cluster: Cluster, seen: list[Obj], shown: str) -> Obj:
         else:
             cause = _restore_error(seen[-1])
             told = f"{cause}. The pod restarted without state" if cause else "the pod was deleted"
-    raise CliError(f"pod/{meta['name']} did not resume from {shown}: {told}", 1)
+    raise UserError(f"pod/{meta['name']} did not resume from {shown}: {told}", 1)
 
 
 def _report(before: Obj, pod: Obj) -> None:
-    """Raises CliError if the container cannot start. Prints why the pod waits for a node, which may be temporary."""
+    """Raises UserError if the container cannot start. Prints why the pod waits for a node, which may be temporary."""
     for reason, words in troubles_of(pod):
         if reason in HOPELESS and not _restore_error(before):
-            raise CliError(f"{words}. The pod keeps retrying until you fix that or delete it", 1)
+            raise UserError(f"{words}. The pod keeps retrying until you fix that or delete it", 1)
         if reason == "Unschedulable" and (reason, words) not in troubles_of(before):
             print(words, file=sys.stderr, flush=True)
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import limits_for, resource_of
 from kube32.formats.k32s import Header, Reader, SnapshotRefused
 from kube32.formats.k32s.records import SnapshotTruncated
@@ -40,7 +40,7 @@ class SavedState:
 
 
 async def load(cluster: Cluster, source: str) -> SavedState:
-    """Reads all of it. Raises CliError if it is gone, damaged or something else."""
+    """Reads all of it. Raises UserError if it is gone, damaged or something else."""
     kind, slash, name = source.partition("/")
     if slash and kind in names_of("Checkpoint"):
         return await _of_checkpoint(cluster, name)
@@ -52,9 +52,9 @@ async def load(cluster: Cluster, source: str) -> SavedState:
 
 
 def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
-    """Raises CliError, with the cause, if `data` is not a whole snapshot."""
+    """Raises UserError, with the cause, if `data` is not a whole snapshot."""
     if not data:
-        raise CliError(f"{shown} is empty")
+        raise UserError(f"{shown} is empty")
     reader = Reader(limits=for_stored_snapshots(WIDEST_LIMITS), keep_memory=False)
     try:
         reader.feed(data)
@@ -62,7 +62,7 @@ def parse(shown: str, data: bytes, checkpoint: str = "") -> SavedState:
     except SnapshotRefused as refusal:
         cut = isinstance(refusal, SnapshotTruncated)
         advice = f": the snapshot is truncated after {len(data)} bytes; copy it again" if cut else ""
-        raise CliError(f"{shown}: {refusal.cause}{advice}") from None
+        raise UserError(f"{shown}: {refusal.cause}{advice}") from None
     assert reader.header is not None
     return SavedState(shown, data, reader.header, read(data, reader.sections), checkpoint)
 
@@ -76,9 +76,9 @@ def _of_file(source: str) -> bytes:
             with Path(source).open("rb") as file:
                 data = file.read(most + 1)
     except OSError as error:
-        raise CliError(f"{source}: {error.strerror}") from None
+        raise UserError(f"{source}: {error.strerror}") from None
     if len(data) > most:
-        raise CliError(f"{source}: larger than the snapshot size limit of {most} bytes")
+        raise UserError(f"{source}: larger than the snapshot size limit of {most} bytes")
     return data
 
 
@@ -87,7 +87,7 @@ async def _of_checkpoint(cluster: Cluster, name: str) -> SavedState:
         checkpoint = await cluster.client.get("Checkpoint", name, cluster.namespace)
     except ApiError as error:
         if error.is_not_found:
-            raise CliError(
+            raise UserError(
                 f"{name} is neither a file nor a Checkpoint in namespace {cluster.namespace}", 1
             ) from None
         raise
@@ -96,7 +96,7 @@ async def _of_checkpoint(cluster: Cluster, name: str) -> SavedState:
         if response.status == HTTPStatus.NOT_FOUND:
             status = status_of(checkpoint)
             cause = status.get("dataGone") or status.get("message") or f"its phase is {status.get('phase')}"
-            raise CliError(f"checkpoint {name} has no data: {cause}", 1)
+            raise UserError(f"checkpoint {name} has no data: {cause}", 1)
         await cluster.client.check(response)
         data = await response.read()
     return parse(f"checkpoint {name}", data, name)

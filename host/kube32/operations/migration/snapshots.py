@@ -8,7 +8,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.console.terminal import escaped, unescaped
 from kube32.contract import LIMITS
 from kube32.model.objects import Obj
@@ -20,7 +20,7 @@ def read(path: Path) -> Obj:
     try:
         return describe(path, LIMITS)
     except OSError as error:
-        raise CliError(f"{path}: {error.strerror}") from None
+        raise UserError(str(error.strerror), file=path) from None
 
 
 def show(facts: Obj) -> None:

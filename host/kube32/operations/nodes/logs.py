@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import KUBELET, resource_of
 from kube32.model.objects import Obj
 from kube32.operations.users import ask
@@ -41,7 +41,7 @@ class LogPrinter:
 
 
 async def show(cluster: Cluster, name: str, *, follow: bool) -> None:
-    """Raises CliError or ApiError. Once it follows, it waits for a node or control plane that is restarting."""
+    """Raises UserError or ApiError. Once it follows, it waits for a node or control plane that is restarting."""
     printer = LogPrinter(name)
     printer.take(await _read(cluster, name))
     is_reached = True
@@ -72,7 +72,7 @@ async def _read(cluster: Cluster, name: str) -> Obj:
         if not error.is_not_found:
             raise
     await cluster.check_node(name)
-    raise CliError(
+    raise UserError(
         f"node {name} does not serve its log: update the node to the same release as kube32-cli", 1
     )
 

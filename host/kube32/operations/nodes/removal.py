@@ -11,7 +11,7 @@ import orjson
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES, NODE_CREDENTIALS_PATH, resource_of
 from kube32.model.blockers import NEVER
 from kube32.model.checkpoints import is_open, is_stored, latest_periodic
@@ -45,7 +45,7 @@ _FINALIZER = "cli.kube32.io/node-removal"
 
 
 async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, dry_run: bool) -> None:
-    """Raises CliError or ApiError. Nothing is revoked if the drain fails."""
+    """Raises UserError or ApiError. Nothing is revoked if the drain fails."""
     planned = await _revoke(cluster, name, dry_run=True)
     node = await presence(cluster, name) if drain else None
     removal = _Removal(cluster, name)
@@ -60,7 +60,7 @@ async def remove(cluster: Cluster, name: str, *, drain: bool, timeout_s: float, 
             try:
                 await (removal.preview_drain() if dry_run else removal.drain(timeout_s))
             except ApiError as error:
-                raise CliError(
+                raise UserError(
                     f"node {name} cannot be drained and is not removed: {error}; {_ADVICE}", 1
                 ) from None
         elif node is not None:
@@ -106,7 +106,7 @@ async def _revoke(cluster: Cluster, name: str, *, dry_run: bool) -> str | None:
         if not error.is_not_found:
             raise
         if (error.body.get("details") or {}).get("name") != name:
-            raise CliError(f"{cluster.server} cannot revoke node credentials: it is not Kube32", 1) from None
+            raise UserError(f"{cluster.server} cannot revoke node credentials: it is not Kube32", 1) from None
         return None
     return str(answer["status"]["joinToken"])
 
@@ -165,7 +165,7 @@ class _Removal:
             if time.monotonic() >= deadline:
                 names = ", ".join(sorted("/".join(key) for key in {*moving, *map(key_of, pods)}))
                 cause = f" ({self._refusal})" if self._refusal else ""
-                raise CliError(
+                raise UserError(
                     f"node {self._node} is cordoned but not removed: {names} could not be migrated or "
                     f"evicted within {timeout_s:g} s{cause}; {_ADVICE}",
                     1,
@@ -188,7 +188,7 @@ class _Removal:
                     await self._delete("Pod", *key_of(pod), uid_of(pod), grace_s)
             await asyncio.sleep(_POLL_S)
             if time.monotonic() >= deadline and (pods := await self._pods_to_stop()):
-                raise CliError(
+                raise UserError(
                     f"node {self._node} is cordoned but not removed: {', '.join(map(_shown, pods))} "
                     f"did not stop within {timeout_s:g} s; {_ADVICE}",
                     1,
@@ -219,11 +219,11 @@ class _Removal:
         return True
 
     async def refuse_loss(self) -> None:
-        """Raises CliError if a node that does not respond has state that a drain would have migrated."""
+        """Raises UserError if a node that does not respond has state that a drain would have migrated."""
         pods = await self._pods()
         running = (pod for pod in pods if has_started(pod) and not is_finished(pod) and not is_deleting(pod))
         if stateful := sorted(_shown(pod) for pod in running if _is_drained(pod)):
-            raise CliError(
+            raise UserError(
                 f"node {self._node} is not responding and is not removed, because the current state of these pods "
                 f"would be lost: {', '.join(stateful)}; {_ADVICE}",
                 1,

@@ -8,11 +8,11 @@ from pathlib import Path
 from kube32.client import rules as remote
 from kube32.client.cluster import Cluster
 from kube32.client.polling import followed_log
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.model.objects import Obj, labels_of, name_of
 from kube32.model.projects import zone_of
-from kube32.rules import LABEL, RulesError
+from kube32.rules import LABEL
 from kube32.rules.model import unknown
 from kube32.rules.objects import name_in
 from kube32.rules.zone_database import newest_zone
@@ -22,21 +22,18 @@ _FIRST_YEAR = 2020
 
 
 async def show(cluster: Cluster, written: str | None, *, follows: bool) -> None:
-    """`written` is the name of the rules, or their file. Raises CliError, ApiError."""
+    """`written` is the name of the rules, or their file. Raises UserError, ApiError."""
     found = await remote.summaries(cluster.client, cluster.namespace)
     summaries = {labels_of(each)[LABEL]: each for each in found}
     if written is not None:
-        try:
-            name = name_in(Path(written)) if Path(written).is_file() else written.removeprefix("rules/")
-        except RulesError as error:
-            raise CliError(str(error)) from None
+        name = name_in(Path(written)) if Path(written).is_file() else written.removeprefix("rules/")
         if name not in summaries:
-            raise CliError(
+            raise UserError(
                 str(unknown("rules", name, sorted(summaries), f"namespace {cluster.namespace}")), 1
             )
         summaries = {name: summaries[name]}
     if not summaries:
-        raise CliError(f"namespace {cluster.namespace} has no rules", 1)
+        raise UserError(f"namespace {cluster.namespace} has no rules", 1)
     logs = [
         _lines(cluster, summary, f"{name}: " * (len(summaries) > 1), follows=follows)
         for name, summary in summaries.items()

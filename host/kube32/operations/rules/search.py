@@ -6,7 +6,7 @@ from http import HTTPStatus
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, labels_of
 from kube32.model.rule_sets import LABEL
 from kube32.rules.model import quoted, unknown
@@ -23,13 +23,13 @@ class Files:
 
     @classmethod
     async def read(cls, cluster: Cluster, rule_set: str | None) -> "Files":
-        """`rule_set` limits the search to the rules with that name. Raises CliError, ApiError."""
+        """`rule_set` limits the search to the rules with that name. Raises UserError, ApiError."""
         found = await remote.summaries(cluster.client, cluster.namespace)
         summaries = {labels_of(each)[LABEL]: each for each in found}
         searched, place = list(summaries), f"namespace {cluster.namespace}"
         if rule_set is not None:
             if (name := rule_set.removeprefix("rules/")) not in summaries:
-                raise CliError(str(unknown("rules", name, sorted(summaries), place)), 1)
+                raise UserError(str(unknown("rules", name, sorted(summaries), place)), 1)
             searched, place = [name], f"rules/{name}"
         rules = {
             name: (await remote.overview(cluster.client, summary, None))["rules"]
@@ -42,20 +42,20 @@ class Files:
         return [name for name in self.searched if any(rule["name"] == sequence for rule in self.rules[name])]
 
     def owner(self, sequence: str) -> str:
-        """Raises CliError unless there is exactly one."""
+        """Raises UserError unless there is exactly one."""
         owners = self.owners(sequence)
         if not owners:
             raise self.unknown(sequence)
         if len(owners) > 1:
-            raise CliError(
+            raise UserError(
                 f"{quoted(sequence)} is in the rules {', '.join(owners)}; choose one with --rules NAME", 1
             )
         return owners[0]
 
-    def unknown(self, sequence: str) -> CliError:
+    def unknown(self, sequence: str) -> UserError:
         """The error for a name that no searched file has."""
         known = dict.fromkeys(rule["name"] for name in self.searched for rule in self.rules[name])
-        return CliError(str(unknown("rule", sequence, known, self.place)), 1)
+        return UserError(str(unknown("rule", sequence, known, self.place)), 1)
 
 
 def cause_of(error: ApiError | OSError) -> str:

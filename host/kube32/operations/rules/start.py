@@ -5,7 +5,7 @@ from http import HTTPStatus
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
 from kube32.operations.device_actions import _decider_in
@@ -16,7 +16,7 @@ from kube32.rules.model import quoted
 
 
 async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
-    """`rule_set` limits the search to the rules with that name. Raises CliError, ApiError."""
+    """`rule_set` limits the search to the rules with that name. Raises UserError, ApiError."""
     files = await Files.read(cluster, rule_set)
     owner = files.owner(sequence)
     summary, subject = files.summaries[owner], f"rules/{owner}"
@@ -24,15 +24,15 @@ async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     pod = await cluster.found("Pod", name_of(summary))
     before = await remote.overview(cluster.client, summary, pod)
     if pod is None or any(rule["fired"] is None for rule in before["rules"]):
-        raise CliError(f"{failure}: {before['message']}", 1)
+        raise UserError(f"{failure}: {before['message']}", 1)
     try:
         after = await remote._start(cluster.client, pod, sequence)
     except ApiError as error:
         if error.code == HTTPStatus.UNAUTHORIZED:
             raise
-        raise CliError(f"{failure}: {cause_of(error)}", 1) from None
+        raise UserError(f"{failure}: {cause_of(error)}", 1) from None
     except OSError as error:  # the request may have arrived
-        raise CliError(
+        raise UserError(
             f"{subject}: cannot tell whether {quoted(sequence)} has started: {cause_of(error)}", 1
         ) from None
     pairs = zip(before["rules"], after["rules"], strict=False)
@@ -40,7 +40,7 @@ async def start(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     left_ms = max((rule["left_ms"] for rule in named if rule.get("running")), default=None)
     obstacles = await _obstacles(cluster, named, after["unavailable"])
     if left_ms is None and obstacles:
-        raise CliError(f"{subject}: {quoted(sequence)} has ended at once: {'; '.join(obstacles)}", 1)
+        raise UserError(f"{subject}: {quoted(sequence)} has ended at once: {'; '.join(obstacles)}", 1)
     outlook = "it has already ended" if left_ms is None else f"it ends in {duration_text(left_ms)}"
     print(f"{subject}: {sequence} started; {outlook}")
     for obstacle in obstacles:

@@ -5,7 +5,7 @@ from http import HTTPStatus
 from kube32.client import rules as remote
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.devices import problem_of
 from kube32.model.entities import state_of
 from kube32.model.objects import Obj, name_of
@@ -18,7 +18,7 @@ from kube32.rules.model import quoted
 
 
 async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
-    """`rule_set` limits the search to the rules with that name. Raises CliError, ApiError."""
+    """`rule_set` limits the search to the rules with that name. Raises UserError, ApiError."""
     files = await Files.read(cluster, rule_set)
     if not files.owners(sequence):  # an edit may have removed or renamed it
         outputs, _ = await rules_outputs.read(cluster)
@@ -41,7 +41,7 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     is_no_sequence = all(rule["fired"] is not None and "running" not in rule for rule in named)
     if problem and not (ended and is_no_sequence):
         done = f"; only {', '.join(ended)} was turned off" if ended else ""
-        raise CliError(f"{subject}: {quoted(sequence)} was not stopped: {problem}{done}", 1)
+        raise UserError(f"{subject}: {quoted(sequence)} was not stopped: {problem}{done}", 1)
     was_idle = not ended and _was_idle(named)
     print(f"{subject}: {sequence} {'was not running' if was_idle else 'stopped'}")
     for output in outputs:
@@ -73,7 +73,7 @@ def _was_idle(rules: list[Obj]) -> bool:
 
 
 async def _end_timers(outputs: list[Output], sequence: str, files: Files, owner: str) -> list[str]:
-    """Turns off what the pod no longer reaches, such as an output that an edit has removed. Raises CliError."""
+    """Turns off what the pod no longer reaches, such as an output that an edit has removed. Raises UserError."""
     others = [
         rule
         for name, rules in files.rules.items()
@@ -90,7 +90,7 @@ async def _end_timers(outputs: list[Output], sequence: str, files: Files, owner:
         else:
             ended.append(output.name)
     if failures:
-        raise CliError(f"{quoted(sequence)} was not stopped: {'; '.join(failures)}", 1)
+        raise UserError(f"{quoted(sequence)} was not stopped: {'; '.join(failures)}", 1)
     return ended
 
 

@@ -1,4 +1,4 @@
-"""Decides what a project's page shows and records. Nothing here contacts a cluster. The functions raise CliError."""
+"""Decides what a project's page shows and records. Nothing here contacts a cluster. The functions raise UserError."""
 
 import json
 from collections import Counter
@@ -7,7 +7,7 @@ from functools import partial
 from hashlib import sha256
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model import rule_reasons
 from kube32.model.cards import card_of, raw_readings
 from kube32.model.devices import home_of
@@ -60,7 +60,7 @@ class Page:
     def deployment(self) -> Obj:
         """It changes with any Device's spec, so a plan need not know what the new driver will describe."""
         if len(self.devices) > MAX_DEVICES:
-            raise CliError(
+            raise UserError(
                 f"{self.settings.place}: a page shows at most {MAX_DEVICES} Devices; split the project"
             )
         series, _ = self.series()
@@ -120,12 +120,12 @@ class Page:
         for entry in self.settings.history:
             name, _, reading = entry.partition(".")
             if name not in by_name:
-                raise CliError(f"{place}: {unknown('Device', name, by_name, 'the project')}")
+                raise UserError(f"{place}: {unknown('Device', name, by_name, 'the project')}")
             offered = self._plottable(by_name[name])
             if reading and reading not in offered:
                 problem = f"{place}: {unknown('number or state', reading, offered, name)}"
                 if known(by_name[name]).readings is not None:
-                    raise CliError(problem)
+                    raise UserError(problem)
                 warnings.append(problem)
                 offered[reading] = {"device": name, "reading": reading, "unit": ""}
             if not offered:
@@ -227,7 +227,7 @@ def check_layout(wanted: Wanted, devices: list[Obj], rules: Compiled | None) -> 
             found = warnings if name in wanted.descriptions else errors
             found += wanted.layout.problems(name, description)
     for error in errors:
-        findings.report(CliError(error))
+        findings.report(UserError(error))
     return warnings
 
 
@@ -239,7 +239,7 @@ def check_names(wanted: Wanted) -> None:
     try:
         with findings.on_trial():
             rules = wanted.compiled_rules()
-    except CliError:
+    except UserError:
         return
     rule_objects = list(rules.objects) if rules else []
     wanted.notes += check_layout(wanted, devices_of(wanted, rule_objects), rules)

@@ -94,7 +94,7 @@ class Layout:
 
 
 def read(files: ProjectFiles) -> Layout:
-    """It is empty if devices.yaml has no such field. Raises CliError."""
+    """It is empty if devices.yaml has no such field. Raises UserError."""
     return top_fields.parsed(files, _FIELD, partial(_layout, files.folder / DEVICES)) or Layout()
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import yaml
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.formats.yaml_io import fields
@@ -46,7 +46,7 @@ class PageSettings:
 
 
 def read(files: ProjectFiles) -> PageSettings | None:
-    """None if the project has no page. Raises CliError."""
+    """None if the project has no page. Raises UserError."""
     return top_fields.parsed(files, _FIELD, lambda node: _settings(node, files.settings[_FIELD].place))
 
 
@@ -82,12 +82,13 @@ def _history(node: yaml.Node) -> list[str]:
 
 
 def check_password(secrets: dict[str, str], file: Path) -> None:
-    """Raises CliError, which never quotes it. A missing one may be in the deployed Secret."""
+    """Raises UserError, which never quotes it. A missing one may be in the deployed Secret."""
     if (password := secrets.get(PASSWORD_VARIABLE)) is None:
         return
     has_line_break = bool({"\r", "\n"}.intersection(password))
     if len(password) < MIN_PASSWORD_BYTES or len(password.encode()) > MAX_PASSWORD_BYTES or has_line_break:
-        raise CliError(
-            f"{file}: {PASSWORD_VARIABLE} must be one line of at least {MIN_PASSWORD_BYTES} characters "
-            f"and at most {MAX_PASSWORD_BYTES} bytes"
+        raise UserError(
+            f"{PASSWORD_VARIABLE} must be one line of at least {MIN_PASSWORD_BYTES} characters "
+            f"and at most {MAX_PASSWORD_BYTES} bytes",
+            file=file,
         )

@@ -3,7 +3,7 @@
 import re
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.contract.devices import DRIVERS
 from kube32.formats.quantity import parse as parse_quantity
@@ -27,13 +27,13 @@ _ONLY_PODS = (
 
 
 def resolve(device: Obj, folder: Path) -> Program:
-    """Completes the spec in place, and returns its driver, which is a file of the project. Raises CliError."""
+    """Completes the spec in place, and returns its driver, which is a file of the project. Raises UserError."""
     driver = device["spec"]["driver"]
     for field in ("image", "python"):
         if field in device["spec"]:
-            raise CliError(f"{name_of(device)}: omit {field}, because the driver is {driver}")
+            raise UserError(f"{name_of(device)}: omit {field}, because the driver is {driver}")
     if "\0" in driver or not (folder / driver).is_file():
-        raise CliError(f"{name_of(device)}: its driver {folder / driver} does not exist")
+        raise UserError(f"{name_of(device)}: its driver {folder / driver} does not exist")
     label = re.sub(r"[^a-z0-9]+", "-", Path(driver).stem.lower())[:_LABEL_CHARS].strip("-") or "script"
     is_reserved = label in DRIVERS and not DRIVERS[label].get("yields_to_image")
     device["spec"]["driver"] = f"{label}-py" if is_reserved else label
@@ -60,16 +60,16 @@ def _form_for(device: Obj, program: Program) -> Program:
 
 
 def run_program(device: Obj, program: Program) -> None:
-    """Sets the image and the program, and adds the wiring that the program names. Raises CliError."""
+    """Sets the image and the program, and adds the wiring that the program names. Raises UserError."""
     spec, needs = device["spec"], program.needs
     if "kube32.driver" not in needs.names:
-        raise CliError(
-            f"{program.file}: a driver needs @driver.readings or @driver.action, from kube32.driver", 1
+        raise UserError(
+            "a driver needs @driver.readings or @driver.action, from kube32.driver", 1, file=program.file
         )
     other_topics = [topic for topic in needs.topics if not topic.startswith(NAMES.device_topic_prefix)]
     unsupported = [name for name in _ONLY_PODS if name in needs.names]
     if unsupported := [*unsupported, *(f"the topic {topic}" for topic in other_topics), *needs.paths]:
-        raise CliError(f"{program.file}: a Device cannot use {unsupported[0]}; do that in a pod", 1)
+        raise UserError(f"a Device cannot use {unsupported[0]}; do that in a pod", 1, file=program.file)
     for field, kind in (
         ("pins", dict),
         ("adc", dict),
@@ -79,14 +79,14 @@ def run_program(device: Obj, program: Program) -> None:
         ("inputs", list),
     ):
         if not isinstance(spec.get(field, kind()), kind):
-            raise CliError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
+            raise UserError(f"{name_of(device)}: {field} must be a {'list' if kind is list else 'mapping'}")
     spec["image"] = installing.image()
     spec["python"] = _form_for(device, program).packed()
     wiring.wire_device(device, needs, program.file)
     named = {name.partition(".")[0] for name in needs.devices}
     named |= {topic.removeprefix(NAMES.device_topic_prefix) for topic in needs.topics}
     if "kube32.Device" in needs.names and not (named or spec.get("inputs")):
-        raise CliError(
+        raise UserError(
             f"{name_of(device)}: list the Devices that {program.file.name} reads in inputs: [NAME]"
         )
     # Only a Device with inputs may make calls.

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.quantity import whole_quantity
 from kube32.model.objects import (
@@ -20,7 +20,6 @@ from kube32.python.analysis import certainty
 from kube32.python.heap import limits
 from kube32.python.packing import archive
 from kube32.python.program import Program
-from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
 
 PROGRAM_CHARS = 512 << 10
@@ -33,28 +32,23 @@ _RUNTIME_IMAGE = re.compile(
 
 
 def read(file: Path, folder: Path | None = None) -> Program:
-    """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises CliError."""
+    """As program.read, and checks the size. The project is in `folder`, or beside the file. Raises UserError."""
     settings = python_settings.read(folder or file.parent)
-    try:
-        found = program.read(file, settings=settings)
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
+    found = program.read(file, settings=settings)
     if (size := len(archive.program(found.modules))) > PROGRAM_CHARS:
         largest = max(found.modules, key=lambda name: len(found.modules[name]))
-        raise CliError(
-            f"{file}: the program takes {size} bytes with its modules, compiled and packed, and the limit is "
+        raise UserError(
+            f"the program takes {size} bytes with its modules, compiled and packed, and the limit is "
             f"{PROGRAM_CHARS}; its largest module is {largest}",
             1,
+            file=file,
         )
     return found
 
 
 def graded(found: Program, findings: Iterable[str]) -> list[str]:
-    """As certainty.graded, for the findings that depend on more than the code. Raises CliError."""
-    try:
-        return certainty.graded(findings, found.certain_places)
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
+    """As certainty.graded, for the findings that depend on more than the code. Raises UserError."""
+    return certainty.graded(findings, found.certain_places)
 
 
 def default_memory(found: Program, *, is_device: bool) -> str:

@@ -5,7 +5,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import ABI, CONSTANTS, NAMES
 from kube32.formats.user_files import read_once
 from kube32.model.objects import Obj, name_of
@@ -20,7 +20,6 @@ from kube32.python import runtime
 from kube32.python.heap import limits
 from kube32.python.packing import archive
 from kube32.python.program import MAIN, Program
-from kube32.sdk.errors import SdkError
 from kube32.wasm.minimum import MinimumMemory
 
 # Of a large program's old revisions together. More could fill the flash in which a board saves its pods.
@@ -48,7 +47,7 @@ class Script:
     def fill(self, plan: project_program.Program) -> None:
         """Makes the plan's objects run the program. It is called again when earlier options are known."""
         if plan.flags.embed:
-            raise CliError("--embed does not apply to Python: all programs share one runtime")
+            raise UserError("--embed does not apply to Python: all programs share one runtime")
         callbacks.add_setting(plan.main, self.program)
         if (pod := manifests.pod_of(plan.main)) is None:
             drivers.run_module(plan.main, plan.name, plan.info.digest, plan.flags)
@@ -86,7 +85,7 @@ class Script:
 
 @read_once()
 def planned(folder: Path, name: str, flags: manifests.PodFlags) -> project_program.Program:
-    """Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests. Raises CliError."""
+    """Without a pod.yaml, the program gets a Deployment, and a Service if it takes requests. Raises UserError."""
     devices = device_project.read(folder, flags.node) if Project(folder).has_devices else None
     device_names = tuple(map(name_of, devices.devices)) if devices else ()
     return _read(folder, name, flags, device_names)
@@ -100,15 +99,12 @@ def _read(
 ) -> project_program.Program:
     project = Project(folder)
     program = installing.read(files_of(folder).program or folder / MAIN)
-    try:
-        objects = project.manifests
-    except SdkError as error:
-        raise CliError(str(error), error.code) from None
+    objects = project.manifests
     if objects and name:
-        raise CliError(f"{folder / MANIFEST} already sets the name: omit --name")
+        raise UserError(f"{folder / MANIFEST} already sets the name: omit --name")
     main = project_program.main_of(objects, str(folder / MANIFEST)) if objects else {}
     if "kube32.driver" in program.needs.names and main.get("kind") != "Device":
-        raise CliError(
+        raise UserError(
             f"{program.file} is a Device's driver: rename it, and name the file as a driver in devices.yaml"
         )
     file = runtime.runtime().file

@@ -10,7 +10,7 @@ from pathlib import Path
 import yaml
 
 from kube32.console import findings
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
@@ -35,10 +35,10 @@ _UPGRADE_STEPS = {
 
 
 def read(folder: Path) -> Settings:
-    """Reports each mistake in the settings. Raises CliError."""
+    """Reports each mistake in the settings. Raises UserError."""
     files = files_of(folder)
     for problem in files.problems():
-        findings.report(CliError(problem))
+        findings.report(UserError(problem))
     if setting := files.settings.get("defaults"):
         check_defaults(f"{setting.place}: defaults", str(setting.node.value))
     zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES].text if files.uses(RULES) else "")
@@ -60,9 +60,9 @@ def check_defaults(subject: str, value: str) -> None:
     """Reports a line or a label that asks for another behavior than today's. `subject` is its place and its name."""
     if step := _UPGRADE_STEPS.get(value):
         advice = f"remove it, and {step}. CHANGELOG.md lists all upgrade steps"
-        findings.report(CliError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
+        findings.report(UserError(f"{subject} selects the behavior of {value}, which is gone; {advice}"))
     elif value != _CURRENT_DEFAULTS:
-        findings.report(CliError(f"{subject} selects nothing, because all projects behave alike; remove it"))
+        findings.report(UserError(f"{subject} selects nothing, because all projects behave alike; remove it"))
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:
@@ -80,7 +80,7 @@ def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:
                         f"a project can have {MOST_FILES} data files, with {DATA_BYTES} bytes in all"
                     )
         except (OSError, TextError) as error:
-            cause = error.strerror if isinstance(error, OSError) else error.problem
+            cause = error.strerror if isinstance(error, OSError) else error.message
             raise error_at(item, f"cannot deploy {reprlib.repr(written)}: {cause}") from None
     return dict(sorted(found.items()))
 

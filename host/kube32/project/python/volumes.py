@@ -67,7 +67,7 @@ def keep_versions_apart(obj: Obj, program: Program, stored: Obj) -> None:
 
 
 def warnings(obj: Obj, program: Program, folder: Path) -> list[str]:
-    """For a workload or Device of the project in `folder`. Raises CliError for a call that is certain to fail."""
+    """For a workload or Device of the project in `folder`. Raises UserError for a call that is certain to fail."""
     pod = manifests.pod_of(obj)
     mounts, root = _paths_of(pod, name_of(obj)) if pod else ([_PROGRAM], "")
     remedy = f'add the line "storage: true" to {DEVICES}' if pod else "a Device can only read data files"

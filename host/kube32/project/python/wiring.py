@@ -4,7 +4,7 @@ import re
 from contextlib import ExitStack
 from pathlib import Path
 
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.model.hardware.requests import ANNOTATION_PREFIX, FAMILIES
 from kube32.model.objects import Obj, name_of, spec_of
@@ -94,11 +94,11 @@ def _annotate(
 
 
 def wire_device(device: Obj, needs: Needs, file: Path) -> None:
-    """Completes the spec. Raises CliError if the program contradicts it."""
+    """Completes the spec. Raises UserError if the program contradicts it."""
     spec, outputs = device["spec"], set(needs.outputs)
     hardware = {family: "" for family in FAMILIES if family in needs.grants}
     if "i2c" not in spec and ("kube32.driver.i2c" in needs.names or any("i2c" in bus for bus in needs.buses)):
-        raise CliError(f"{name_of(device)}: {file.name} uses I2C, so the Device needs i2c: {{address: ...}}")
+        raise UserError(f"{name_of(device)}: {file.name} uses I2C, so the Device needs i2c: {{address: ...}}")
     if "kube32.driver.uart" in needs.names:
         spec.setdefault("uart", {})
     for bus, settings in needs.buses.items():
@@ -178,7 +178,7 @@ def _merge_bus(device: Obj, bus: str, settings: dict[str, int], file: Path) -> N
     given = {key: value for key, value in settings.items() if key not in ("hz", "buffer", "wired")}
     for key, value in {"port" if field == "uart" else "bus": int(index), **given}.items():
         if own.setdefault(key, value) != value:
-            raise CliError(f"{name_of(device)}: {field}.{key} is {own[key]}, but {file.name} uses {value}")
+            raise UserError(f"{name_of(device)}: {field}.{key} is {own[key]}, but {file.name} uses {value}")
 
 
 def warnings(main: Obj, needs: Needs) -> list[str]:

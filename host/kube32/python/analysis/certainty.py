@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from pathlib import Path
 
 from kube32.console import findings as console_findings
+from kube32.console.errors import UserError
 from kube32.python.source.loader import is_main_test
-from kube32.sdk.errors import SdkError
 
 _PLACE = re.compile(r".*?:\d+(?=: )")
 _CONDITIONAL = (ast.BoolOp, ast.IfExp, ast.Lambda, ast.comprehension)
@@ -24,12 +24,12 @@ class Failure(str):
 
 
 def graded(findings: Iterable[str], certain: Collection[str]) -> list[str]:
-    """Reports each Failure at one of the `certain` places as an error, and returns the rest. Raises SdkError."""
+    """Reports each Failure at one of the `certain` places as an error, and returns the rest. Raises UserError."""
     warnings = []
     for text in findings:
         place = _PLACE.match(text)
         if isinstance(text, Failure) and place and place[0] in certain:
-            console_findings.report(SdkError(str(text), 1))
+            console_findings.report(UserError(str(text), 1))
         else:
             warnings.append(text)
     return warnings

@@ -10,6 +10,7 @@ from functools import cache
 from pathlib import Path
 
 from kube32.console import findings
+from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.python.analysis import clients, failing, socket_calls, urls, uses
 from kube32.python.analysis import hardware as analysis_hardware
@@ -22,7 +23,6 @@ from kube32.python.analysis.values import ANYTHING, Call, Handle, Named, Values,
 from kube32.python.analysis.variables import variables_of
 from kube32.python.source.loader import nodes_of
 from kube32.python.source.settings import Settings
-from kube32.sdk.errors import SdkError
 
 _GRANTS = {
     "kube32.Device": "call",
@@ -106,14 +106,14 @@ def needs_of(
     data_files: Collection[str] | None = (),
     settings: Settings | None = None,
 ) -> Needs:
-    """`data_files` is None if any file may be one. Raises SdkError for code that cannot work in a pod."""
+    """`data_files` is None if any file may be one. Raises UserError for code that cannot work in a pod."""
     settings = settings or Settings()
     for file, tree in trees.items():
         for node in nodes_of(tree, file == main):
             match node:
                 case ast.ImportFrom("kube32" | "machine", [ast.alias("*")], 0):
-                    raise SdkError(
-                        f"{file}: kube32 and machine do not support import *: name what you import", 1
+                    raise UserError(
+                        "kube32 and machine do not support import *: name what you import", 1, file=file
                     )
 
     def result_of(name: str, call: Call) -> Values:
@@ -207,7 +207,7 @@ def _note(needs: Needs, name: str, call: Call) -> None:
         case "<async>":
             for each in (value.name for value in call.get(0, "") if isinstance(value, Named)):
                 if each in ("kube32.route", "kube32.driver.action", "kube32.driver.output"):
-                    raise SdkError(f"{call.place}: a function for {each} cannot be async", 1)
+                    raise UserError(f"{call.place}: a function for {each} cannot be async", 1)
 
 
 def _names_its_path(call: Call, parameters: set[str]) -> bool:
@@ -227,7 +227,7 @@ def _open(needs: Needs, call: Call, folder: Path, data_files: Collection[str] | 
         if "\0" in path or (is_listed and analysis_opens.only_reads(call)):
             continue
         if not path.startswith("/") and reads and not is_listed and (folder / path).is_file():
-            raise SdkError(
+            raise UserError(
                 f"{call.place}: only the project's Python files are deployed, not {path}: "
                 f'add "files: [{analysis_opens.name_of(path)}]" to devices.yaml',
                 1,

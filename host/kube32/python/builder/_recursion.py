@@ -7,10 +7,10 @@ has 8 KiB on a small board. So each cycle of calls gets a check, and a C frame t
 from collections.abc import Sequence
 from graphlib import CycleError, TopologicalSorter
 
+from kube32.console.errors import UserError
 from kube32.python.builder import binary as w
 from kube32.python.builder import roots
 from kube32.python.builder.binary import Module
-from kube32.sdk.errors import SdkError
 
 _LEAST_FRAME_BYTES = 64
 _PROLOGUE_LENGTH = 5
@@ -19,11 +19,11 @@ _PROLOGUE_LENGTH = 5
 def guard_recursion(module: Module, check: int, names: Sequence[str], exempt: Sequence[str] = ()) -> None:
     """Adds a call of `check` to the named functions, and to each cycle of direct calls that has none.
 
-    A cycle with an `exempt` function gets none. Raises SdkError if the compiler has inlined a named function.
+    A cycle with an `exempt` function gets none. Raises UserError if the compiler has inlined a named function.
     """
     indexes = {name: index for index, name in module.names.items()}
     if missing := [name for name in names if name not in indexes]:
-        raise SdkError(f"cannot build the Python runtime: it has no function {missing[0]}", 1)
+        raise UserError(f"cannot build the Python runtime: it has no function {missing[0]}", 1)
     callees = {
         index: {target for op, target in function.code if op == w.CALL}
         for index, function in module.functions.items()

@@ -45,7 +45,7 @@ _NOTICES = {
 
 
 def build(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[bytes, str]:
-    """Returns the module and the notices. `own` has the port. Raises SdkError."""
+    """Returns the module and the notices. `own` has the port. Raises UserError."""
     module, _, notices = _build_both(own, cache, report)
     return module, notices
 
@@ -70,7 +70,7 @@ def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[
 
 
 def python_sources(cache: Path) -> bytes:
-    """MicroPython's modules that are written in Python, by path, as JSON. Raises SdkError."""
+    """MicroPython's modules that are written in Python, by path, as JSON. Raises UserError."""
     paths = [f"asyncio/{name}.py" for name in _ASYNCIO]
     return json.dumps({path: _upstream(cache)[f"extmod/{path}"].decode() for path in paths}).encode()
 

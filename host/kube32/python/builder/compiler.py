@@ -10,12 +10,12 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.python.builder import bindings as host_functions
 from kube32.python.builder._messages import packed_messages
 from kube32.python.builder._objects import ObjectCache
 from kube32.python.builder.binary import _custom_section
 from kube32.python.builder.source import VERSION
-from kube32.sdk.errors import SdkError
 from kube32.sdk.rendering import C_HEADER, bindings
 
 ZIGLANG_VERSION = "0.17.1"
@@ -48,10 +48,10 @@ _LINK = (
 
 
 def find_zig() -> Path:
-    """The folder of the ziglang package. Raises SdkError."""
+    """The folder of the ziglang package. Raises UserError."""
     found = importlib.util.find_spec("ziglang")
     if found is None or found.origin is None or importlib.metadata.version("ziglang") != ZIGLANG_VERSION:
-        raise SdkError(
+        raise UserError(
             f"this installation builds the Python runtime on first use, which needs: "
             f"{Path(sys.executable).name} -m pip install ziglang=={ZIGLANG_VERSION}"
         )
@@ -61,7 +61,7 @@ def find_zig() -> Path:
 def link(tree: Path, zig: Path, cache: Path | None = None) -> bytes:
     """The linker's output. `tree` has MicroPython's source, and the port in `port`.
 
-    Object files are kept in the folder `cache`. Raises SdkError.
+    Object files are kept in the folder `cache`. Raises UserError.
     """
     headers = [
         zig / "lib" / folder
@@ -164,5 +164,5 @@ def _run(command: Sequence[str], tree: Path) -> str:
         command, cwd=tree, env=environment, capture_output=True, encoding="utf-8", check=False
     )
     if done.returncode:
-        raise SdkError(f"cannot build the Python runtime:\n{done.stderr.strip() or done.stdout.strip()}", 1)
+        raise UserError(f"cannot build the Python runtime:\n{done.stderr.strip() or done.stdout.strip()}", 1)
     return done.stdout

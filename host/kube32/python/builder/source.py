@@ -8,8 +8,8 @@ from collections.abc import Iterable
 from pathlib import Path, PurePosixPath
 
 import requests
+from kube32.console.errors import UserError
 from kube32.sdk import https
-from kube32.sdk.errors import SdkError
 from kube32.system.disk import write_atomic
 
 VERSION = "1.25.0"
@@ -24,14 +24,14 @@ _TIMEOUT_S = 30
 
 
 def archive(cache: Path) -> bytes:
-    """The verified archive: the file that SOURCE_VARIABLE names, a copy in `cache`, or a download. Raises SdkError."""
+    """The verified archive: the file that SOURCE_VARIABLE names, a copy in `cache`, or a download. Raises UserError."""
     if chosen := os.environ.get(SOURCE_VARIABLE):
         try:
             data = Path(chosen).read_bytes()
         except OSError as error:
-            raise SdkError(f"{SOURCE_VARIABLE}: {chosen}: {error.strerror}") from None
+            raise UserError(f"{SOURCE_VARIABLE}: {chosen}: {error.strerror}") from None
         if not _is_pinned(data):
-            raise SdkError(f"{SOURCE_VARIABLE}: {chosen} is not {NAME}, whose SHA-256 is {SHA256}")
+            raise UserError(f"{SOURCE_VARIABLE}: {chosen} is not {NAME}, whose SHA-256 is {SHA256}")
         return data
     copy = cache / NAME
     if copy.is_file() and _is_pinned(data := copy.read_bytes()):
@@ -58,7 +58,7 @@ def _download() -> bytes:
         if _is_pinned(response.content):
             return response.content
         causes.append("the file has another SHA-256" if response.ok else f"status {response.status_code}")
-    raise SdkError(
+    raise UserError(
         f"cannot download {URLS[0]}: {causes[0]}. To use a copy, set {SOURCE_VARIABLE} to its path"
     )
 

@@ -34,7 +34,7 @@ def module_name(path: str) -> str:
 
 @cache
 def sources() -> dict[str, str]:
-    """Our modules and MicroPython's, by path. Raises SdkError."""
+    """Our modules and MicroPython's, by path. Raises UserError."""
     folder = runtime.OWN / "lib"
     found: dict[str, str] = orjson.loads(runtime.runtime().file.with_name(runtime.SOURCES).read_bytes())
     for file in folder.rglob("*.py"):

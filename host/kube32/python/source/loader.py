@@ -13,9 +13,9 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
-from kube32.sdk.errors import SdkError
 
 _SOURCE_BYTES = 2 << 20  # a font or an image takes four characters for each byte
 MAIN_PATH = "main.py"
@@ -46,8 +46,8 @@ class Source:
     file: Path | None
     text: str = ""
     tree: ast.Module = field(default_factory=lambda: ast.Module([], []))
-    read_error: SdkError | None = None
-    parse_error: SdkError | None = None
+    read_error: UserError | None = None
+    parse_error: UserError | None = None
     imports: set[str] = field(default_factory=set)
     """All dotted names that it imports."""
     required: dict[str, int] = field(default_factory=dict)
@@ -160,17 +160,17 @@ def _read(file: Path) -> Source:
     try:
         source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(_SOURCE_BYTES)))
     except OSError as error:
-        source.read_error = SdkError(f"{file}: {error.strerror}")
+        source.read_error = UserError(str(error.strerror), file=file)
     except TextError as error:
         if (text := _with_only_comments_damaged(file)) is None:
-            source.read_error = SdkError(f"{file}:{error.line or 1}: {error.problem}")
+            source.read_error = UserError(str(error.message), file=file, line=error.line or 1)
         source.text = _NATIVE.sub("", text or file_at(file).text)
     try:
         source.tree = _parenthesized(source.text)
     except SyntaxError as error:
-        source.parse_error = SdkError(f"{file}:{error.lineno or 1}: SyntaxError: {error.msg}", 1)
+        source.parse_error = UserError(f"SyntaxError: {error.msg}", 1, file=file, line=error.lineno or 1)
     except (ValueError, RecursionError, MemoryError) as error:
-        source.parse_error = SdkError(f"{file}: cannot be parsed: {error}", 1)
+        source.parse_error = UserError(f"cannot be parsed: {error}", 1, file=file)
     if source.parse_error:
         for start in _IMPORT.findall(source.text):
             with suppress(SyntaxError):

@@ -8,9 +8,9 @@ from pathlib import Path
 from urllib.parse import quote, urljoin
 
 import requests
+from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, decode, read_bounded
 from kube32.sdk import https
-from kube32.sdk.errors import SdkError
 from kube32.system import files
 
 _HOSTS = {
@@ -31,7 +31,7 @@ Location = str | Path
 
 
 class Download:
-    """Collects packages and their dependencies in `files`, by their paths in `lib`. Methods raise SdkError."""
+    """Collects packages and their dependencies in `files`, by their paths in `lib`. Methods raise UserError."""
 
     def __init__(self, index: str) -> None:
         self.files: dict[str, bytes] = {}
@@ -63,7 +63,7 @@ class Download:
         """Without a manifest, it is a Python package, or holds single modules."""
         is_package = (folder / "__init__.py").is_file()
         if not (found := sorted(folder.glob("**/*.py" if is_package else "*.py"))):
-            raise SdkError(f"{folder} is not a folder with a {_MANIFEST} or with Python files")
+            raise UserError(f"{folder} is not a folder with a {_MANIFEST} or with Python files")
         for file in found:
             self._put(
                 file.relative_to(folder.parent if is_package else folder).as_posix(), self._read(file), file
@@ -73,16 +73,16 @@ class Download:
         try:
             manifest = json.loads(decode(self._read(location)))
         except (ValueError, RecursionError) as error:
-            raise SdkError(f"{location}: invalid JSON: {error}") from None
+            raise UserError(f"{location}: invalid JSON: {error}") from None
         hashes, urls, dependencies = (_pairs(manifest, key, location) for key in ("hashes", "urls", "deps"))
         if not (hashes or urls or dependencies):
-            raise SdkError(f"{location} lists no files")
+            raise UserError(f"{location} lists no files")
         for path, digest in hashes:
             if not re.fullmatch("[0-9a-f]{4,64}", digest):
-                raise SdkError(f"{location}: the hash of {path!r} is invalid")
+                raise UserError(f"{location}: the hash of {path!r} is invalid")
             data = self._read(f"{self._index}/file/{digest[:2]}/{digest}")
             if not hashlib.sha256(data).hexdigest().startswith(digest):
-                raise SdkError(f"{location}: the download of {path!r} does not match its hash", 1)
+                raise UserError(f"{location}: the download of {path!r} does not match its hash", 1)
             self._put(path, data, location)
         for path, url in urls:
             self._put(path, self._read(_located(url, version, location)), location)
@@ -92,24 +92,24 @@ class Download:
     def _put(self, path: str, data: bytes, origin: Location) -> None:
         path = path.removeprefix("./")
         if not all(_NAME.fullmatch(part) and not _DEVICE_NAME.fullmatch(part) for part in path.split("/")):
-            raise SdkError(f"{origin}: {path!r} is not a valid path inside lib")
+            raise UserError(f"{origin}: {path!r} is not a valid path inside lib")
         if path.endswith(".mpy"):
-            raise SdkError(f"{origin}: {path} is compiled, and a project needs its source")
+            raise UserError(f"{origin}: {path} is compiled, and a project needs its source")
         if self.files.setdefault(path, data) != data:
-            raise SdkError(f"{origin}: another package has a different {path}")
+            raise UserError(f"{origin}: another package has a different {path}")
 
     def _read(self, location: Location) -> bytes:
         self._reads += 1
         if self._reads > _MOST_READS:
-            raise SdkError(f"the packages have more than {_MOST_READS} files")
+            raise UserError(f"the packages have more than {_MOST_READS} files")
         if isinstance(location, str):
             return _fetched(location)
         try:
             return read_bounded(location, _FILE_BYTES)
         except OSError as error:
-            raise SdkError(f"{location}: {error.strerror}") from None
+            raise UserError(f"{location}: {error.strerror}") from None
         except TextError as error:
-            raise SdkError(f"{location}: {error.problem}") from None
+            raise UserError(f"{location}: {error.message}") from None
 
 
 def _pairs(manifest: object, key: str, location: Location) -> list[tuple[str, str]]:
@@ -120,7 +120,7 @@ def _pairs(manifest: object, key: str, location: Location) -> list[tuple[str, st
             case [str(first), str() | None as second] if f"{first}{second}".isprintable():
                 found.append((first, second or ""))
             case _:
-                raise SdkError(f'{location}: expected an object whose "{key}" is a list of pairs of strings')
+                raise UserError(f'{location}: expected an object whose "{key}" is a list of pairs of strings')
     return found
 
 
@@ -131,7 +131,7 @@ def _located(reference: str, version: str, manifest: Location | None) -> Locatio
     if reference.startswith(_SCHEMES):
         return reference
     if manifest is None or reference.startswith(tuple(f"{host}:" for host in _HOSTS)):
-        raise SdkError(f"{reference!r} is not a package name, a URL or github:OWNER/REPOSITORY")
+        raise UserError(f"{reference!r} is not a package name, a URL or github:OWNER/REPOSITORY")
     if isinstance(manifest, Path):
         return (manifest.parent / reference).resolve()
     is_on_codeberg = manifest.startswith(_HOSTS["codeberg"].partition("{")[0])  # its version is in the query
@@ -144,26 +144,26 @@ def _fetched(url: str) -> bytes:
     try:
         with https.session() as session, session.get(url, timeout=_TIMEOUT_S, stream=True) as response:
             if not response.ok:
-                raise SdkError(
+                raise UserError(
                     f"cannot download {url}: status {response.status_code}; check the name and version", 1
                 )
             for chunk in response.iter_content(1 << 16):
                 data += chunk
                 if len(data) > _FILE_BYTES:
-                    raise SdkError(f"{url} is larger than {_FILE_BYTES} bytes", 1)
+                    raise UserError(f"{url} is larger than {_FILE_BYTES} bytes", 1)
     except (requests.RequestException, ValueError) as error:
-        raise SdkError(f"cannot download {url}: {https.root_cause(error)}", 1) from None
+        raise UserError(f"cannot download {url}: {https.root_cause(error)}", 1) from None
     return data
 
 
 def write(found: dict[str, bytes], folder: Path, *, replaces: bool) -> None:
-    """Checks every path and writes every draft before it changes a file. Raises SdkError or OSError."""
+    """Checks every path and writes every draft before it changes a file. Raises UserError or OSError."""
     for path, data in found.items():
         target = folder / path
         if target.is_dir() or any(parent.is_file() for parent in target.parents):
-            raise SdkError(f"nothing was installed: a file or folder is in the way of {target}", 1)
+            raise UserError(f"nothing was installed: a file or folder is in the way of {target}", 1)
         if not replaces and target.exists() and target.read_bytes() != data:
-            raise SdkError(
+            raise UserError(
                 f"nothing was installed: {target} has other content; pass --force to replace it", 1
             )
     with tempfile.TemporaryDirectory(prefix=".install-", dir=folder.parent) as drafts:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from kube32.client.cluster import Cluster
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.model.objects import Obj
 from kube32.operations.source_lines import SourceLines
@@ -36,7 +36,7 @@ class Context:
     lines: SourceLines
 
     async def until(self, attempt: Callable[[], Awaitable[T]], extra_s: float = 0) -> T:
-        """Repeats `attempt` while it raises NotYet. Raises CliError at the timeout."""
+        """Repeats `attempt` while it raises NotYet. Raises UserError at the timeout."""
         cause, timeout_s = "no response", self.timeout_s + extra_s
         try:
             async with asyncio.timeout(timeout_s):
@@ -48,7 +48,7 @@ class Context:
                     await self.monitor.poll_if_due()
                     await asyncio.sleep(_POLL_S)
         except TimeoutError:
-            raise CliError(f"timed out after {timeout_s:g} s: {cause}", 1) from None
+            raise UserError(f"timed out after {timeout_s:g} s: {cause}", 1) from None
 
     def pod_path(self, name: str, subresource: str) -> str:
         return resource_of("Pod").object_path(self.cluster.namespace, name, subresource)

@@ -5,7 +5,7 @@ import orjson
 from kube32.client.api import ApiError
 from kube32.client.devices import RemoteDevice
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract.devices import NO_READING
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, spec_of, status_of
@@ -26,11 +26,11 @@ class Devices:
         """The serial ports whose part a step has scripted."""
 
     def node_of(self, name: str) -> str:
-        """The node of a Device, or else the tested board. Raises CliError if that node is out of reach."""
+        """The node of a Device, or else the tested board. Raises UserError if that node is out of reach."""
         if name not in self.homes:
             return self._test.node
         if self._test.bypass.kubelet:
-            raise CliError(
+            raise UserError(
                 f"{name} is on another board, which a test reaches only through the control plane", 1
             )
         return self.homes[name]
@@ -72,8 +72,8 @@ class Devices:
         device = self._device(step.device.partition(".")[0])
         try:
             await _operate(device, step.device, [step.word, *step.members])
-        except CliError as error:
-            raise CliError(str(error), 1) from None
+        except UserError as error:
+            raise UserError(str(error), 1) from None
 
     def _device(self, name: str) -> RemoteDevice:
         name, _, output = name.partition(".")

@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import resource_of
 from kube32.model.objects import Obj, containers, name_of, node_of, spec_of, status_of
 from kube32.operations.migration import checkpoints
@@ -67,7 +67,7 @@ class Disruptions:
         move = checkpoints.manifest(name_of(pod), "Move", {"nodeName": target})
         status = status_of(await checkpoints.run_checkpoint(self._test.cluster, move, lambda _: None))
         if status["phase"] != "Completed":
-            raise CliError(checkpoints.failure("the migration failed", status), 1)
+            raise UserError(checkpoints.failure("the migration failed", status), 1)
 
     async def _restart(self, *, power_cut: bool) -> None:
         """The other node is cordoned meanwhile, because a node that shuts down would migrate the pod to it."""
@@ -87,7 +87,7 @@ class Disruptions:
         pod = self._workload.last_pod = await self._started()
         await self._test.monitor.poll()
         if pod and node_of(pod) != self._test.node:
-            raise CliError("the pod has left the board; migrate it back before this step", 1)
+            raise UserError("the pod has left the board; migrate it back before this step", 1)
         status = status_of(await self._test.cluster.client.get("Node", self._test.node))
         host = next(row["address"] for row in status["addresses"] if row["type"] == "InternalIP")
         port = status["daemonEndpoints"]["kubeletEndpoint"]["Port"]

@@ -7,7 +7,7 @@ from functools import partial
 from kube32.client import simulated_parts
 from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.contract import text
 from kube32.contract.devices import setting_key
 from kube32.contract.hardware import PARTS
@@ -65,7 +65,7 @@ class Inputs:
             await self.apply(Input(lambda _: self._simulate(target, change)))
             return
         if self._test.bypass.kubelet:
-            raise CliError(f"the Python Device {target} cannot be simulated without the control plane", 1)
+            raise UserError(f"the Python Device {target} cannot be simulated without the control plane", 1)
         if isinstance(change, bool):
             self._plugged[target] = change
         else:

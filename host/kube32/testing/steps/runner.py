@@ -108,7 +108,7 @@ class Steps:
         self._previous_start_s, self._start_s = self._start_s, time.time()
 
     async def run(self, action: Action) -> Observation:
-        """Raises CliError or ApiError if the step fails."""
+        """Raises UserError or ApiError if the step fails."""
         match action:
             case Request():
                 response = await self._until(lambda: self._workload.request(action))

@@ -4,7 +4,7 @@ import asyncio
 from pathlib import Path
 
 from kube32.client.board import RemoteBoard
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.system.disk import write_atomic
 from kube32.testing import screenshots
 from kube32.testing.not_yet import NotYet
@@ -28,7 +28,7 @@ async def save(board: RemoteBoard, output: Path, name: str) -> bytes:
         output.mkdir(parents=True, exist_ok=True)
         write_atomic(output / name, png, mode=0o644, durable=False)
     except OSError as error:
-        raise CliError(f"{output / name}: {error.strerror}") from None
+        raise UserError(f"{output / name}: {error.strerror}") from None
     return screenshots.pixels_of(png)
 
 

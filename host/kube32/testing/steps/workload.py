@@ -7,7 +7,7 @@ from functools import partial
 
 from kube32.client.api import ApiError
 from kube32.client.transport import TransportError
-from kube32.console.errors import CliError
+from kube32.console.errors import UserError
 from kube32.model.objects import Obj, controller_of, is_deleting, is_true, name_of, spec_of, status_of
 from kube32.operations import rollout
 from kube32.testing import logs
@@ -59,7 +59,7 @@ class Workload:
         causes = [self._test.lines.translate(words, pod) for _, words in rollout.troubles_of(pod)]
         cause = "; ".join(causes) or status_of(pod).get("message") or "the pod is not Ready"
         if status_of(pod).get("phase") == "Failed":
-            raise CliError(cause, 1)
+            raise UserError(cause, 1)
         raise NotYet(cause)
 
     async def request(self, request: Request) -> Response:
@@ -77,7 +77,7 @@ class Workload:
             return response
         expected = " with ".join([f"status {request.status}", *([" and ".join(missing)] * bool(missing))])
         problem = f"expected {expected}, got {response}"
-        raise NotYet(problem) if request.eventually else CliError(problem, 1)
+        raise NotYet(problem) if request.eventually else UserError(problem, 1)
 
     async def log_tail(self) -> list[str]:
         """The last lines of the logs of the pod, the Python drivers and the rules, for the report of a failure."""

@@ -19,6 +19,7 @@ from kube32.api.identity.credentials import (
     TooManyNodes,
 )
 from kube32.api.status import ApiFailure
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.model.join_secrets import NO_END, join_secret
 from kube32.store import Store
@@ -215,7 +216,7 @@ def test_a_damaged_file_is_named_and_left_alone(tmp_path: Path, name: str, damag
     join(Credentials.create(tmp_path, LIMITS, advertise=[]), "devkit")
     path = tmp_path / "pki" / name
     path.write_bytes(damage)
-    with pytest.raises(pki.PkiError) as error:
+    with pytest.raises(UserError) as error:
         Credentials.create(tmp_path, LIMITS, advertise=[])
     assert str(path) in str(error.value)
     assert "\n" not in str(error.value)

@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
 from kube32.api.identity import pki
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 
 
@@ -67,7 +68,7 @@ def test_a_ca_that_was_cut_is_named_and_left_alone(tmp_path: Path, keep: int) ->
     path = tmp_path / pki.CA_FILE
     cut = path.read_bytes()[:keep]
     path.write_bytes(cut)
-    with pytest.raises(pki.PkiError, match=r"ca\.pem: damaged"):
+    with pytest.raises(UserError, match=r"ca\.pem: damaged"):
         pki.Authority.open(tmp_path, LIMITS)
     assert path.read_bytes() == cut
 
@@ -76,14 +77,14 @@ def test_a_ca_whose_key_is_another_is_refused(tmp_path: Path) -> None:
     authority = pki.Authority.open(tmp_path, LIMITS)
     other = authority.make("other")
     (tmp_path / pki.CA_FILE).write_text(other.key_pem + authority.cert_pem)
-    with pytest.raises(pki.PkiError, match="do not match"):
+    with pytest.raises(UserError, match="do not match"):
         pki.Authority.open(tmp_path, LIMITS)
 
 
 def test_a_leaf_in_the_place_of_the_ca_is_refused(tmp_path: Path) -> None:
     authority = pki.Authority.open(tmp_path, LIMITS)
     pki.write_pair(tmp_path / pki.CA_FILE, authority.make("leaf"))
-    with pytest.raises(pki.PkiError, match="not a CA certificate"):
+    with pytest.raises(UserError, match="not a CA certificate"):
         pki.Authority.open(tmp_path, LIMITS)
 
 

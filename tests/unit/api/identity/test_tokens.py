@@ -13,8 +13,9 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from tests.unit.api.people import RBAC, Person, manifest
 from tests.unit.api.server import Api
 
-from kube32.api.identity import jwt, pki
+from kube32.api.identity import jwt
 from kube32.api.identity.accounts import KEY_FILE, Accounts
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 
 NS = "/api/v1/namespaces/default"
@@ -204,7 +205,7 @@ def test_the_key_stays_and_is_private(tmp_path: Path) -> None:
     assert path.read_bytes() == before
     for damage in (b"", before[:60], b"\xff"):
         path.write_bytes(damage)
-        with pytest.raises(pki.PkiError, match=KEY_FILE):
+        with pytest.raises(UserError, match=KEY_FILE):
             Accounts.open(tmp_path, LIMITS)
         assert path.read_bytes() == damage
 

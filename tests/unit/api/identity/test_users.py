@@ -17,6 +17,7 @@ from kube32.api.identity.access import Access
 from kube32.api.identity.credentials import Credentials
 from kube32.api.identity.users import USERS_FILE
 from kube32.api.status import ApiFailure
+from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.store import Store
 
@@ -206,7 +207,7 @@ def test_a_damaged_file_is_named_and_left_alone(tmp_path: Path, damage: bytes) -
     Credentials.create(tmp_path, LIMITS, advertise=[]).users.issue("a", (), "")
     path = tmp_path / "pki" / USERS_FILE
     path.write_bytes(damage)
-    with pytest.raises(pki.PkiError) as error:
+    with pytest.raises(UserError) as error:
         Credentials.create(tmp_path, LIMITS, advertise=[])
     assert str(path) in str(error.value)
     assert path.read_bytes() == damage

@@ -9,10 +9,10 @@ import pytest
 from kube32_build.compile import esp
 from kube32_build.device import doctor
 from kube32_build.generate import project
-from kube32_build.steps import BuildError
 from tests.unit.build.device import images
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 
 
 @pytest.fixture
@@ -52,7 +52,7 @@ def test_a_space_in_a_path_is_refused_before_any_download(sources, tmp_path, mon
     monkeypatch.delenv("IDF_PATH", raising=False)
     monkeypatch.setenv("KUBE32_BUILD_DIR", str(tmp_path))
     monkeypatch.setenv(variable, str(tmp_path / "my files"))
-    with pytest.raises(BuildError, match=f"my files.*Set {variable} to a folder without spaces"):
+    with pytest.raises(UserError, match=f"my files.*Set {variable} to a folder without spaces"):
         esp.build(catalog.board("devkit"))
 
 
@@ -70,7 +70,7 @@ def test_a_first_build_warns_of_a_small_disk(tmp_path, monkeypatch, capfd, free,
 def test_a_record_cannot_name_files_outside_its_project(sources, tmp_path):
     (tmp_path / "thesis").touch()
     (sources / project.RECORD).write_text(json.dumps({"files": {"../thesis": ""}}))
-    with pytest.raises(BuildError, match="not a kube32-build project"):
+    with pytest.raises(UserError, match="not a kube32-build project"):
         project.write(catalog.board("devkit"), sources)
     assert (tmp_path / "thesis").exists()
 
@@ -87,6 +87,6 @@ def test_an_unsupported_esp_idf_is_named(tmp_path, monkeypatch, version, is_supp
         assert esp._command(os.environ, tmp_path) == ["idf.py", "build"]
         assert not doctor._builder().remedy
     else:
-        with pytest.raises(BuildError, match=f"is ESP-IDF {version}, but the firmware needs 5.5.3 to "):
+        with pytest.raises(UserError, match=f"is ESP-IDF {version}, but the firmware needs 5.5.3 to "):
             esp._command(os.environ, tmp_path)
         assert "activate ESP-IDF 5.5.3" in doctor._builder().remedy

@@ -15,6 +15,7 @@ from tests.unit.build.device.conftest import run as run
 from tests.unit.build.device.conftest import usb as usb
 
 import requests
+from kube32.console.errors import UserError
 
 PIO = """\
 [ "$1" = system ] && exec /bin/echo '{{"python_version": {{"value": "{version}.0-final.0"}}}}'
@@ -106,7 +107,7 @@ def test_our_own_platformio_has_our_python(computer, tmp_path, monkeypatch):
     monkeypatch.setattr(pio.sysconfig, "get_path", lambda *names: str(tmp_path / "bin"))
     computer.add("pio", "exit 1")
     monkeypatch.setattr(pio, "sys", SimpleNamespace(version_info=(3, 15, 0), platform="linux"))
-    with pytest.raises(esp.BuildError, match=r"Python 3\.15"):
+    with pytest.raises(UserError, match=r"Python 3\.15"):
         pio.fallback_python(str(tmp_path / "bin/pio"))
 
 

@@ -13,7 +13,9 @@ from typing import Any
 import pytest
 from kube32_build import debian
 from kube32_build.compile import emulate, toolchain, xtensa
-from kube32_build.steps import BuildError, run
+from kube32_build.steps import run
+
+from kube32.console.errors import UserError
 
 pytestmark = pytest.mark.long
 
@@ -61,7 +63,7 @@ def test_a_file_that_a_point_release_changed_is_named_with_both_digests(
 ) -> None:
     changed = archive(tmp_path / "core.tar.xz", {"include/table.h": b"another table"})
     described(monkeypatch, sources=[{"archive": str(changed), "files": taken("include/table.h", CONTENT)}])
-    with pytest.raises(BuildError) as refused:
+    with pytest.raises(UserError) as refused:
         toolchain.set_up()
     for part in (
         "core-1.0/include/table.h",
@@ -80,14 +82,14 @@ def test_a_file_that_an_archive_lacks_is_named(
 ) -> None:
     other = archive(tmp_path / "core.tar.xz", {"old/include/table.h": CONTENT})
     described(monkeypatch, sources=[{"archive": str(other), "files": taken("include/table.h", CONTENT)}])
-    with pytest.raises(BuildError, match=r"core\.tar\.xz does not contain include/table\.h"):
+    with pytest.raises(UserError, match=r"core\.tar\.xz does not contain include/table\.h"):
         toolchain.set_up()
 
 
 def test_without_root_the_packages_to_install_are_named(cache: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     described(monkeypatch, packages={"/no/such/file": "gcc-of-a-core", "no-such-program": "binutils-of-it"})
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    with pytest.raises(BuildError, match="apt install binutils-of-it gcc-of-a-core"):
+    with pytest.raises(UserError, match="apt install binutils-of-it gcc-of-a-core"):
         toolchain.set_up()
 
 
@@ -95,7 +97,7 @@ def test_without_apt_the_packages_to_install_are_named(cache: Path, monkeypatch:
     described(monkeypatch, packages={"/no/such/file": "gcc-of-a-core"})
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(shutil, "which", lambda _: None)
-    with pytest.raises(BuildError, match=r"missing system packages.*apt install gcc-of-a-core"):
+    with pytest.raises(UserError, match=r"missing system packages.*apt install gcc-of-a-core"):
         toolchain.set_up()
 
 
@@ -104,7 +106,7 @@ def test_packages_of_another_release_are_named(cache: Path, monkeypatch: pytest.
     described(monkeypatch, packages={"/usr/src/core-9.9.tar.xz": "core-source"})
     monkeypatch.setattr(toolchain, "not_installed", lambda packages: [])
     with pytest.raises(
-        BuildError, match=r"core-source has no /usr/src/core-9\.9\.tar\.xz: .* Debian bookworm"
+        UserError, match=r"core-source has no /usr/src/core-9\.9\.tar\.xz: .* Debian bookworm"
     ):
         toolchain.set_up()
 
@@ -119,7 +121,7 @@ def test_another_version_of_the_source_package_is_named(cache: Path, monkeypatch
     monkeypatch.setattr(shutil, "which", lambda name: f"/usr/bin/{name}")
     monkeypatch.setattr(debian, "run", apt)
     with pytest.raises(
-        BuildError, match=r"downloaded qemu_8\.0\.orig\.tar\.xz .*qemu_7\.2\.orig\.tar\.xz was expected"
+        UserError, match=r"downloaded qemu_8\.0\.orig\.tar\.xz .*qemu_7\.2\.orig\.tar\.xz was expected"
     ):
         toolchain.set_up()
 
@@ -128,16 +130,16 @@ def test_without_apt_the_source_package_cannot_come(cache: Path, monkeypatch: py
     described(monkeypatch, sources=[{"archive": "qemu_7.2.orig.tar.xz", "files": taken("table.h", CONTENT)}])
     monkeypatch.setattr(shutil, "which", lambda _: None)
     with pytest.raises(
-        BuildError, match="source package qemu of Debian bookworm is needed, and there is no apt-get"
+        UserError, match="source package qemu of Debian bookworm is needed, and there is no apt-get"
     ):
         toolchain.set_up()
 
 
 def test_nothing_runs_before_it_is_built(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(xtensa, "folder", lambda board: tmp_path)
-    with pytest.raises(BuildError, match="kube32-build build --board qemu-xtensa"):
+    with pytest.raises(UserError, match="kube32-build build --board qemu-xtensa"):
         emulate.run(["help"])
-    with pytest.raises(BuildError, match="kube32-build build --board qemu-xtensa"):
+    with pytest.raises(UserError, match="kube32-build build --board qemu-xtensa"):
         xtensa.sizes()
 
 
@@ -146,7 +148,7 @@ def ready() -> Path:
     """The real toolchain's folder; skips where it cannot be set up."""
     try:
         return toolchain.set_up()
-    except BuildError as missing:
+    except UserError as missing:
         pytest.skip(f"no Xtensa toolchain: {missing}")
 
 
@@ -219,7 +221,7 @@ def test_without_the_newer_compiler_the_installed_one_is_used_and_that_is_said(
     ready: Path, cache: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def refuse(*_: Any) -> None:
-        raise BuildError("apt-get failed:\nE: the mirror does not answer")
+        raise UserError("apt-get failed:\nE: the mirror does not answer")
 
     shutil.copytree(ready / "sources", cache / "sources")
     monkeypatch.setattr(debian, "unpack", refuse)
@@ -256,5 +258,5 @@ def instructions(code: str, folder: Path) -> set[str]:
 
 def test_what_cannot_be_measured_is_named(ready: Path, tmp_path: Path) -> None:
     (tmp_path / "broken.o").write_bytes(b"no object")
-    with pytest.raises(BuildError, match=r"broken\.o: cannot be measured"):
+    with pytest.raises(UserError, match=r"broken\.o: cannot be measured"):
         toolchain.size_of(tmp_path / "broken.o")

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 from kube32_build.device.backtrace import Program
-from kube32_build.device.errors import DeviceError
 from kube32_build.system_packages import MissingPackages
+
+from kube32.console.errors import UserError
 
 SOURCE = """int inner(int x) {
     return x * 2;
@@ -45,5 +46,5 @@ def test_a_backtrace_names_functions_and_lines(tmp_path: Path) -> None:
 
 def test_what_is_no_program_is_said_to_be_none(tmp_path: Path) -> None:
     (tmp_path / "text").write_text("text")
-    with pytest.raises(DeviceError, match="cannot be read as an ELF file"):
+    with pytest.raises(UserError, match="cannot be read as an ELF file"):
         Program(tmp_path / "text")

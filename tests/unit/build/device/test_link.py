@@ -7,7 +7,6 @@ import struct
 from pathlib import Path
 
 import pytest
-from kube32_build.device.errors import DeviceError
 from kube32_build.device.ports import WCH, Port
 from kube32_build.link import control, records
 from kube32_build.link._access import destination
@@ -15,6 +14,7 @@ from kube32_build.link._line import Line
 from kube32_build.link._session import Session
 from kube32_build.link.records import Record
 
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, NAMES, PURPOSE, TYPE, VERSION, Decoder, Frame
 from kube32.net import local_kubelets
 
@@ -223,7 +223,7 @@ def test_a_damaged_record_is_named(tmp_path, monkeypatch, change):
     assert list(records.all_records()) == [record]
     file = record.folder / "link.json"
     file.write_text(json.dumps(json.loads(file.read_text()) | change))
-    with pytest.raises(DeviceError, match=r"link\.json is damaged"):
+    with pytest.raises(UserError, match=r"link\.json is damaged"):
         records.read(record.folder)
 
 

@@ -10,12 +10,12 @@ from contextlib import ExitStack
 
 import pytest
 from kube32_build.device import identity
-from kube32_build.device.errors import DeviceError
 from tests.support.ports.bus import CH340, CH343, CH343_ON_MACOS, CP2102, OWN_USB
 from tests.support.ports.desk import desk_in
 from tests.support.ports.devices import OtherFirmware, Printer
 from tests.unit.build.device import images
 
+from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, TYPE, Decoder, Frame
 
 pytestmark = pytest.mark.long
@@ -300,7 +300,7 @@ def test_a_reset_through_the_lines_reaches_a_linked_board(desk):
         identity.reset(identity.select(mac=board.mac.hex()))
         desk.clock.sleep(3)
         assert (board.starts, board.downloads) == (starts + 1, 0) and desk.responds(board)
-    with pytest.raises(DeviceError, match="no DTR and RTS"):
+    with pytest.raises(UserError, match="no DTR and RTS"):
         identity.reset(identity.select("socket://unused.invalid:1"))
 
 

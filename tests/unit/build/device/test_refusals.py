@@ -10,6 +10,7 @@ from tests.unit.build.device import images
 from tests.unit.build.device.chip import Faults, Mode
 from tests.unit.build.device.conftest import new_chip
 
+from kube32.console.errors import UserError
 from kube32.formats import firmware_image
 
 CP210X = {"vendor": 0x10C4, "product": 0xEA60}
@@ -60,7 +61,7 @@ def test_a_damaged_image_is_no_update(firmware, message):
     file = firmware / "kube32.bin"
     assert firmware_image.read(file).kind == "esp32s3"
     file.write_bytes(DAMAGE[message](file.read_bytes()))
-    with pytest.raises(firmware_image.ImageError, match=message):
+    with pytest.raises(UserError, match=message):
         firmware_image.read(file)
 
 

@@ -6,7 +6,6 @@ from dataclasses import replace
 import pytest
 from kube32_build.conformance import installing
 from kube32_build.device import firmware, stored_data
-from kube32_build.device.errors import DeviceError
 from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
 from kube32_build.generate import partitions
@@ -17,6 +16,7 @@ from tests.unit.build.device.scripted_board import holds
 
 from kube32.boards import catalog
 from kube32.boards.partition_table import Partition
+from kube32.console.errors import UserError
 from kube32.contract import K32L, k32l
 from kube32.formats.k32l import Geometry
 from kube32.store.flash_log import FlashLog
@@ -137,6 +137,6 @@ def test_conformance_needs_take_also_for_a_board_that_it_has_tested(usb, small, 
     (tmp_path / "boards").mkdir()
     (tmp_path / "boards" / chip.mac.hex()).touch()
     request = installing.Request(catalog.board(SMALL), None, "", False, 5, False, path, "", tmp_path, ())
-    with pytest.raises(DeviceError, match=r"would lose its cluster .* --take"):
+    with pytest.raises(UserError, match=r"would lose its cluster .* --take"):
         installing.install(request, Port(path), firmware.read(small), tmp_path, Terminal())
     assert chip.flash == before

@@ -3,9 +3,9 @@
 import pytest
 from kube32_build.generate import firmware
 from kube32_build.generate.message_fragments import FRAGMENTS, shortened
-from kube32_build.steps import BuildError
 
 from kube32.boards import catalog
+from kube32.console.errors import UserError
 from kube32.contract.texts import sections
 
 
@@ -31,12 +31,12 @@ def test_every_shortened_message_expands_to_itself():
 
 
 def test_a_message_that_is_not_ascii_stops_the_build(monkeypatch):
-    with pytest.raises(BuildError, match="wrong_chip must be ASCII"):
+    with pytest.raises(UserError, match="wrong_chip must be ASCII"):
         header_with(monkeypatch, "{node} is {expected} \N{EM DASH} not {found}")
 
 
 def test_a_renamed_placeholder_stops_the_build(monkeypatch):
     with pytest.raises(
-        BuildError, match=r"wrong_chip has the placeholders chip, node, expected, but C\+\+ passes"
+        UserError, match=r"wrong_chip has the placeholders chip, node, expected, but C\+\+ passes"
     ):
         header_with(monkeypatch, "{chip} {node} {expected}")

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from kube32_build.generate import partitions
 from kube32_build.main import app
 
-from kube32.boards.partition_table import PartitionError
+from kube32.console.errors import UserError
 from kube32.contract import k32l, limits_for
 
 WRONG = sorted((Path(__file__).parent / "partitions").glob("invalid_*.csv"))
@@ -29,7 +29,7 @@ def test_a_wrong_layout_is_refused_with_its_line(file: Path, tmp_path: Path) -> 
     """The file's first line says what is expected."""
     expected = file.read_text(encoding="utf-8").splitlines()[0].removeprefix("# ")
     shutil.copy(file, tmp_path / "wrong.csv")
-    with pytest.raises(PartitionError) as refused:
+    with pytest.raises(UserError) as refused:
         partitions.read(tmp_path / "wrong.csv")
     assert str(refused.value).splitlines()[0].removeprefix(str(tmp_path / "wrong.csv")) == expected
 
@@ -116,7 +116,7 @@ def test_what_esp_idf_accepts_is_accepted(tmp_path, monkeypatch, encoding, line,
     ],
 )
 def test_what_esp_idf_or_the_firmware_cannot_use_is_rejected(tmp_path, old, new, message):
-    with pytest.raises(PartitionError, match=message):
+    with pytest.raises(UserError, match=message):
         partitions.read(saved(tmp_path, LAYOUT.replace(old, new)))
 
 
@@ -135,7 +135,7 @@ def test_the_flash_size_comes_from_an_option_or_a_board(tmp_path):
 
 
 def test_an_oversized_file_is_rejected():
-    with pytest.raises(PartitionError, match="exceeds the limit"):
+    with pytest.raises(UserError, match="exceeds the limit"):
         partitions.read(Path("/dev/zero"))
 
 
@@ -143,7 +143,7 @@ def test_an_oversized_file_is_rejected():
 def test_the_mapped_partitions_must_not_share_a_flash_page(tmp_path, journal, is_shared):
     table = LAYOUT.replace("0x200000", "0x1F8000").replace("0x6A0000", journal)
     if is_shared:
-        with pytest.raises(PartitionError, match=r":7: journal shares a 64 KiB flash page with modules"):
+        with pytest.raises(UserError, match=r":7: journal shares a 64 KiB flash page with modules"):
             partitions.read(saved(tmp_path, table))
     else:
         assert partitions.read(saved(tmp_path, table))[-2].end == 0x698000

@@ -21,7 +21,7 @@ from kube32_build.main import app
 from tests.lane import examples
 
 from kube32.boards import catalog
-from kube32.boards.fields import BoardError
+from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.formats import yaml_io
 
@@ -118,14 +118,14 @@ def test_only_an_image_with_native_code_has_the_compiler(is_on, tmp_path) -> Non
 def test_native_code_needs_an_esp32_s3(line, tmp_path) -> None:
     path = tmp_path / "mine.yaml"
     path.write_text(f"extends: esp32-ethernet\n{line}\n")
-    with pytest.raises(BoardError, match=":2: native code is supported only for the chip esp32s3"):
+    with pytest.raises(UserError, match=":2: native code is supported only for the chip esp32s3"):
         catalog.read(path)
 
 
 def test_the_mqtt_component_needs_the_control_plane(tmp_path) -> None:
     path = tmp_path / "mine.yaml"
     path.write_text("extends: devkit\ncomponents: [mqtt]\n")
-    with pytest.raises(BoardError, match="mqtt needs control-plane"):
+    with pytest.raises(UserError, match="mqtt needs control-plane"):
         catalog.read(path)
 
 
@@ -140,7 +140,7 @@ def test_a_board_file_without_components_is_a_worker_and_unknown_ones_are_refuse
         ("[[]]", "not a list of component"),
     ):
         path.write_text(f"{text}components: {value}\n")
-        with pytest.raises(BoardError, match=message):
+        with pytest.raises(UserError, match=message):
             catalog.read(path)
 
 
@@ -183,7 +183,7 @@ def test_texts_of_a_boards_file_stay_texts(text: str) -> None:
 
         try:
             made = rendered(text)
-        except BoardError as refused:
+        except UserError as refused:
             assert not text.isprintable() and re.search("single lines? of text", str(refused))
             return
         for name, plain in rendered("plain").items():
