@@ -8,6 +8,23 @@ from umqtt.simple import MQTTClient as _Client
 class MQTTClient(_Client):
     DELAY, DEBUG = 2, False
 
+    def __init__(self, *arguments: object, **keywords: object) -> None:
+        super().__init__(*arguments, **keywords)
+        self._topics = {}  # the QoS of each subscription
+        self._missing = {}  # those that a reconnection has yet to restore
+
+    def subscribe(self, topic: str | bytes, qos: int = 0) -> None:
+        _Client.subscribe(self, topic, qos)
+        topic = bytes(memoryview(topic))
+        self._topics[topic] = qos
+        self._missing.pop(topic, None)
+
+    def unsubscribe(self, topic: str | bytes) -> None:
+        topic = bytes(memoryview(topic))
+        self._topics.pop(topic, None)
+        self._missing.pop(topic, None)
+        _Client.unsubscribe(self, topic)
+
     def delay(self, attempt: int) -> None:
         time.sleep(self.DELAY)
 
@@ -16,11 +33,16 @@ class MQTTClient(_Client):
             print("[umqtt]", "cannot reconnect:" if in_reconnect else "connection lost:", repr(error))
 
     def reconnect(self) -> int:
-        """Tries until it succeeds, and resumes the session. A missing grant raises, because it is permanent."""
+        """Calls `connect` until it succeeds, and restores the subscriptions. A missing grant raises."""
         attempt = 0
         while True:
+            self._missing = dict(self._topics)
             try:
-                return _Client.connect(self, False)
+                has_session = self.connect(False)
+                # A failed attempt may have left a session that lacks some of them.
+                while self._missing and (attempt or not has_session):
+                    _Client.subscribe(self, *self._missing.popitem())
+                return has_session
             except OSError as error:
                 if error.errno == 1:  # EPERM
                     raise

@@ -18,6 +18,7 @@ _PINGREQ = const(0xC0)
 _PINGRESP = const(0xD0)
 _DISCONNECT = const(0xE0)
 _REFUSED = const(0x80)
+_EAGAIN = const(11)
 _ECONNRESET = const(104)
 _ENOTCONN = const(107)
 
@@ -35,6 +36,16 @@ def _checked(qos: int) -> int:
     if qos not in (0, 1):
         raise ValueError("umqtt has only QoS 0 and 1")
     return qos
+
+
+def _bounds(packet: bytes) -> tuple[int, int]:
+    """Where its body starts and ends. While its header is incomplete, both lie one byte beyond what has arrived."""
+    length = 0
+    for at in range(1, len(packet)):
+        length |= (packet[at] & 127) << 7 * (at - 1)
+        if packet[at] < 128:
+            return at + 1, at + 1 + length
+    return len(packet) + 1, len(packet) + 1
 
 
 class MQTTClient:
@@ -56,6 +67,7 @@ class MQTTClient:
         self.user, self.pswd, self.keepalive = user, password, keepalive
         self.ssl, self.ssl_params = ssl, ssl_params or {}
         self.sock = self.cb = self._timeout = None
+        self._received = b""  # a part of the next packet, which outlasts a timeout
         self.pid, self._will, self._will_flags, self._awaited = 0, b"", 0, {}
 
     def set_callback(self, f: object) -> None:
@@ -69,6 +81,7 @@ class MQTTClient:
         if self.sock:
             self.sock.close()
         self.sock, self._timeout = socket.socket(), timeout
+        self._received = b""
         try:
             self.sock.settimeout(timeout)
             self.sock.connect(socket.getaddrinfo(self.server, self.port)[0][-1])
@@ -88,7 +101,10 @@ class MQTTClient:
             if self.pswd is not None:
                 flags, payload = flags | 0x40, payload + _field(self.pswd)
         self._send(_CONNECT, b"\0\4MQTT\4" + struct.pack(">BH", flags, self.keepalive) + payload)
-        kind, _, has_session, code = self._read(4)
+        response = self.sock.read(4)
+        if len(response or b"") < 4:
+            raise OSError(_ECONNRESET)
+        kind, _, has_session, code = response
         if kind != _CONNACK or code:
             raise MQTTException(code if kind == _CONNACK else "the server is not an MQTT broker")
         return has_session & 1
@@ -121,18 +137,16 @@ class MQTTClient:
 
     def wait_msg(self) -> int | None:
         """Handles one packet, and returns its first byte. That of a ping's response is None."""
-        return self._handle(self._read(1)[0])
+        return self._handle(self._receive())
 
     def check_msg(self) -> int | None:
-        """The same if a packet has arrived."""
+        """The same if a whole packet has arrived."""
         self._connected().setblocking(False)
         try:
-            first = self.sock.read(1)
+            packet = self._receive()
         finally:
             self.sock.settimeout(self._timeout)
-        if first == b"":
-            raise OSError(_ECONNRESET)
-        return first and self._handle(first[0])
+        return self._handle(packet)
 
     def _connected(self) -> socket.socket:
         if not self.sock:
@@ -146,13 +160,30 @@ class MQTTClient:
             header.append(length & 127 | 128)
             length >>= 7
         header.append(length)
-        self._connected().sendall(header + body)
+        try:
+            self._connected().sendall(header + body)
+        except OSError as error:
+            if (
+                self.sock and error.errno != _EAGAIN
+            ):  # the broker would take the next packet for this one's rest
+                self.sock.close()
+            raise
 
-    def _read(self, count: int) -> bytes:
-        data = self._connected().read(count) if count else b""
-        if len(data or b"") < count:
-            raise OSError(_ECONNRESET)
-        return data
+    def _receive(self) -> bytes:
+        """The next packet. It is empty if the socket does not block, and the packet is incomplete."""
+        while len(self._received) < (end := _bounds(self._received)[1]):
+            try:
+                part = self._connected().recv(end - len(self._received))
+            except OSError as error:
+                if error.errno == _EAGAIN:
+                    return b""
+                raise
+            if not part:
+                raise OSError(_ECONNRESET)
+            self._received += part
+        packet = self._received
+        self._received = packet[end:]  # not empty only if a callback has also read meanwhile
+        return packet[:end] if self._received else packet
 
     def _request(self, kind: int, before: bytes, after: bytes) -> bytes:
         """Sends a packet with an identifier between its two parts. Returns the rest of the acknowledgement."""
@@ -167,17 +198,17 @@ class MQTTClient:
         finally:
             del self._awaited[identifier]
 
-    def _handle(self, kind: int) -> int | None:
-        length = shift = 0
-        while (digit := self._read(1)[0]) & 128:
-            length, shift = length | (digit & 127) << shift, shift + 7
-        body = self._read(length | digit << shift)
+    def _handle(self, packet: bytes) -> int | None:
+        if not packet:
+            return None
+        kind, start = packet[0], _bounds(packet)[0]
+        head = packet[start : start + 2]
         if kind & 0xF0 == _PUBLISH:
-            end = 2 + (body[0] << 8 | body[1])
-            identifier = body[end : end + 2] if kind & 6 else b""
-            self.cb(body[2:end], body[end + len(identifier) :])
+            end = start + 2 + (head[0] << 8 | head[1])
+            identifier = packet[end : end + 2] if kind & 6 else b""
+            self.cb(packet[start + 2 : end], packet[end + len(identifier) :])
             if identifier:
                 self._send(_PUBACK, identifier)
-        elif kind in (_PUBACK, _SUBACK, _UNSUBACK) and body[:2] in self._awaited:
-            self._awaited[body[:2]] = body[2:]
+        elif kind in (_PUBACK, _SUBACK, _UNSUBACK) and head in self._awaited:
+            self._awaited[head] = packet[start + 2 :]
         return None if kind == _PINGRESP else kind
