@@ -21,7 +21,7 @@ def compute(ms):
 """
 PLACES = {
     "main": "work()",
-    "property": "class A:\n    @property\n    def a(self): work()\nA().a",
+    "special method": "class A:\n    def __getattr__(self, name): work()\nA().a",
     "task": "import asyncio\nasync def main(): work()\nasyncio.run(main())",
     "handler": "import kube32\nkube32.after(0, work)",
 }

@@ -205,21 +205,16 @@ def test_what_one_thread_cannot_do_raises_an_error(read):
             time.sleep_ms(50)
             _thread.exit()
         _thread.start_new_thread(work, ())
-        for call in (lambda: _thread.start_new_thread(work, ()), _thread.get_ident):
-            try:
-                call()
-            except NotImplementedError as error:
-                print(error)
+        try:
+            _thread.start_new_thread(work, ())
+        except NotImplementedError as error:
+            print(error)
         time.sleep_ms(100)
         print(_thread.get_ident())
         _thread.start_new_thread(print, ("again",))
     """
-    second, ident, *rest = start(read(main)).log
-    assert ("only one thread" in second, "no _thread.get_ident" in ident, rest) == (
-        True,
-        True,
-        ["1", "again"],
-    )
+    second, *rest = start(read(main)).log
+    assert ("only one thread" in second, rest) == (True, ["1", "again"])
 
 
 def test_a_thread_has_the_documented_depth(read):

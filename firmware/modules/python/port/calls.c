@@ -1,5 +1,5 @@
-// Starts closures, bound methods, constructors and callable instances without a C frame: see calls.h.
-// These files are included for their private types and functions.
+// Starts closures, bound methods, constructors, callable instances and getters without a C frame: see
+// calls.h. These files are included for their private types and functions.
 #include "py/objboundmeth.c"
 #include "py/objclosure.c"
 #include "py/objtype.c"
@@ -155,6 +155,18 @@ mp_obj_t start_call(mp_obj_t callee, size_t count, size_t keywords, const mp_obj
         return start_other_call(callee, count, keywords, arguments);
     }
     return MP_OBJ_TYPE_GET_SLOT(type, call)(callee, count, keywords, arguments);
+}
+
+__attribute__((noinline)) mp_obj_t start_getter(mp_obj_t object, qstr name) {
+    mp_obj_t member[2];
+    find_method(type_of(object), object, name, member);
+    if (member[0] && type_of(member[0]) == &mp_type_property) {
+        const mp_obj_t getter = mp_obj_property_get(member[0])[0];
+        if (getter != mp_const_none) {
+            return start_other_call(getter, 1, 0, &object);
+        }
+    }
+    return mp_load_attr(object, name);
 }
 
 mp_obj_t start_starred_call(bool has_self, size_t counts, const mp_obj_t *operands) {

@@ -40,6 +40,8 @@ mp_code_state_t *frame_for(mp_obj_t callee, mp_obj_t self, size_t count, size_t 
                            const mp_obj_t *arguments);
 // These return the result, or MP_OBJ_NULL if they have pushed a Call.
 mp_obj_t start_call(mp_obj_t callee, size_t count, size_t keywords, const mp_obj_t *arguments);
+// Loads an attribute that the instance itself lacks, and whose class has properties.
+mp_obj_t start_getter(mp_obj_t object, qstr name);
 mp_obj_t start_starred_call(bool has_self, size_t counts, const mp_obj_t *operands);
 // Pops current_call, whose frame has ended in this way. Returns an exception to raise in the caller,
 // MP_OBJ_SENTINEL if the caller has yielded too, or MP_OBJ_NULL.

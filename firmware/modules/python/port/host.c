@@ -263,6 +263,11 @@ static mp_obj_t job_cancel(void) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_0(job_cancel_obj, job_cancel);
 
+static mp_obj_t thread(void) {
+    return MP_OBJ_NEW_SMALL_INT(describe_caller());
+}
+static MP_DEFINE_CONST_FUN_OBJ_0(thread_obj, thread);
+
 #define ENTRY(name, signature, grant, call)                                                                  \
     {MP_ROM_QSTR(MP_QSTR_##name), MP_ROM_PTR(&host_functions[NUMBER_##name])},
 
@@ -287,6 +292,7 @@ static const mp_rom_map_elem_t members[] = {
     {MP_ROM_QSTR(MP_QSTR_spawn), MP_ROM_PTR(&job_spawn_obj)},
     {MP_ROM_QSTR(MP_QSTR_join), MP_ROM_PTR(&job_join_obj)},
     {MP_ROM_QSTR(MP_QSTR_cancel), MP_ROM_PTR(&job_cancel_obj)},
+    {MP_ROM_QSTR(MP_QSTR_thread), MP_ROM_PTR(&thread_obj)},
     {MP_ROM_QSTR(MP_QSTR_net), MP_ROM_PTR(&net_obj)},
     {MP_ROM_QSTR(MP_QSTR_wait_ms), MP_ROM_PTR(&wait_for_device_obj)},
     {MP_ROM_QSTR(MP_QSTR_error), MP_ROM_PTR(&device_error_obj)},

@@ -363,6 +363,7 @@ int32_t k32_event(const char *topic, uint32_t topic_length, const char *payload,
 }
 
 K32_EXPORT("k32_restored") int32_t k32_restored(void) {
+    reseed_random();
     if (MP_STATE_VM(hooks)[HOOK_RESTORED]) {
         run_handler(call_hook, MP_STATE_VM(hooks)[HOOK_RESTORED]);
     }
@@ -461,6 +462,7 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t unused) {
     const uint16_t now = k32_time_ms();
     if ((uint16_t)(now - files_checked_ms) >= TICK_MS / 2) {
         files_checked_ms = now;
+        flush_old_line(0);
         check_files();
         guarded(summarize, NULL, IS_LOGGED);
     }

@@ -155,9 +155,16 @@ mp_obj_t pin_value(mp_obj_t pin, mp_obj_t level);
 enum { PIN_OFF, PIN_ON, PIN_VALUE, PIN_METHODS };
 extern const mp_obj_base_t pin_methods[PIN_METHODS];
 
+// --- random.c
+
+// Gives a restored pod a sequence of its own, unless the program has chosen one.
+void reseed_random(void);
+
 // --- streams.c
 
 void flush_log(void);
+// Logs an unfinished line that would be too old after a wait of this length.
+void flush_old_line(int32_t wait_ms);
 // Closes the files whose objects a collection has just freed, or all of them.
 void close_dropped_files(bool is_heap_gone);
 // Before the pod waits: closes the files that the program has opened and dropped since the last call.
@@ -187,6 +194,9 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected);
 bool is_alive(ThreadId id);
 int64_t due_ms(ThreadId id);
 bool is_in_main(void);
+// 1 for the main program and 2 for the job, negated if it cannot be suspended here. 0 for a handler or
+// callback.
+int32_t describe_caller(void);
 // Makes the next exception end the running thread, or else the call from the node.
 void drop_handlers(void);
 // Starts the job, unless there is one. The main program and the timers wait for an exclusive job.

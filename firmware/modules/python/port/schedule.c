@@ -1,8 +1,8 @@
 // Suspends the main program, so that the node can call the pod's handlers and migrate it. A second thread,
 // the job, does the same for a driver's reading.
 //
-// A thread can be suspended only while all its frames are Python frames. Below a C function, such as a
-// property or `exec`, a sleep blocks instead.
+// A thread can be suspended only while all its frames are Python frames. Below a C function, such as
+// `sorted` or `exec`, a sleep blocks instead.
 #include "py/gc.h"
 
 #include "calls.h"
@@ -118,6 +118,11 @@ void drop_handlers(void) {
 // Each activation of the VM pushes one handler.
 static bool can_suspend(void) {
     return running && MP_STATE_THREAD(nlr_top)->prev == running->handler;
+}
+
+int32_t describe_caller(void) {
+    const int32_t number = running && !is_interrupted ? running - threads + 1 : 0;
+    return can_suspend() ? number : -number;
 }
 
 // An import or a step of a generator that began in this slice gets another one, so that handlers rarely see a
@@ -308,6 +313,7 @@ mp_obj_t run_thread(ThreadId id, mp_obj_t injected) {
 
 void block_without_callbacks(mp_int_t ms) {
     request_check();
+    flush_old_line(ms);
     const int64_t before = k32_time_ms();
     esp32_delay_ms(ms);
     checked_ms += k32_time_ms() - before;
@@ -377,7 +383,7 @@ static void block(mp_int_t ms, bool wakeable) {
     if (ms >= SHORTEST_SUSPENSION_MS && (uint32_t)ms / 4 >= reported_block_ms) {
         reported_block_ms = ms;
         log_text(MP_ERROR_TEXT("[python] a sleep of %d ms cannot suspend inside a handler, "), ms);
-        log_text(MP_ERROR_TEXT("property or built-in function, so requests and migration wait for it\n"), 0);
+        log_text(MP_ERROR_TEXT("setter or built-in function, so requests and migration wait for it\n"), 0);
     }
     block_with_callbacks(ms, wakeable);
 }

@@ -10,12 +10,19 @@
 #include "port.h"
 
 static char line[256];
-static size_t line_length;
+static uint16_t line_length, line_start_ms; // the clock's low bits
 
 void flush_log(void) {
     if (line_length) {
         k32_log(line, line_length);
         line_length = 0;
+    }
+}
+
+void flush_old_line(int32_t wait_ms) {
+    enum { OLDEST_LINE_MS = 1500 };
+    if (line_length && (uint16_t)(k32_time_ms() - line_start_ms) + wait_ms >= OLDEST_LINE_MS) {
+        flush_log();
     }
 }
 
@@ -30,6 +37,9 @@ mp_uint_t mp_hal_stdout_tx_strn(const char *text, size_t length) {
             k32_log(line, line_length);
             line_length = 0;
         } else {
+            if (!line_length) {
+                line_start_ms = k32_time_ms();
+            }
             line[line_length++] = text[i];
         }
     }

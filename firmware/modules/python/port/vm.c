@@ -140,6 +140,9 @@ mp_vm_return_kind_t mp_execute_bytecode(mp_code_state_t *frame, volatile mp_obj_
 #define mp_call_method_n_kw(count, keywords, method)                                                         \
     (__builtin_choose_expr(__builtin_constant_p(count), mp_call_method_n_kw(count, keywords, method),        \
                            RESULT_OF(start_call(sp[0], (count) + !!sp[1], keywords, sp + 1 + !sp[1]))))
+#define mp_load_attr(object, name)                                                                           \
+    (type_of(object)->flags & MP_TYPE_FLAG_HAS_SPECIAL_ACCESSORS ? RESULT_OF(start_getter(object, name))     \
+                                                                 : mp_load_attr(object, name))
 #define mp_call_method_n_kw_var(has_self, counts, operands)                                                  \
     RESULT_OF(start_starred_call(has_self, counts, operands))
 // MicroPython would keep the unpacked arguments until the caller returns, which a main loop never does.

@@ -11,7 +11,7 @@ from kube32.python.source.references import References
 from kube32.python.source.settings import Settings
 
 _MQTT = {"umqtt/simple.py": "_mqtt_simple.py", "umqtt/robust.py": "_mqtt_robust.py"}
-_THREAD = {"_thread.py": "_second_thread.py"}
+_THREAD = {"_thread.py": "_second_thread.py", "_lock.py": "_lock.py"}
 _REQUESTS = {"requests.py": "_socket_requests.py"}
 _HASHLIB = {"hashlib.py": "_sha1.py"}
 _PIN = "machine/_pin.py"
