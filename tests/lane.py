@@ -1,4 +1,4 @@
-"""`make check` tests quickly: it leaves out what is marked `long`, and random tests try few examples."""
+"""`make check` tests quickly: random tests try few examples."""
 
 import os
 

@@ -58,4 +58,4 @@ jobs:
       - run: |
           python -m venv venv
           "$VENV_PYTHON" -m pip install -c constraints.txt "$(echo wheel/*.whl)[boards,demo,pods]" pytest pytest-asyncio pytest-timeout
-      - run: '"$VENV_PYTHON" -m pytest --confcutdir=tests/portability --verbose -m nightly tests/portability'
+      - run: '"$VENV_PYTHON" -m pytest --confcutdir=tests/portability --verbose -m tier tests/portability'

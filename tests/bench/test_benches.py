@@ -28,14 +28,14 @@ def test_snapshot() -> None:
     found.has("call of an empty export", "host call k32_time_ms", "k32_handle of examples/echo")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_python() -> None:
     outcome("python").has_or_skips(
         "valgrind", "calls", "edge whose handler counts", "geomean, other programs", "size of the runtime"
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_move() -> None:
     chart = FIGURES / "move.svg"
     chart.unlink(missing_ok=True)
@@ -44,7 +44,7 @@ def test_move() -> None:
     assert "frozen for a snapshot" in chart.read_text()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_api() -> None:
     found = outcome("api")
     found.has("start to serving, empty directory", "start to a Ready node")
@@ -58,7 +58,7 @@ def test_api() -> None:
         found.has("resident memory, idle", "resident memory, 20 pods stored")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_requests() -> None:
     found = outcome("requests")
     sides = ("examples/echo", "1 MiB streamed")
@@ -74,7 +74,7 @@ def journal():
     return outcome("journal", PATH=os.pathsep.join(folders))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_journal(journal) -> None:
     found = journal
     found.has("store, 1 writer", "store, threads, 32 writers", "store, tasks, 32 writers")
@@ -84,19 +84,19 @@ def test_journal(journal) -> None:
     found.has_or_skips("SQLite", "store to sqlite, 1 writer", "store to sqlite, 32 writers each")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_journal_against_etcd(journal):
     journal.has_or_skips("etcd", "store to etcd, 32 writers", "HTTP to etcd, 32 writers")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_scale() -> None:
     found = outcome("scale")
     found.has("pods let through and bound", "pods started", "POST of a pod to its Ready")
     found.has("Deployment to its endpoints", "rolling update")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_start() -> None:
     found = outcome("start")
     found.has(
@@ -104,7 +104,7 @@ def test_start() -> None:
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_board() -> None:
     found = outcome("board")
     sides = ("k32node", "kube32-sim")
@@ -114,46 +114,46 @@ def test_board() -> None:
     found.has("NodePort rate, k32node / kube32-sim", "downtime, to k32node / to kube32-sim")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_mqtt() -> None:
     outcome("mqtt").has(*names(("button to broker,", "command to pin,"), ("kube32-sim", "k32node")))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_rules():
     cardputer()
     outcome("rules").has("32 rules, of the pod budget", "edit in effect", zero="outputs and timers disturbed")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_page():
     outcome("page").has_or_skips(
         "valgrind", "size of the first load", "instructions of a refresh", "setpoint to pin"
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_alone() -> None:
     outcome("alone").has(*names(("button to relay,",), ("kube32-sim", "k32node")))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_hardware() -> None:
     outcome("hardware").has("key to pixel, kube32-sim", "key to pixel, k32node", "edge to handler, k32node")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_link() -> None:
     cardputer()
     outcome("link").has("downtime, TLS / plaintext", "whole migration, TLS / plaintext")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_dev() -> None:
     outcome("dev").has("save to pixel, median")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_control_plane() -> None:
     found = outcome("control-plane")
     rates, costs = ("GET, 1 connection,", "durable PUT, 1 writer,"), ("start time,", "resident memory,")
@@ -162,7 +162,7 @@ def test_control_plane() -> None:
     found.has_or_skips("kube-apiserver", *ratios)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_instructions() -> None:
     found = outcome("instructions")
     found.has_or_skips(
@@ -170,19 +170,19 @@ def test_instructions() -> None:
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_growth():
     found = outcome("growth")
     found.has("bare pods, control", "pods of a Deployment with a Service, worker")
     found.has_or_skips("valgrind", "keys with PUT", "keys with server-side apply", "labels with a strategic")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_watches() -> None:
     outcome("watches").has("change to its event", "resident memory")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_machines() -> None:
     found = outcome("machines")
     found.has(
@@ -190,7 +190,7 @@ def test_machines() -> None:
     )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_interpreter() -> None:
     found = outcome("interpreter")
     found.has("interp-mops", "snapshot of 32 KiB", "load of counter.wasm")
@@ -199,7 +199,7 @@ def test_interpreter() -> None:
     found.has_or_skips("Xtensa", "c_device as native code", "c_device as native C")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_operations() -> None:
     outcome("operations").has_or_skips("Xtensa", "i64.shl", "memory.copy of 12", zero="slower as native code")
 
@@ -214,7 +214,7 @@ def test_a_program_that_fails_is_a_sentence_and_the_other_benches_run(tmp_path: 
     assert "k32_handle of examples/echo" in done.stdout
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_firmware(built, tmp_path):  # noqa: F811
     """A built board is measured, and the others are left out by name."""
     shutil.copytree(built, tmp_path / "firmware" / "devkit" / "build")
@@ -224,14 +224,14 @@ def test_firmware(built, tmp_path):  # noqa: F811
     assert "no figures of cardputer: nothing is built" in found.printed
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_fleet():
     for name in ("kube-apiserver", "docker-registry"):
         program(name)
     outcome("fleet").has("growth of time", "growth of memory", "binding to Running", "heartbeats")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_memory():
     cardputer()
     outcome("memory").has("one Device, median", "free heap when full")

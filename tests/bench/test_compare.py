@@ -37,7 +37,7 @@ def test_a_tenth_is_borne() -> None:
     assert compared({"rate": 1000.0, "time": 20.0}, {"rate": 920.0, "time": 21.9}) == set()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.skipif(not (ROOT / ".git").exists(), reason="this is not a git checkout")
 def test_another_commit_and_this_tree_are_measured_and_nothing_is_left(tmp_path: Path) -> None:
     found = outcome("compare", "HEAD", "snapshot", TMPDIR=str(tmp_path))
@@ -50,7 +50,7 @@ def test_another_commit_and_this_tree_are_measured_and_nothing_is_left(tmp_path:
     assert str(tmp_path) not in trees.stdout
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.skipif(not (ROOT / ".git").exists(), reason="this is not a git checkout")
 def test_a_comparison_that_is_terminated_stops_its_clusters_and_leaves_nothing(tmp_path: Path) -> None:
     process = start("compare", "HEAD", "move", TMPDIR=str(tmp_path))

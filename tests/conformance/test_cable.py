@@ -47,7 +47,7 @@ async def for_the_test(s):
             await asyncio.sleep(0.2)
 """
 CRASH = "LoadProhibited; build ab01020304050607; backtrace 0x42000002 0x42000001"
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 
 @dataclass

@@ -181,7 +181,7 @@ def test_an_unreachable_cluster_is_an_error_in_the_report(tested, tmp_path):
     assert ElementTree.parse(report).getroot().get("errors") == "1"
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupted_drain_is_undone(tested, tmp_path, number):
     before, log, temporary = inventory(tested), tmp_path / "log", tmp_path / "tmp"

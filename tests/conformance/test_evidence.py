@@ -18,7 +18,7 @@ from tests.patience import PATIENCE_S
 
 CRASH = "LoadProhibited; build ab01020304050607; backtrace 0x42000002 0x42000001"
 CARDPUTER = ("--profile", "board", "--hardware", "cardputer")
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 
 @pytest.fixture
@@ -80,7 +80,7 @@ def turn_off(cluster):
     [
         (cordon, "it is cordoned"),
         (fill, "it is full"),
-        pytest.param(turn_off, "it is not Ready", marks=pytest.mark.nightly),
+        pytest.param(turn_off, "it is not Ready", marks=pytest.mark.tier("nightly")),
     ],
 )
 def test_an_absent_board_is_named_and_fails_the_run(cluster, tmp_path, make_absent, reason):
@@ -128,7 +128,7 @@ async def test_a_crash_fails_the_scenario_in_which_it_happened(own_cluster, tmp_
     assert report.verdict(crashed).startswith("RESTARTED")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_a_hung_board_ends_the_run_within_one_timeout_and_the_next_run_cleans_up(cluster, monkeypatch):
     board, hung_at = cluster.processes["tiny"].popen, []
 

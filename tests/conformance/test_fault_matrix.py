@@ -23,7 +23,7 @@ def test_a_seed_lists_its_cells(own_cluster):
     assert "need --fault" in own_cluster.cli("conformance", "--only", "faults", code=2)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_command_that_fails_ends_the_run(own_cluster, tmp_path):
     own_cluster.control_plane()
     own_cluster.worker("worker")

@@ -41,7 +41,7 @@ async def test_the_firmware_matches_the_simulator_and_only_the_named_pins_are_cl
     assert claimed == {("board", 5), ("board", 7), ("board", 15)}
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_a_missing_wire_is_named_and_spi_needs_a_clock(boards, monkeypatch):
     async def no_wire(*_):
         pass
@@ -68,7 +68,7 @@ async def test_no_pin_or_board_is_guessed(boards, node, pins, error):
         await run(boards, node=node, only=["jumper"], jumper=pins)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_module_of_a_built_in_driver_is_removed(boards):
     assert await run(boards, only=["cross-site-commands"]) == {"cross-site-commands": ""}
     assert boards.http("GET", "/apis/kube32.io/v1/modules/driver-chip-temp")[0] == 404

@@ -34,7 +34,7 @@ async def changes_much(s):
     pathlib.Path(__file__).with_name(s.side.label).touch()
     await asyncio.sleep(600)
 """
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 
 def everything(cluster):
@@ -42,7 +42,7 @@ def everything(cluster):
     return inventory(cluster), users, cluster.kubectl("get", "configmaps,leases", "-n=kube-system", "-o=name")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_next_run_undoes_a_killed_run_but_not_a_live_one_or_a_users_cordon(
     own_cluster, tmp_path, monkeypatch
 ):

@@ -60,7 +60,7 @@ def kubeconfig(tmp_path_factory):
         cluster.close()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("scenario", SCENARIOS, ids=lambda one: one.name)
 async def test_the_cluster_meets_the_expectations(scenario, kubeconfig, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(BIN), prepend=os.pathsep)

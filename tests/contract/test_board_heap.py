@@ -42,7 +42,7 @@ def test_the_unit_tests_that_need_a_boards_heap() -> None:
     assert done.returncode == 0 and "Skipped" not in done.stdout, done.stdout[-8000:] + done.stderr[-2000:]
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_journal_holds_within_a_cardputers_heap() -> None:
     """Other unit tests store more than a board without PSRAM could."""
     files = ",".join(f"*{name}_test.cpp" for name in ("flash_log", "persist_policy"))

@@ -79,6 +79,7 @@ def test_random_pods_do_the_same_on_both_engines(first: int, node: Node, tmp_pat
     assert steps >= AT_ONCE * len(ABI)
 
 
+@pytest.mark.tier("fast")
 @pytest.mark.parametrize("first", range(SEED, SEED + COUNT // 4, AT_ONCE))
 def test_a_random_pod_moves_to_the_interpreter_and_back_in_the_middle_of_its_life(
     first: int, node: Node, tmp_path: Path

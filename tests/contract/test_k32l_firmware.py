@@ -25,6 +25,9 @@ from tests.contract.k32l import (
 from tests.contract.make_golden_k32l import BLOCK, GEOMETRY, INDEX, LIVE_BYTES, RECORD_BYTES
 from tests.contract.pods import GOLDEN
 
+pytestmark = pytest.mark.tier("fast")
+
+
 FACTS = yaml.safe_load(INDEX.read_text(encoding="utf-8"))
 SHAPES = (
     (10, 512, 64, 120),

@@ -31,6 +31,9 @@ from tests.contract.firmware import core, run
 from tests.contract.pods import GOLDEN
 from tests.unit.formats.conftest import IMAGE, forge, section
 
+pytestmark = pytest.mark.tier("fast")
+
+
 PAGE = 65536
 HUGE = 0xFFFFFFFF
 GOLDEN_FILES = sorted(GOLDEN.glob("*.k32s"))

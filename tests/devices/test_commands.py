@@ -129,7 +129,7 @@ def test_an_invalid_script_is_refused(step, error, tmp_path):
         plan.read(file)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_test_scripts_and_simulates_a_part_that_only_sends(own_cluster, tmp_path):
     files = {
         "probe.py": PROBE,

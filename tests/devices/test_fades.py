@@ -36,7 +36,7 @@ async def test_a_faulty_fade_to_off_still_turns_off(monkeypatch):
     assert not device.is_on
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("kind", ["light", "c-light"])
 def test_a_program_fades_a_light(kind, tmp_path):
     def respond(call):

@@ -26,7 +26,7 @@ def everywhere(*kinds):
     cases = [("clock", kind) for kind in kinds]
     cases += [(node, kind) for node in ("simulator", "firmware") for kind in kinds if kind in ON_NODES]
     cases += [
-        pytest.param((node, kind), marks=pytest.mark.nightly)
+        pytest.param((node, kind), marks=pytest.mark.tier("nightly"))
         for node in ("simulator", "firmware")
         for kind in kinds
         if kind in ON_NODES_NIGHTLY

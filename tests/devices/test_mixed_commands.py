@@ -239,21 +239,21 @@ def check_sequences(kind, seed):
     assert (statuses, seen) == ({200, 400}, {*names})
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_random_commands_give_equal_statuses_and_pins(kind, seed):
     check_sequences(kind, seed)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("kind", OUTPUTS)
 def test_five_hundred_sequences(kind):
     for seed in range(3, 23):
         check_sequences(kind, seed)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("language", ["c", "python"])
 def test_a_refused_block_or_release_changes_nothing_and_a_refused_stop_arrives(language):
     device = Board(module("cover") if language == "c" else PYTHON["cover"])

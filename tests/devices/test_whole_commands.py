@@ -86,7 +86,7 @@ def test_random_commands_give_equal_statuses_and_pins(seed):
     check_sequences(seed)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("first_seed", range(4, 200, 49))
 def test_ten_thousand_sequences(first_seed):
     for seed in range(first_seed, first_seed + 49):

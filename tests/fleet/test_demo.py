@@ -10,7 +10,7 @@ from kube32_build.rigs.kubernetes import program
 from tests.conftest import ROOT
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_demo_keeps_the_state_in_both_sites():
     need_native()
     for name in ("kube-apiserver", "docker-registry"):

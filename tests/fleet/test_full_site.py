@@ -10,7 +10,7 @@ from tests.fleet.lab import CORE, Lab
 WORKLOADS = {"statefulsets": 2, "deployments": 4}
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_replacements_take_over_the_pods_of_a_full_firmware_site(tmp_path):
     def running():
         return [pod["metadata"]["name"] for pod in lab.api(f"{CORE}/pods")["items"] if is_ready(pod)]

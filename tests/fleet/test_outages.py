@@ -11,7 +11,7 @@ from kube32_build.rigs.fleet import is_ready
 
 from tests.fleet.lab import CORE, ask
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 OUTAGE_S = float(os.environ.get("KUBE32_OUTAGE_SECONDS", "0"))
 API_SERVER_FLAGS = () if OUTAGE_S else ("--default-unreachable-toleration-seconds=1",)

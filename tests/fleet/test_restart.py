@@ -8,7 +8,7 @@ import pytest
 from tests.fleet.lab import CORE, ask
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_restarted_bridge_keeps_pods_and_catches_up(lab):
     lab.create("secrets", "token", stringData={"A": "1"})
     lab.pod("kept")

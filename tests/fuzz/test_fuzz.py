@@ -30,7 +30,7 @@ from tests.fuzz.tls_seeds import records
 
 SECONDS = int(os.environ.get("KUBE32_FUZZ_SECONDS", "5"))
 # The first test compiles the whole node with sanitizers.
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600 + SECONDS)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600 + SECONDS)]
 # It needs the whole node compiled, which takes longer than all others together.
 LARGE = "fuzz_kubelet"
 CORPUS = ROOT / "build" / "fuzz"

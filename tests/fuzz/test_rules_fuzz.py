@@ -57,7 +57,7 @@ def seeds():
             )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_no_input_harms_the_rules_module(tmp_path):
     clang = shutil.which("clang") or pytest.skip("clang is not installed")
     fuzzer, corpus = tmp_path / "fuzzer", tmp_path / "corpus"

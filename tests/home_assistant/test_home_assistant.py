@@ -20,7 +20,7 @@ from tests.conftest import ROOT, SimCluster
 from tests.e2e.python.cluster import HEATER, write
 from tests.support.entities import APPLIANCE
 
-pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes]
 INSTALLATION = Path(os.environ.get("KUBE32_HOME_ASSISTANT") or ROOT / "build/toolchain/home-assistant")
 WAIT_S = 90  # for a lost node
 DEVICES = "/apis/kube32.io/v1/namespaces/default/devices"

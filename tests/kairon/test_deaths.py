@@ -15,7 +15,7 @@ from tests.kairon.daemons import answers, certified, until
 from tests.kairon.judge import Judge
 from tests.kairon.system import SMALL, Node, System
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 # In Mbit/s: a guest needs half a minute, so that there is time for whatever happens meanwhile.
 SLOWLY = {"bandwidthMbps": 8}

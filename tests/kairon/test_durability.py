@@ -74,7 +74,7 @@ def writing(system):
     assert stored == list(range(1, len(stored) + 1)) and len(stored) >= last
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_live_migrations_with_a_copied_disk(local_disk):
     """A lost sector stays lost in later copies, so one check covers ten migrations."""
     for first in range(0, MIGRATIONS, 10):
@@ -88,7 +88,7 @@ def test_live_migrations_with_a_copied_disk(local_disk):
         print(f"{number + 1} of {MIGRATIONS} migrations verified", flush=True)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize(
     ("disk", "changes"),
     [

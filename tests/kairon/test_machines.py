@@ -105,7 +105,7 @@ def test_a_halted_machine_boots_with_the_accelerator_that_its_node_has_now(pair)
     }
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_guest_has_the_features_of_its_cpu_model_on_every_cpu(pair):
     def flags(identity, count):
         script = "for f in /sys/devices/system/cpu/cpu*/online; do echo 1 >$f; done; cat /proc/cpuinfo"

@@ -16,7 +16,7 @@ from tests.e2e.support.vms import VmCluster
 from tests.kairon.daemons import kill_machines
 from tests.patience import PATIENCE_S
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 DISK = bytes(32 << 20)
 DIGEST = f"sha256:{hashlib.sha256(DISK).hexdigest()}"

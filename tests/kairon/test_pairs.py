@@ -112,7 +112,7 @@ def test_two_operations_lose_no_record_and_leave_a_true_status(take, systems, pa
     systems.append(system)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_hardware_that_was_plugged_after_a_save_is_there_after_the_restore(take):
     system = take(True)
     count = "cd /sys/devices/system; ls -d cpu/cpu[0-9]* memory/memory[0-9]* | wc -l"
@@ -125,7 +125,7 @@ def test_hardware_that_was_plugged_after_a_save_is_there_after_the_restore(take)
     until("both again", lambda: int(shell(system, count)) == before + 2)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_guest_that_cannot_write_is_reported_stalled_and_then_forced_off(take):
     system = take(False)
     trial = Trial(system, STATUS_S)

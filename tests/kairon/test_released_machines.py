@@ -13,7 +13,7 @@ from tests.kairon.daemons import NAME, shell
 from tests.kairon.transfers import commit, content, send
 from tests.support.releases import release
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 DISK = b"\1" * (1 << 20)
 # OVMF does not use this block of its variable store.
 MARK = "-P 7 256k 4k"

@@ -90,7 +90,7 @@ def test_outbound_connections_need_egress(vms):
         assert [shell(vms, name, script) for name in ("pooled", "copied")] == [["closed"], ["open"]]
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_killed_pool_member_is_replaced(vms):
     def members():
         records = (json.loads(path.read_text()) for path in vms.root.glob("vms/*/vm.json"))
@@ -101,7 +101,7 @@ def test_a_killed_pool_member_is_replaced(vms):
     until("another member", lambda: pool(vms)["ready"] and members() - {pid})
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_halted_sandbox_boots_from_its_disk(vms):
     # The other tests need the memory of the shared sandboxes. With egress, this one takes no member of the pool.
     vms.ctl("create", "halted", "--template=base", "--egress")
@@ -112,7 +112,7 @@ def test_a_halted_sandbox_boots_from_its_disk(vms):
     assert "did not shut down" not in (vms.cluster.folder / "a-runtime/log.txt").read_text()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_failing_command_fails_the_build(vms):
     output = vms.ctl("template", "build", "a", "bad", *BOOT, "--run=echo broken >&2; exit 3", code=1)
     assert "exit code 3: broken" in output and not (vms.root / "templates/bad").exists()
@@ -134,6 +134,6 @@ def test_a_stale_or_damaged_template_is_refused(vms, file, cause):
         original.rename(path)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_benchmark_runs(kernel):
     outcome("qemu").has("downtime, Kairon / QEMU's defaults", "cold boot / warm pool")

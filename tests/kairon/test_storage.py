@@ -140,7 +140,7 @@ def iscsi(pair):
         tgtd.wait()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_an_iscsi_volume_with_an_access_list_through_an_outage_a_hang_and_a_migration(pair, iscsi):
     tgtd, admin, volume = iscsi
     assert "iSCSI" in pair.source.ask("POST", "/vms", pair.body(volumes=[volume]), 502)["error"]

@@ -80,7 +80,7 @@ def interrupted(pair: Pair, port: int) -> Iterator[None]:
         thread.join()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_what_a_kernel_writes_while_it_is_sent_arrives(pair: Pair) -> None:
     """It hardly may stand still, so its memory goes in many passes. Where a write is lost it crashes."""
     port = own_port()
@@ -156,7 +156,7 @@ def test_a_disk_that_the_target_does_not_see_is_copied_while_it_is_written(pair:
     until("it writes there", lambda: answers(pair.target.address, pair.port)[2] > after[2])
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_paused_guest_moves_without_running(pair: Pair) -> None:
     """There and back again, so that it leaves both as one that was made there and as one that came."""
     identity = pair.run()

@@ -14,7 +14,7 @@ from tests.kairon.daemons import answers, shell, until
 from tests.kairon.transfers import begin, commit, end, send
 from tests.kairon.transfers import content as read_disk
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 
 @pytest.mark.parametrize("version", ["7.2", "10"])

@@ -29,7 +29,8 @@ def control_plane_kind(request):
 def pytest_generate_tests(metafunc):
     if metafunc.definition.get_closest_marker("both_control_planes") and not CHOSEN:
         # None is also the cache key of unmarked tests, which thus share their module's cluster.
-        metafunc.parametrize("control_plane_kind", [None, "firmware"], ids=KINDS, indirect=True)
+        firmware = pytest.param("firmware", marks=pytest.mark.tier("slow"))  # it needs k32node
+        metafunc.parametrize("control_plane_kind", [None, firmware], ids=KINDS, indirect=True)
 
 
 def pytest_collection_modifyitems(config, items):

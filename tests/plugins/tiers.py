@@ -1,44 +1,17 @@
-"""Test tiers and their order. The fast, slow and nightly tiers together run every test exactly once."""
+"""Test tiers and their order. The fast, slow and nightly tiers together run every test exactly once.
+
+A test in tests/unit is fast, and any other is slow. The marker `tier` overrides that.
+"""
 
 import os
+import re
 import zlib
 
 import pytest
 
-# The fast tier: the unit tests that are neither `long` nor DEFERRED, and these. None needs root or a system package.
-MAIN_JOB = (
-    "tests/contract/differential/test_fusions.py",
-    "tests/contract/test_interpreter.py::test_a_random_pod_moves_to_the_interpreter_and_back",
-    "tests/contract/test_k32l_firmware.py",
-    "tests/contract/test_k32s_firmware.py",
-    "tests/e2e/cli/test_readme.py::test_the_session_of_the_readme",
-    "tests/e2e/durability/test_keeping.py",
-    "tests/e2e/migration/test_drain.py",
-    "tests/e2e/migration/test_moves.py::test_a_pod_keeps_its_state_over_many_moves",
-    "tests/unit/build/device/test_flash.py",
-)
-# Unit tests that the fast tier leaves to the slow tier: those of optional features, and the costliest of the core.
-DEFERRED = (
-    "tests/unit/api/",
-    "tests/unit/bridge/",
-    "tests/unit/controllers/",
-    "tests/unit/build/device/test_archives.py",
-    "tests/unit/kairon/",
-    "tests/unit/oci/",
-    "tests/unit/wasm/test_lies.py",
-)
-# The selection of the API server's and the controllers' tests that stays in the fast tier.
-NOT_DEFERRED = (
-    "tests/unit/api/kinds/",
-    "tests/unit/api/rbac/",
-    "tests/unit/api/verbs/",
-    "tests/unit/controllers/test_checkpoint_moves.py",
-    "tests/unit/controllers/test_evictions.py",
-    "tests/unit/controllers/test_scheduler.py",
-    "tests/unit/controllers/test_scheduling.py",
-    "tests/unit/controllers/workloads/test_daemon_set.py",
-    "tests/unit/controllers/workloads/test_deployment.py",
-)
+TIERS = ("fast", "slow", "nightly")
+UNIT = "tests/unit/"
+_FILE_IS_SLOWER = re.compile(r'^pytestmark = .*mark\.tier\("(slow|nightly)"\)', re.MULTILINE)
 # These leave a core idle: one waits for a serial port, and the others compile, partly on a single core.
 # The fast tier starts them first, so that they overlap with the unit tests.
 START_FIRST = (
@@ -50,78 +23,68 @@ START_FIRST = (
 MAX_WORKERS = 8
 
 
+def tier_names(value):
+    names = tuple(value.split(","))
+    if not set(names) <= set(TIERS):
+        raise ValueError(value)
+    return names
+
+
 def pytest_addoption(parser):
+    options = {"type": tier_names, "metavar": ",".join(TIERS)}
+    parser.addoption("--tier", help="Run only the tests of these tiers.", **options)
     parser.addoption(
-        "--tier",
-        choices=("fast", "slow", "nightly", "slow,nightly", "all"),
-        default="all",
-        help="The tests to run when no path, -k, -m or --lf selects any.",
+        "--default-tier", help="The same, unless a path, -k, -m or --lf selects tests.", **options
     )
 
 
-def tier(config):
+def chosen_tiers(config):
     explicit = any(config.getoption(name, None) for name in ("file_or_dir", "keyword", "markexpr", "lf"))
-    return "all" if explicit else config.getoption("tier")
+    default = None if explicit else config.getoption("default_tier")
+    return config.getoption("tier") or default or TIERS
 
 
 def is_unit(item):
-    return item.nodeid.startswith("tests/unit/")
-
-
-def is_deferred(name):
-    return name.startswith(DEFERRED) and not name.startswith(NOT_DEFERRED)
-
-
-def is_fast(item):
-    if is_deferred(item.nodeid):
-        return False
-    if "xtensa" in item.name.partition("[")[2]:  # a parameter: needs the cross toolchain
-        return False
-    parameters = item.callspec.params if hasattr(item, "callspec") else {}
-    if "firmware" in (parameters.get("control_plane_kind"), parameters.get("kind")):  # needs k32node
-        return False
-    slow = item.get_closest_marker("long") or hasattr(getattr(item, "obj", None), "hypothesis")
-    return item.nodeid.startswith(MAIN_JOB) or (is_unit(item) and not slow)
+    return item.nodeid.startswith(UNIT)
 
 
 def tier_of(item):
-    return "nightly" if item.get_closest_marker("nightly") else "fast" if is_fast(item) else "slow"
+    """If a file, a function and a case name different tiers, the slowest counts."""
+    marks = [mark.args for mark in item.iter_markers("tier")]
+    if any(len(args) != 1 or args[0] not in TIERS for args in marks):
+        raise pytest.UsageError(f"{item.nodeid}: the marker tier takes one of {', '.join(TIERS)}")
+    by_folder = "fast" if is_unit(item) else "slow"
+    return max((args[0] for args in marks), key=TIERS.index, default=by_folder)
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_auto_num_workers(config):
     """Two for each usable core, because many tests wait. The slow tier waits more, and gets three."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    per_core = 3 if "slow" in tier(config) else 2
+    chosen = chosen_tiers(config)
+    per_core = 3 if "slow" in chosen and "fast" not in chosen else 2
     return min(per_core * cores, MAX_WORKERS)
 
 
 def pytest_ignore_collect(collection_path, config):
-    """The fast tier does not import files that it takes nothing from."""
-    if tier(config) == "fast" and collection_path.match("test_*.py"):
-        name = collection_path.relative_to(config.rootpath).as_posix()
-        if is_deferred(name):
-            return True
-        if not name.startswith("tests/unit/") and not any(entry.startswith(name) for entry in MAIN_JOB):
-            return True
-    return None
+    """The fast tier does not import the files that it takes nothing from, which saves each worker seconds."""
+    if chosen_tiers(config) != ("fast",) or not collection_path.match("test_*.py"):
+        return None
+    source = collection_path.read_text(encoding="utf-8")
+    may_be_fast = collection_path.is_relative_to(config.rootpath / UNIT) or 'mark.tier("fast")' in source
+    return True if _FILE_IS_SLOWER.search(source) or not may_be_fast else None
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config, items):
-    for item in items:
-        if "kubectl" in getattr(item, "fixturenames", ()):
-            item.add_marker(pytest.mark.long)
-    chosen = tier(config)
-    if chosen != "all":
-        if stale := [entry for entry in MAIN_JOB if not any(item.nodeid.startswith(entry) for item in items)]:
-            raise pytest.UsageError(f"{__file__}: no test was collected for {', '.join(stale)}")
-        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) not in chosen])
-        items[:] = [item for item in items if tier_of(item) in chosen]
+    chosen = chosen_tiers(config)
+    config.hook.pytest_deselected(items=[item for item in items if tier_of(item) not in chosen])
+    items[:] = [item for item in items if tier_of(item) in chosen]
     # Unit tests first; in the slow tier they come last, to keep all workers busy until the end.
     # The checksum is a fixed shuffle that mixes files that wait with files that compute.
-    items.sort(key=lambda item: (is_unit(item) == ("slow" in chosen), zlib.crc32(item.path.name.encode())))
-    if chosen == "fast":
+    units_last = "fast" not in chosen and "slow" in chosen
+    items.sort(key=lambda item: (is_unit(item) == units_last, zlib.crc32(item.path.name.encode())))
+    if chosen == ("fast",):
         items.sort(key=lambda item: not item.nodeid.startswith(START_FIRST))
-    if chosen == "slow,nightly":  # one that started last would run alone for minutes
+    if chosen == ("slow", "nightly"):  # one that started last would run alone for minutes
         items.sort(key=lambda item: tier_of(item) != "nightly")

@@ -1,7 +1,7 @@
 """The journey: what a user does on Windows or macOS, from an installed wheel.
 
 On Linux it runs under Wine, with k32node as the board. On those systems it runs the installed commands, and a second
-simulator stands in for the board: python -m pytest --confcutdir=tests/portability -m nightly tests/portability
+simulator stands in for the board: python -m pytest --confcutdir=tests/portability -m tier tests/portability
 
 It has three files, so that no share of the nightly tier gets all of it.
 """

@@ -16,7 +16,7 @@ from tests.unit.build.device import images
 from tests.unit.build.device.chip import Chip, Mode
 from tests.unit.build.device.wires import connected
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 
 def test_a_board_is_flashed_provisioned_and_monitored(user):

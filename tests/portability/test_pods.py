@@ -10,7 +10,7 @@ import pytest
 from tests.portability import journey
 from tests.portability.journey import DEFAULT, eventually, passes_test, up
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 
 def test_pods_and_their_files_migrate_to_a_board_and_back(user, firmware, tmp_path):

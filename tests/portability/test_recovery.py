@@ -13,7 +13,7 @@ from tests.patience import PATIENCE_S
 from tests.portability.journey import DEFAULT, Api, eventually, free_port, passes_test, readable_by_others, up
 from tests.portability.users import HOME
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 TRAPS = Path(__file__).with_name("traps.py")
 SLOW_TO_EXIT = """
 import asyncio, os, pathlib, signal, time

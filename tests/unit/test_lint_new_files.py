@@ -9,7 +9,7 @@ import pytest
 from kube32_build.system_packages import MissingPackages
 from tests.conftest import ROOT
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 CLEAN = "static int half(int n) { return n / 2; }\n"
 FAULTY = "double third(int n) { return n / 3 * 1.5; }\n"
 

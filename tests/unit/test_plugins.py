@@ -6,16 +6,15 @@ import re
 import subprocess
 import sys
 from itertools import chain
-from types import SimpleNamespace
 
 import pytest
 import yaml
 from tests import edited, leases
 from tests.conftest import ROOT, own_port
 from tests.plugins import affected, budget, costs
-from tests.plugins.tiers import MAIN_JOB, NOT_DEFERRED, tier_of
+from tests.plugins.tiers import START_FIRST, TIERS
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 
 def run(folder, plugin, *arguments):
@@ -61,44 +60,39 @@ def test_only_unexpected_skips_fail_a_strict_run(tmp_path, body, strict_code):
     assert strict.stdout.splitlines()[-1].startswith("FAILED: --strict-skips") == bool(strict_code)
 
 
-def test_the_tiers_partition_the_suite_and_a_selection_reaches_any_test(tmp_path):
-    deferred = "tests/unit/kairon/test_optional.py"
-    selected = "tests/unit/api/verbs/test_selected.py"
-    for entry in (*MAIN_JOB, "tests/unit/test_quick.py", "tests/e2e/test_other.py", deferred, selected):
-        file, _, name = entry.partition("::")
-        (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
-        with (tmp_path / file).open("a") as out:
-            out.write(f"def {name or 'test_it'}(): pass\n")
-    (tmp_path / "tests/unit/test_costly.py").write_text(
-        "import pytest\n@pytest.mark.nightly\ndef test_it(): pass\n"
-    )
+def test_the_folder_and_the_marker_decide_the_tier_and_a_selection_reaches_any_test(tmp_path):
+    def mark(tier):
+        return f'pytest.mark.tier("{tier}")'
+
+    cases = f"@pytest.mark.parametrize('n', [1, pytest.param(2, marks={mark('slow')})])"
+    files = {
+        "unit/test_quick.py": "def test_it(): pass",
+        "unit/test_long.py": f"pytestmark = {mark('slow')}\ndef test_it(): pass",
+        "unit/test_costly.py": f"pytestmark = {mark('nightly')}\n@{mark('slow')}\ndef test_it(): pass",
+        "e2e/test_other.py": "def test_it(): pass",
+        "e2e/test_main.py": f"@{mark('fast')}\n{cases}\ndef test_it(n): pass\ndef test_more(): pass",
+    }
+    for name, source in files.items():
+        (tmp_path / "tests" / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "tests" / name).write_text(f"import pytest\n{source}\n")
+    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers = tier\n")
 
     def collected(*arguments):
-        return collect(tmp_path, "tiers", *arguments)
+        return [name.removeprefix("tests/") for name in collect(tmp_path, "tiers", *arguments)]
 
-    fast, slow = collected("--tier=fast"), collected("--tier=slow")
-    nightly = collected("--tier=nightly")
-    assert nightly == ["tests/unit/test_costly.py::test_it"]
-    assert collected("--tier=slow,nightly") == nightly + slow
+    fast, slow, nightly = (collected(f"--default-tier={tier}") for tier in TIERS)
+    assert fast == ["unit/test_quick.py::test_it", "e2e/test_main.py::test_it[1]"]
+    assert nightly == ["unit/test_costly.py::test_it"]
+    assert slow[-1] == "unit/test_long.py::test_it"
+    assert collected("--default-tier=slow,nightly") == nightly + slow
     assert sorted(fast + slow + nightly) == sorted(collected())
-    assert f"{selected}::test_it" in fast and all((ROOT / name).exists() for name in NOT_DEFERRED)
-    assert fast[0].startswith("tests/unit/")
-    compiles = fast.index("tests/contract/test_k32s_firmware.py::test_it")
-    assert compiles < fast.index("tests/unit/test_quick.py::test_it")
-    assert slow == ["tests/e2e/test_other.py::test_it", f"{deferred}::test_it"]
-    assert slow == collected("--tier=fast", "-k", "test_other or test_optional")[::-1]
+    assert collected("--default-tier=fast", "-k", "test_other") == ["e2e/test_other.py::test_it"]
+    assert collected("--tier=fast", "tests/e2e") == ["e2e/test_main.py::test_it[1]"]
 
 
-@pytest.mark.parametrize("parameter", ["control_plane_kind", "kind"])
-@pytest.mark.parametrize(("value", "tier"), [("simulator", "fast"), ("firmware", "slow")])
-def test_the_fast_tier_builds_no_firmware_node(parameter, value, tier):
-    item = SimpleNamespace(
-        nodeid="tests/e2e/migration/test_drain.py::test_it",
-        name="test_it",
-        callspec=SimpleNamespace(params={parameter: value}),
-        get_closest_marker=lambda _: None,
-    )
-    assert tier_of(item) == tier
+def test_a_misspelled_tier_is_refused(tmp_path):
+    (tmp_path / "test_it.py").write_text("import pytest\n@pytest.mark.tier('long')\ndef test_it(): pass\n")
+    assert "the marker tier takes one of fast, slow, nightly" in run(tmp_path, "tiers").stderr
 
 
 def collect(folder, plugin, *arguments):
@@ -204,7 +198,7 @@ def test_the_selection_for_recent_commits_is_printed(tmp_path):
         environment = os.environ | {"GIT_COMMITTER_DATE": f"2026-01-0{day}T12:00:00Z"}
         for command in (["init"], ["add", "."], ["commit", "--no-gpg-sign", "-m", "Edit"]):
             subprocess.run([*git, *command], cwd=tmp_path, env=environment, check=True, capture_output=True)
-    nightly = "import pytest\n@pytest.mark.nightly\ndef test_it(): pass\n"
+    nightly = "import pytest\n@pytest.mark.tier('nightly')\ndef test_it(): pass\n"
     write_files(tmp_path, dict.fromkeys(("tests/kairon/test_costly.py", "tests/test_other.py"), nightly))
     done = run(tmp_path, "budget", "-p", "xdist.plugin", "-n1", "--budget=120", "--changed-since=")
     assert "Left out: 1 file(s), 90 s of CPU time\n  tests/test_other.py (nightly)" in done.stdout, done
@@ -249,18 +243,23 @@ def test_make_check_selects_the_tests_of_the_edited_files(tmp_path):
             *edited.ALWAYS
         }
 
-    write(*(f"tests/unit/{folder}/test_it.py" for folder in ("api", "api/verbs", "build", "cli")))
-    assert selected() == {"tests/unit"}, "without git, every unit test runs"
+    write(*(f"tests/unit/{folder}/test_it.py" for folder in ("api", "api/verbs", "boards", "cli")))
+    assert selected() == {"tests/unit", "tests/kairon/unit"}, "without git, every unit test runs"
     commit()
     write("host/kube32/api/verbs/patch.py", "docs/guide/pods.md")
     assert selected() == {"api/verbs"}
     write("host/kube32/api/egress/gateway.py", "boards/new.yaml", "tests/unit/cli/test_new.py")
-    assert selected() == {"api", "build", "cli/test_new.py"}
+    assert selected() == {"api", "boards", "cli/test_new.py"}
     commit()
-    assert selected() == {"api", "build", "cli/test_new.py"}, "the last commit, if nothing is edited"
+    assert selected() == {"api", "boards", "cli/test_new.py"}, "the last commit, if nothing is edited"
     (tmp_path / "tests/unit/cli/test_new.py").unlink()
     assert selected() == set()
-    assert all((ROOT / edited.UNIT / name).exists() for name in (*edited.ALWAYS, *edited.MIRRORS.values()))
+    write("tests/kairon/unit/test_it.py")
+    commit()
+    write("host/kairon/node/machines.py")
+    assert selected() == {"tests/kairon/unit"}
+    assert all((ROOT / edited.UNIT / name).exists() for name in edited.ALWAYS)
+    assert all((ROOT / name).exists() for name in (*edited.MIRRORS, *edited.MIRRORS.values(), *START_FIRST))
 
 
 def test_the_nightly_workflow_runs_every_campaign():

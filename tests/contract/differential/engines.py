@@ -5,13 +5,14 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
+import pytest
 import wasmtime
 from wasmtime import TrapCode
 
 from kube32.contract import text
 from tests.contract import firmware
 
-TARGETS = ("native", "xtensa")
+TARGETS = ("native", pytest.param("xtensa", marks=pytest.mark.tier("slow")))  # it needs the cross toolchain
 _TRAPS = {
     TrapCode.MEMORY_OUT_OF_BOUNDS: text.traps.memory_bounds,
     TrapCode.TABLE_OUT_OF_BOUNDS: text.traps.table_bounds,

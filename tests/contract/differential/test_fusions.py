@@ -6,6 +6,9 @@ from wasmtime import wat2wasm
 from tests.contract.differential.engines import TARGETS, Case, differences, reference
 from tests.contract.firmware import script, word
 
+pytestmark = pytest.mark.tier("fast")
+
+
 WIDE = [
     f"(i64.{op} (local.get $x) {operand})"
     for op in ("add", "sub", "mul", "and", "or", "xor", "shl", "shr_s", "shr_u", "rotl", "rotr")

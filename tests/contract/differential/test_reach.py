@@ -14,7 +14,7 @@ from tests.support.builds import build
 NOT_GENERATED = r"(table|elem|data)_.*|memory_grow|call_host|enter_null|stack_exhausted|unreachable"
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_generated_programs_reach_every_fusion(tmp_path):
     lines = []
     for first in range(0, 4000, 200):

@@ -55,7 +55,7 @@ def _renewed(cluster: SimCluster) -> str:
     return str(cluster.get("lease", "control", "-n", "kube-node-lease")["spec"]["renewTime"])
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_ten_thousand_connections_come_and_go(flooded: tuple[SimCluster, Api]) -> None:
     _, api = flooded
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -80,7 +80,7 @@ def operator(cluster: SimCluster, tmp_path: Path) -> Iterator[Operator]:
     cluster.kubectl("delete", "crd", "crontabs.stable.example.com")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_an_operator_reconciles_across_cut_watches(operator: Operator, cluster: SimCluster) -> None:
     operator.apply("first")
     operator.until_status("first", 3)

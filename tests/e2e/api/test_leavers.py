@@ -77,7 +77,7 @@ def head(asked: str, token: str) -> bytes:
     return lines.encode() + (b"" if verb == "GET" else bytes(5000))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("what", ASKED)
 def test_nobody_minds_a_client_that_leaves(talker: SimCluster, what: str) -> None:
     host, port, token, context = talker.access

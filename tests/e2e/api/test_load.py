@@ -112,7 +112,7 @@ async def write(session: aiohttp.ClientSession, names: list[str], rounds: int) -
         await asyncio.sleep(max(period - (time.monotonic() - begun), 0))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_watchers_see_every_change_once_and_in_order(session: aiohttp.ClientSession) -> None:
     names = [f"written-{n:02}" for n in range(NAMES)]
     for name in names:
@@ -134,7 +134,7 @@ async def test_watchers_see_every_change_once_and_in_order(session: aiohttp.Clie
     assert [w.faults for w in watchers] == [[]] * WATCHERS
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_ten_thousand_objects_list_in_pages(session: aiohttp.ClientSession) -> None:
     async def create(numbers: range) -> None:
         for number in numbers:

@@ -292,7 +292,7 @@ def test_a_watch_that_sees_nothing_gets_a_bookmark_before_the_ring_turns_over(
     assert (added["type"], added["object"]["metadata"]["name"]) == ("ADDED", "rare")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("form", FORMS)
 @pytest.mark.parametrize("resource", [r for r in RESOURCES if "watch" in r.verbs], ids=lambda r: r.kind)
 def test_initial_events_end_with_an_annotated_bookmark(api: Api, resource: Resource, form: str) -> None:

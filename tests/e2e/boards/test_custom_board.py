@@ -68,7 +68,7 @@ def test_a_custom_board_has_its_pins_and_a_plain_led(home, tmp_path):  # noqa: F
         assert state(home, node)["warnings"] == []
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_custom_control_plane_and_a_board_with_every_part_keep_their_hardware(home, tmp_path):  # noqa: F811
     up(home, tmp_path, "--control-plane", "high", "--board", "deck")
     home.sim("stop", "home-deck")

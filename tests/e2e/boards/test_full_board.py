@@ -74,7 +74,7 @@ def test_seven_devices_run_beside_an_app_of_64_kib_and_the_board_still_takes_com
     has_spare_heap(board)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_full_board_keeps_its_reserve_while_the_control_plane_pauses(board, monkeypatch):
     board.deploy("app", large(20_000), "64Ki")
     for driver in WIRING:

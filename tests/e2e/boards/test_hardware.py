@@ -192,7 +192,7 @@ def test_a_cardputer_keeps_its_workloads_through_migrations_and_ota_updates_over
     wait(cluster, "tiny", "text", "button-driver")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_browser_shows_the_colors_of_a_strip(cluster, tmp_path):
     cluster.control_plane("desk", "--hardware", "devkit")
     config = {"pixels": 90, "order": "grbw", "color": 0xFF1010, "initial": True}

@@ -131,17 +131,17 @@ def test_every_pod_of_a_full_board_with_an_open_page_returns(tmp_path, monkeypat
     cut_power_repeatedly(tmp_path, monkeypatch, has_booted_with_its_reserve, has_loss=False)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_full_board_without_a_card_keeps_its_reserve_on_a_lossy_link(tmp_path, monkeypatch):
     cut_power_repeatedly(tmp_path, monkeypatch, has_booted_with_its_reserve, has_loss=True, has_card=False)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_full_board_with_an_open_page_keeps_its_reserve_and_its_pods(tmp_path, monkeypatch):
     cut_power_repeatedly(tmp_path, monkeypatch, has_booted_with_its_reserve, has_loss=True)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_board_whose_boot_lacks_heap_restarts_itself(tmp_path, monkeypatch):
     with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
         cluster.control_plane()
@@ -160,7 +160,7 @@ def test_a_board_whose_boot_lacks_heap_restarts_itself(tmp_path, monkeypatch):
         assert not (board.process.folder / "settings/heap-restarts").exists()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_board_that_barely_boots_does_not_stay_half_started(tmp_path, monkeypatch):
     with cluster_on_a_small_link(tmp_path, monkeypatch, "simulator") as cluster:
         cluster.control_plane()

@@ -305,7 +305,7 @@ def test_a_thermostat_keeps_its_setpoint_and_its_edit_through_a_power_cut_withou
     heater_is(False)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_rules_fail_over_with_a_running_timer(own_cluster, tmp_path):
     cluster, desk, file = own_cluster, Desk(own_cluster), tmp_path / "rules.yaml"
     cluster.long_leases = False

@@ -225,7 +225,7 @@ class Worker:
         del self.counts[name]
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_heap_is_back_where_it_began_after_work_with_failing_allocations(cluster: SimCluster) -> None:
     """At least 20 steps, and as many as there is time for."""
     process = start(cluster, "worn", failing=2000)
@@ -246,7 +246,7 @@ def test_the_heap_is_back_where_it_began_after_work_with_failing_allocations(clu
     assert process.stop() == 0, process.log
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_heap_keeps_its_reserve_during_work_behind_a_pausing_control_plane(
     own_cluster: SimCluster,
 ) -> None:

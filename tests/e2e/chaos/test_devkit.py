@@ -20,7 +20,7 @@ HEAP_TOLERANCE = 24 * 1024
 NOTES_EXPIRE_S = 35
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_chaos_converges_loses_no_write_runs_no_pod_twice_and_leaks_nothing(tmp_path):
     options = {
         CONTROL: ("--console", str(tmp_path / f"{CONTROL}.tty")),

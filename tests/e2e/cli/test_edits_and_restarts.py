@@ -20,7 +20,7 @@ from tests.e2e.support.full_devkit import full_devkit
 from tests.e2e.support.projects import switch
 from tests.patience import PATIENCE_S
 
-pytestmark = [pytest.mark.both_control_planes, pytest.mark.nightly]
+pytestmark = [pytest.mark.both_control_planes, pytest.mark.tier("nightly")]
 SEEDS = os.environ.get("KUBE32_EDIT_SEEDS", "")
 ROUNDS = 4 if SEEDS else 1
 COMMANDS = ("edit", "edit", "edit", "stop", "move", "move", "reboot", "power_cut")

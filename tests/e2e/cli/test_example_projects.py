@@ -56,7 +56,7 @@ def run_test(folder, *options):
 @pytest.mark.parametrize(
     "template",
     [
-        name if name == "sprinkler" else pytest.param(name, marks=pytest.mark.nightly)
+        name if name == "sprinkler" else pytest.param(name, marks=pytest.mark.tier("nightly"))
         for name in DEVICE_TEMPLATES
     ],
 )

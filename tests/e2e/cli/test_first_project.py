@@ -31,7 +31,7 @@ def follow(shell, command, shown):
     assert not shown or done.stdout.splitlines() == shown, command
 
 
-@pytest.mark.parametrize("kind", ["firmware", pytest.param("simulator", marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("kind", ["firmware", pytest.param("simulator", marks=pytest.mark.tier("nightly"))])
 def test_the_page_as_it_is(shell, kind):
     assert "kubectl" not in GUIDE
     board = ""

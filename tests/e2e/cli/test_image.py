@@ -82,7 +82,7 @@ class Container:
         )
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_image_runs_a_cluster(archive: Path, tmp_path: Path) -> None:
     assert archive.stat().st_size < MOST_BYTES
     container = Container(archive, tmp_path)

@@ -185,9 +185,9 @@ SHOWN = {
 # Each template and each language once.
 SELECTION = [
     ("http", "rust"),
-    pytest.param("screen", "c", marks=pytest.mark.nightly),
-    pytest.param("sensor", "assemblyscript", marks=pytest.mark.nightly),
-    pytest.param("driver", "zig", marks=pytest.mark.nightly),
+    pytest.param("screen", "c", marks=pytest.mark.tier("nightly")),
+    pytest.param("sensor", "assemblyscript", marks=pytest.mark.tier("nightly")),
+    pytest.param("driver", "zig", marks=pytest.mark.tier("nightly")),
 ]
 
 
@@ -251,7 +251,7 @@ def test_a_template_is_tested_deployed_edited_and_survives_a_power_cut(
     assert (user.folder / "app/pod.yaml").read_bytes() == manifest
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_every_board_is_rendered_as_in_a_checkout(user: Elsewhere) -> None:
     bundled = next(user.venv.glob("lib/*/site-packages/kube32/bundled"))
     for name in ("boards", "firmware"):
@@ -325,7 +325,7 @@ def test_setup_turns_new_boards_into_nodes_that_take_a_pod(user: Elsewhere, k32n
         assert count() == 3
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @needs_address
 def test_setup_creates_a_cluster_and_recovers_from_a_wrong_password(user: Elsewhere, k32node: Path) -> None:
     archive = images.archive(user.folder / "release", "cardputer")

@@ -75,7 +75,7 @@ def test_a_cluster_lives_in_the_background(home: Home) -> None:
 
 
 @pytest.mark.parametrize(
-    "options", [(), pytest.param(("--control-plane", "devkit"), marks=pytest.mark.nightly)]
+    "options", [(), pytest.param(("--control-plane", "devkit"), marks=pytest.mark.tier("nightly"))]
 )
 def test_fewer_nodes_keep_the_pods_of_those_that_go(home: Home, options) -> None:
     home.sim("up", "desk", "--nodes", "2", *options)
@@ -103,7 +103,7 @@ def test_fewer_nodes_keep_the_pods_of_those_that_go(home: Home, options) -> None
     assert "SchedulingDisabled" not in home.type("kubectl", "get", "nodes")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_cluster_gets_a_board_that_nobody_has_to_own(home: Home) -> None:
     home.sim("up", "desk")
     home.type("kube32-cli", "deploy", "examples/counter/counter.wasm", "--name", "counter")

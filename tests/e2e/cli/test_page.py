@@ -85,7 +85,7 @@ async def test_a_phone_operates_the_thermostat_also_after_a_power_cut(house, tmp
         await page.until("document.querySelector('#login')?.checkVisibility()")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.both_control_planes
 def test_the_page_follows_its_project(own_cluster):
     cluster, house = own_cluster, House(own_cluster)
@@ -146,7 +146,7 @@ def test_the_page_follows_its_project(own_cluster):
     assert not [name for name in house.items(f"{CORE}/services") if "page" in name]
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_own_entities_and_text_on_the_page_and_history_in_the_web_ui(house, tmp_path):
     cluster, markup = house.cluster, "</script><img src=x>"
     cluster.control_plane("control", "--hardware", "devkit")
@@ -188,7 +188,7 @@ async def test_own_entities_and_text_on_the_page_and_history_in_the_web_ui(house
             assert all("401" in error or "502" in error for error in page.errors), page.errors
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_plot_of_a_named_output_says_on_and_off(house, tmp_path):
     house.cluster.control_plane("control", "--hardware", "devkit")
     files = {
@@ -218,7 +218,7 @@ async def test_the_plot_of_a_named_output_says_on_and_off(house, tmp_path):
             await check(page)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_another_site_can_neither_operate_nor_frame_the_page(house, tmp_path):
     house.cluster.control_plane("control", "--hardware", "devkit")
     phone = Phone(house.cluster.cli("deploy", heating(house))).wait(house.cluster).log_in()
@@ -248,7 +248,7 @@ async def test_another_site_can_neither_operate_nor_frame_the_page(house, tmp_pa
         assert house.readings("setpoint") == {"value": 9}, "the same request works from the page itself"
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_full_cardputer_serves_four_pages_also_without_its_control_plane(house):
     cluster = house.cluster
     control = cluster.control_plane()

@@ -199,7 +199,7 @@ async def test_the_owner_arranges_and_operates_a_greenhouse(house, tmp_path, cli
             await page.reads(".groups .name", "soil moisture")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_page_of_0_6_0_keeps_its_history_and_its_login(house):
     """That release plotted the probe's voltage, which a new page leaves out."""
     devices = {"soil": yaml.safe_load(GREENHOUSE["devices.yaml"])["devices"]["soil"]}

@@ -114,7 +114,7 @@ def test_a_cluster_in_qemu_keeps_its_pods_through_a_restart_and_a_new_image(equi
     assert not list(folder.parent.iterdir())
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_board_that_was_added_with_plain_stays_a_plaintext_node(equipped, tmp_path_factory):
     user = equipped
     built(user, "cardputer")
@@ -131,7 +131,7 @@ def test_a_board_that_was_added_with_plain_stays_a_plaintext_node(equipped, tmp_
     assert (tls("lab-cardputer"), tls("lab-cardputer-2")) == ("off", "on")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_running_board_in_qemu_follows_its_cluster_to_a_new_address(equipped):
     built(equipped, "devkit")
     built(equipped, "cardputer")

@@ -42,6 +42,7 @@ def home(tmp_path: Path) -> Iterator[tuple[Path, dict[str, str]]]:
         subprocess.run(["kube32-sim", "rm", lock.parent.name], env=environment, check=True)
 
 
+@pytest.mark.tier("fast")
 def test_the_session_of_the_readme(home: tuple[Path, dict[str, str]]) -> None:
     folder, environment = home
     runtime.runtime()  # built first, because each command has a time limit

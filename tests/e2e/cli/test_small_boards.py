@@ -47,7 +47,7 @@ def test_a_small_limit_is_refused_with_one_that_works(desk, user, language, monk
     user.answers("Hello! You are visitor 1.")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_dev_names_a_limit_that_fits_beside_another_pod(desk, user, monkeypatch):
     create(user, "c", monkeypatch)
     user.types(
@@ -62,7 +62,7 @@ def test_dev_names_a_limit_that_fits_beside_another_pod(desk, user, monkeypatch)
     user.answers("Hello! You are visitor 1.")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize(
     ("language", "old", "new"),
     [

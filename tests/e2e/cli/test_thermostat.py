@@ -35,7 +35,7 @@ def shell(tmp_path):
         yield made
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_tutorial_as_it_is(shell, control_plane_kind):
     for command, shown in session():
         if command.startswith("kube32-cli deploy"):

@@ -22,7 +22,7 @@ def test_an_exclamation_mark_is_refused():
     assert (done.exit_code, "rules.yaml:2: '!' does not negate; write 'not'" in done.output) == (2, True)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("name", sorted(path.parent.name for path in PROJECTS.glob("*/test.yaml")))
 def test_a_project_passes_on_the_simulator_and_on_one_devkit(tmp_path, name):
     devkit_program()

@@ -85,7 +85,7 @@ def test_a_pod_without_handlers_has_no_request_buffer(tmp_path, monkeypatch, lan
     assert stack < minimum_memory(module, parse_module(module, LIMITS)).required < stack + 8192
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_assemblyscript_fetches_4_kb_of_json_a_thousand_times_on_a_cardputer(tmp_path, monkeypatch):
     need("assemblyscript", monkeypatch)
     app = tmp_path / "app"

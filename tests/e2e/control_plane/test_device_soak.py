@@ -132,7 +132,7 @@ class Home:
         return self.flash_bytes() == before and before
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_twenty_devices_keep_the_heap_level_and_write_no_reading_to_flash(blank, broker):
     assert len(SPECS) == 20
     booted = time.monotonic()

@@ -22,7 +22,7 @@ _PRINT_RUNTIME = (
 # Only the nightly tier builds the runtime of a release.
 with_and_without_runtime = pytest.mark.parametrize(
     "has_runtime",
-    [False, pytest.param(True, marks=[pytest.mark.nightly, pytest.mark.timeout(3600)])],
+    [False, pytest.param(True, marks=[pytest.mark.tier("nightly"), pytest.mark.timeout(3600)])],
     ids=["without-python", "with-python"],
 )
 

@@ -6,7 +6,7 @@ from tests.e2e.support.console import command
 from tests.e2e.support.devkit import k32node
 from tests.support.releases import release
 
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600)]
 # Only a chip writes a record. This is its format in 0.6.0, so never update it.
 CRASH = "LoadProhibited; build ab01020304050607; backtrace 0x42000002 0x42000001"
 

@@ -10,7 +10,7 @@ from tests.e2e.python.cluster import write
 from tests.support.releases import release
 from tests.unit.python import file_operations
 
-pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
 PREVIOUS = "fd5d9d42"
 PROXY = "/api/v1/namespaces/default/services/files/proxy/"
 

@@ -6,9 +6,14 @@ import threading
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.conftest import SimCluster, own_port
 from tests.patience import PATIENCE, PATIENCE_S
 from tests.wat import SERVES
+
+pytestmark = pytest.mark.tier("fast")
+
 
 COUNTER = "examples/counter/counter.wasm"
 ENTRY = '(module (memory (export "memory") 1) (func (export "_start") (loop br 0)))'

@@ -10,7 +10,7 @@ from tests.e2e.support.page import OLD_VALUE, PASSWORD, Phone, import_a_day
 from tests.e2e.support.projects import House
 from tests.support.releases import release
 
-pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
 PUMP, LAMP = 15, 16
 PROJECT = {
     "devices.yaml": """

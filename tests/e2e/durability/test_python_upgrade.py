@@ -15,7 +15,7 @@ from tests.e2e.support.desk import CORE
 from tests.e2e.support.projects import House
 from tests.support.releases import release
 
-pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes, pytest.mark.timeout(3600)]
 HEATER = 4
 PUMP = 5
 PROJECT = {

@@ -14,7 +14,7 @@ from tests.patience import PATIENCE_S
 from tests.support import manual
 from tests.support.releases import release
 
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(3600)]
 LATEST = "fd5d9d42"
 # These need the option, because their pins are reserved on the default board.
 FOR_A_DEVKIT = ("rainbow", "spi-display")
@@ -97,8 +97,8 @@ def test_a_template_in_each_other_language_builds_and_passes(tmp_path, monkeypat
 @pytest.mark.parametrize("listing", LISTINGS + NIGHTLY_LISTINGS)
 def test_the_listings_of_its_manual_work(tmp_path, latest, listing):
     """The tests that follow today's manual follow that of the release instead."""
-    tier = "nightly" if listing in NIGHTLY_LISTINGS else "not nightly"
-    command = [sys.executable, "-m", "pytest", "-m", tier, f"--basetemp={tmp_path}/run", listing]
+    tier = "nightly" if listing in NIGHTLY_LISTINGS else "fast,slow"
+    command = [sys.executable, "-m", "pytest", f"--tier={tier}", f"--basetemp={tmp_path}/run", listing]
     environment = os.environ | {manual.VARIABLE: str(latest.tree)}
     done = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -17,7 +17,7 @@ rules:
 """
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_rules_keep_working_at_each_step(tmp_path):
     old, file = release("cc1eeec1", with_firmware=False), tmp_path / "rules.yaml"
     listen = ("--listen", f"127.0.0.1:{own_port()}", "--no-ingress")
@@ -68,7 +68,7 @@ def test_the_rules_keep_working_at_each_step(tmp_path):
         follows_the_temperature()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_project_moves_with_its_values_once_its_board_is_updated(tmp_path):
     old, meter = release("cc1eeec1"), {"driver": "pulse-meter", "pins": {"pin": 7}}
     with closing(SimCluster(tmp_path, control_plane_kind="simulator")) as cluster:

@@ -17,7 +17,7 @@ from tests.e2e.support.world import World
 from tests.support.releases import release
 from tests.wat import serves
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 # Name: pin, settings, the command before the upgrade, and the state after a restart.
 SWITCHES = {

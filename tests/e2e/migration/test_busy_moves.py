@@ -191,7 +191,7 @@ async def played(cluster: SimCluster, seed: int) -> tuple[World, bytes]:
         await transport.close()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_random_moves_lose_and_double_nothing(own_cluster: SimCluster, tmp_path: Path) -> None:
     own_cluster.control_plane("control", "--pods", "110", "--memory", "1Gi")  # the simulator's defaults
     own_cluster.worker("node-a")

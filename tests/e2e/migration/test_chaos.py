@@ -44,7 +44,7 @@ def test_what_clients_see_of_pods_that_move_while_everything_breaks(tmp_path: Pa
         parties.close()
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.simulator_only("the checkpoints of all pods must fit the snapshot pool and survive a restart")
 @pytest.mark.parametrize("seed", range(SEED, SEED + max(1, OPERATIONS // MOVES_OF_A_SEED)))
 def test_pods_near_the_limits_of_unequal_nodes_never_lose_their_state(tmp_path: Path, seed: int) -> None:

@@ -9,7 +9,7 @@ from tests.conftest import SimCluster, node_program
 from tests.e2e.support.world import WITNESS, World
 from tests.patience import PATIENCE
 
-pytestmark = pytest.mark.both_control_planes
+pytestmark = [pytest.mark.tier("fast"), pytest.mark.both_control_planes]
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ from tests.e2e.support.counters import COUNTER, ask, deploy, node_of
 from tests.patience import PATIENCE
 
 
+@pytest.mark.tier("fast")
 def test_a_pod_keeps_its_state_over_many_moves(cluster: SimCluster) -> None:
     deploy(cluster, "nomad", "--node", "node-a", "--tick", "100ms")
     before = ask(cluster, "nomad", "/")

@@ -111,7 +111,7 @@ def test_a_request_comes_through_few_pods(node: Callers) -> None:
     assert node.cluster.http("GET", path, headers={"X-Kube32-Call-Chain": shorter})[0] == 200
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_64_pods_in_a_ring_that_wait_for_each_other(node: Callers) -> None:
     ring = [
         pod_with_service(f"ring-{n}", "wasm://ring", env={"TICK_URL": f"http://ring-{(n + 1) % RING}/hello"})

@@ -133,7 +133,7 @@ def test_growth_without_a_memory_limit_is_refused(site, tmp_path):
     site.cluster.until("it has ended", lambda: not site.listed("pods"))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_both_kinds_of_node_name_the_size_of_a_refused_message(own_cluster):
     own_cluster.control_plane()
     own_cluster.worker("small", "--profile", "board")
@@ -165,7 +165,7 @@ def test_a_test_counts_each_exceeded_limit_once(tmp_path):
     assert code == 0 and printed.endswith(" 0 failed, 0 skipped, 1 warning\n")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_test_fails_at_the_limits_of_the_boards_role(tmp_path):
     code, printed = run_test(tmp_path / "echo", ECHO_TEST)
     assert code == 1 and "FAILED test.yaml:2 request" in printed

@@ -58,7 +58,9 @@ def test_suspended_tasks_migrate_in_all_directions(tmp_path):
             before = cluster.until("both tasks run", has_progressed)
 
 
-@pytest.mark.parametrize(("reloads", "cuts"), [(2, 1), pytest.param(50, 20, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize(
+    ("reloads", "cuts"), [(2, 1), pytest.param(50, 20, marks=pytest.mark.tier("nightly"))]
+)
 def test_a_cardputer_runs_a_screen_app_beside_three_devices(tmp_path, reloads, cuts):
     folder = tmp_path / "panel"
     source = Path(__file__).with_name("panel_app.py").read_text()
@@ -114,7 +116,7 @@ def test_a_relay_and_a_program_share_a_cardputer(own_cluster, tmp_path, limit):
     assert int(cardputer.facts(own_cluster, "tiny", "HEAP")["leastFreeBytes"]) >= 8 << 10
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_full_flash_is_refused_and_the_pods_are_still_saved(tmp_path):
     with closing(Devkit(tmp_path)) as devkit:
         board = devkit.boot(program=devkit_program())

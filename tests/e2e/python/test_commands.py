@@ -127,7 +127,7 @@ def test_a_failure_at_the_start_shows_its_traceback(desk, tmp_path):
     desk.kubectl("delete", "deployment", "broken")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_dev_reloads_a_driver(desk, tmp_path):
     driver = "from kube32 import driver\ndriver.readings(n='')(lambda: {'n': 1})\n"
     write(tmp_path / "part", {"devices.yaml": "devices: {part: {driver: part.py}}", "part.py": driver})
@@ -143,7 +143,7 @@ def test_dev_reloads_a_driver(desk, tmp_path):
     desk.kubectl("delete", "device", "part")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_an_older_runtime_stays_while_it_is_used(own_cluster, tmp_path):
     own_cluster.control_plane()
     own_cluster.board("board", "--profile", "board")

@@ -10,7 +10,7 @@ from tests.e2e.support.desk import CORE, Desk
 from tests.e2e.support.projects import House
 from tests.e2e.support.ui import shown
 
-pytestmark = [pytest.mark.nightly, pytest.mark.both_control_planes]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.both_control_planes]
 TALLY = """
     from kube32 import driver, state
 

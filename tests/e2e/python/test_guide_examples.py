@@ -84,7 +84,7 @@ def test_an_example_has_no_warning(tmp_path, mark):
     assert findings(project(tmp_path, mark)) == []
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("mark", PROJECTS)
 def test_an_example_passes_a_strict_test(tmp_path, mark):
     command = [BIN / "kube32-cli", "test", project(tmp_path, mark), "--timeout", str(PATIENCE_S)]

@@ -132,7 +132,7 @@ def devkit(request, tmp_path):
         yield cluster
 
 
-@pytest.mark.parametrize("edits", [1, pytest.param(30, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("edits", [1, pytest.param(30, marks=pytest.mark.tier("nightly"))])
 def test_edits_a_power_cut_and_migrations_on_a_devkit(devkit, tmp_path, edits):
     def runs(version, restores=0):
         expected = {"widgets": LARGE, "restores": restores, "version": version}

@@ -158,7 +158,7 @@ RULES = "rules: [{when: relay4.on, then: relay5 on}]"
 
 
 @pytest.mark.parametrize(
-    ("budget", "count"), [("279Ki", 6), pytest.param("512Ki", 11, marks=pytest.mark.nightly)]
+    ("budget", "count"), [("279Ki", 6), pytest.param("512Ki", 11, marks=pytest.mark.tier("nightly"))]
 )
 def test_a_devkit_control_plane_holds_python_devices_and_rules(tmp_path, budget, count):
     with closing(Devkit(tmp_path)) as devkit:

@@ -130,7 +130,7 @@ def test_memory_and_messages(sites):
     assert len(cases) == 4 and disagreements(cases, *both) == []
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("sites", ["devkit"], indirect=True)
 @pytest.mark.parametrize(
     ("limit", "resource"),
@@ -164,7 +164,7 @@ def test_the_firmware_has_the_amount_of_the_model(sites, tmp_path, limit, resour
     assert not firmware.listed("pods")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("sites", ["devkit"], indirect=True)
 def test_buttons_work_beyond_the_debounced_inputs(sites):
     board, simulated, firmware = sites
@@ -174,7 +174,7 @@ def test_buttons_work_beyond_the_debounced_inputs(sites):
     assert firmware.trial(excess) == Outcome("", [])
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
     folder = Path(write(tmp_path / "app", {"main.py": "import kube32\nkube32.route('/')(lambda request: 1)"}))
     node = "/api/v1/nodes/control/proxy"
@@ -208,7 +208,7 @@ def test_deploy_warns_when_the_firmware_could_not_save_the_pods(tmp_path):
         assert outcome(640) == ([], 400)
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.timeout(900 + 30 * CASES)
 def test_every_limit(sites):
     board, *both = sites

@@ -12,7 +12,7 @@ from tests.e2e.support.ota_images import image
 from tests.patience import PATIENCE
 from tests.support.builds import build
 
-pytestmark = [pytest.mark.both_control_planes, pytest.mark.nightly]
+pytestmark = [pytest.mark.both_control_planes, pytest.mark.tier("nightly")]
 PROGRAM = """
     from kube32 import Device, route, state
     heater, changes = Device("heater"), []

@@ -394,7 +394,7 @@ def test_a_failed_edit_leaves_a_working_version(house, tmp_path):
     house.cluster.until("a restart", lambda: "deployment/slip has restarted" in cli("projects"))
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_program_that_outgrows_the_board_and_then_crashes_says_so(house, tmp_path):
     cli, folder = house.cluster.cli, project(tmp_path / "big", "node: card")
     assert "another node than its Devices" in cli("deploy", folder, "--memory", "192Ki", code=None)
@@ -410,7 +410,7 @@ def test_a_program_that_outgrows_the_board_and_then_crashes_says_so(house, tmp_p
     assert listed(house)["big"]["problems"][0].startswith("deployment/big is ")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_next_command_completes_one_that_was_killed_during_a_move(house, tmp_path):
     cli, folder = house.cluster.cli, project(tmp_path / "app")
     cli("deploy", folder, "--node", "control")
@@ -425,7 +425,7 @@ def test_the_next_command_completes_one_that_was_killed_during_a_move(house, tmp
     assert ask(house.cluster, "app")[0] == 2
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_state_on_a_computer_that_is_off_is_named(own_cluster, tmp_path):
     own_cluster.long_leases = False
     own_cluster.control_plane("control", "--hardware", "devkit")
@@ -478,7 +478,7 @@ SETPOINT = """
 """
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
     def start_card():
         return own_cluster.board("card", "--hardware", "devkit", "--profile", "board-psram", keeps=True)
@@ -525,7 +525,7 @@ def test_values_left_on_a_failed_board_are_recovered(own_cluster, tmp_path):
     assert "newer-state-on" not in own_cluster.kubectl("get", "devices,deployments", "-o", "json")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_board_that_was_shut_down_is_reported(own_cluster):
     own_cluster.long_leases = False
     own_cluster.control_plane()

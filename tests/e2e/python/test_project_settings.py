@@ -13,7 +13,7 @@ from tests.e2e.support.cardputer import cardputer
 from tests.e2e.support.devkit import devkit_program
 from tests.patience import PATIENCE_S
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 DIARY = """
     import json, os, time

@@ -65,7 +65,7 @@ def passes(folder, *options):
     assert done.returncode == 0 and "firmware   ok     test.yaml" in done.stdout, done.stdout + done.stderr
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("template", TEMPLATES)
 def test_a_template_passes_on_a_cardputer(tmp_path, template):
     cardputer()
@@ -73,7 +73,7 @@ def test_a_template_passes_on_a_cardputer(tmp_path, template):
     passes(tmp_path / "app", "--board", "cardputer")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("name", sorted(path.parent.name for path in EXAMPLES.glob("*/test.yaml")))
 def test_an_example_passes_on_a_devkit(tmp_path, name):
     devkit_program()
@@ -86,7 +86,7 @@ def test_a_driver_with_scripted_parts_and_a_rule(tmp_path):
     passes(write(tmp_path / "peers", PEERS), "--control-plane", "devkit")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_program_operates_a_named_output(tmp_path):
     files = {
         "devices.yaml": "devices: {shelf: {driver: shelf.py}}",
@@ -113,13 +113,13 @@ def test_a_program_operates_a_named_output(tmp_path):
     passes(write(tmp_path / "lights", files), "--control-plane", "devkit")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_the_relay_board_fits_a_cardputer(tmp_path):
     cardputer()
     passes(shutil.copytree(EXAMPLES / "relay-board", tmp_path / "garden"), "--board", "cardputer")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("name", ["aquarium", "stairs"])
 def test_a_household_with_fades_is_quiet_and_passes_on_a_devkit(tmp_path, name):
     devkit_program()

@@ -19,7 +19,7 @@ from tests.e2e.python.desk import NODES, started
 from tests.patience import PATIENCE_S
 from tests.support.waiting import until
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 HOST = "127.0.0.1"
 DATA = random.Random(1).randbytes(300_000)
 

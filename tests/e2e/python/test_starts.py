@@ -216,7 +216,7 @@ def test_a_device_that_the_code_does_not_name_leaves_the_program_as_it_is(tmp_pa
     [
         pytest.param("[wait: {log: water 22}, power-cut, wait: {log: water 22}]", (), id="simulator"),
         pytest.param(
-            "[wait: {log: water 22}]", ("--board=devkit",), id="firmware", marks=pytest.mark.nightly
+            "[wait: {log: water 22}]", ("--board=devkit",), id="firmware", marks=pytest.mark.tier("nightly")
         ),
     ],
 )

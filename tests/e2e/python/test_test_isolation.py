@@ -110,7 +110,7 @@ def test_a_test_may_ask_for_the_real_secrets_and_hosts(tmp_path, server):
     assert done.returncode == 0 and done.stdout.endswith(" 0 failed, 0 skipped\n")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_boards_control_plane_calls_no_unmocked_host(tmp_path):
     """The project allows the server's address, which a board's control plane then calls unless the test forbids it."""
     manifest = """\
@@ -126,7 +126,7 @@ def test_a_boards_control_plane_calls_no_unmocked_host(tmp_path):
             assert f"firmware   {verdict} test.yaml:3" in done.stdout and server.seen == seen
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_mocks_work_on_a_boards_control_plane(tmp_path):
     """The example's test changes a mock, and checks the headers and the body that it has received."""
     shutil.copytree(ROOT / "examples/python/notifier", folder := tmp_path / "notifier")
@@ -141,7 +141,7 @@ def test_mocks_work_on_a_boards_control_plane(tmp_path):
     [
         [],
         *(
-            pytest.param([each], marks=pytest.mark.nightly)
+            pytest.param([each], marks=pytest.mark.tier("nightly"))
             for each in ("--board=cardputer", "--control-plane=devkit")
         ),
     ],

@@ -75,7 +75,7 @@ def test_a_log_line_satisfies_only_one_wait(tmp_path):
     assert done.returncode == 1 and "'started' only in lines that earlier steps have matched" in done.stdout
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_a_crash_fails_also_without_the_control_plane(tmp_path):
     steps = ["stop-control-plane", do("crash"), "wait: {log: started}", "wait: {log: started}"]
     done, report = run(tmp_path, steps, "--board=devkit")
@@ -104,7 +104,7 @@ def test_a_test_reports_only_what_no_step_expects(tmp_path):
         assert text.count("ValueError: in a timer") == 1 and "KeyError" not in text
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 def test_expected_failures_and_disruptions_pass(tmp_path):
     steps = [do("raise"), "wait: {exception: ValueError}", "migrate", "migrate", "restart", do("reset")]
     done, _ = run(tmp_path, [*steps, "wait: {exit: 1}", "power-cut"], "--board=devkit")

@@ -9,7 +9,7 @@ from tests.e2e.python.upstream_streams.adapting import adapted
 from tests.e2e.python.upstream_streams.instances import in_pod, on_cpython, output_of
 from tests.e2e.python.upstream_streams.sites import serving
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 # Its stored output has the headers of a public site.
 COMPARED_WITH_CPYTHON = "net_inet/asyncio_tcp_read_headers"
 # The order of its two tasks depends on how soon the connection is made.

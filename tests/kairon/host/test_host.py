@@ -16,7 +16,7 @@ from tests.kairon.host.emulated import DEVICE, SLOW_S, UNIT, Host, allocate_devi
 from tests.kairon.kubernetes.installation import KAIRON, Installation
 
 # The first test also builds a Debian image.
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(7200)]
 
 ADDRESS = "127.0.43.1"
 HUGE_PAGES = 64

@@ -14,7 +14,7 @@ from tests.conftest import ROOT
 from tests.kairon.kubelet import images
 from tests.kairon.kubelet.cluster import NODES, WAIT_S, cluster
 
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(7200)]
 SYSTEM = "--namespace=kairon-system"
 TIMEOUT = f"--timeout={WAIT_S}s"
 WAIT = f"--wait={WAIT_S}"

@@ -53,7 +53,7 @@ async def review_diagnosis(page, expected):
             await page.click("[data-action=close]")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_path):
     kairon.claim("data")
     kairon.machine("web", "data", nodeName="a")
@@ -98,7 +98,7 @@ async def test_the_dashboard_migrates_cancels_recovers_and_restores(kairon, tmp_
     kairon.reach("reader", "Running")
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_dashboard_changes_power_states_and_drains(kairon, tmp_path):
     kairon.machine("power", nodeName="a")
     kairon.reach("power", "Running")
@@ -241,7 +241,7 @@ def test_the_relay_can_be_restricted(kairon):
     assert flags(",relay.enabled=false") == ["--no-relay"]
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_the_dashboard_of_the_chart_gives_each_user_their_own_permissions(kairon, tmp_path):
     async def sign_in(token):
         await page.reads("h1", "Sign in")

@@ -12,7 +12,7 @@ from tests.kairon.daemons import answers
 from tests.kairon.kubernetes.dashboard import dashboard, press, shows
 from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 TARGET = "iqn.2026-01.com.example:disk"
 PASSWORD = "twelve, or more"

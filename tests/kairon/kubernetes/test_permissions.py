@@ -11,7 +11,7 @@ from kairon.kinds.tables import read
 from tests.kairon.kubernetes import csi_driver, scenarios
 from tests.kairon.kubernetes.installation import CORE, KAIRON, installed
 
-pytestmark = pytest.mark.nightly
+pytestmark = pytest.mark.tier("nightly")
 
 ACCOUNT = "system:serviceaccount:kairon-system:"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"

@@ -13,7 +13,7 @@ from kairon.kinds.tables import SNAPSHOT
 from tests.kairon.network.namespaces import LAN
 
 # The first test also builds a Debian image.
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(7200)]
+pytestmark = [pytest.mark.tier("nightly"), pytest.mark.timeout(7200)]
 BOOT_S = 3000
 FILE, TEXT = "/etc/kairon/motd", 'a: "b" \\ ü 🎉\n  indented\n'
 

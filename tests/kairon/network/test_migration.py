@@ -68,7 +68,7 @@ async def cancelled_migration(world, guest, address, target):
     await waiting
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 async def test_a_guest_keeps_its_address_connections_and_policy(world, runtimes, tmp_path):
     guest = Guest(Cluster(world.client, "default"))
     spec = {"machineName": "web", "policy": {"allowCidrs": [f"{LAN}/32"], "allowPorts": ["tcp/8000"]}}

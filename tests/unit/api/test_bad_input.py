@@ -242,6 +242,7 @@ async def test_a_fault_inside_is_a_status_with_500(api: Api, monkeypatch: pytest
     assert "ZeroDivisionError" in answer.message
 
 
+@pytest.mark.tier("slow")
 @given(
     st.sampled_from(["GET", "POST", "PUT", "PATCH", "DELETE"]),
     st.lists(
@@ -275,6 +276,7 @@ def test_any_path_is_parsed_or_refused(method: str, parts: list[str]) -> None:
         assert "/" not in info.namespace + info.name
 
 
+@pytest.mark.tier("slow")
 @settings(
     suppress_health_check=[HealthCheck.function_scoped_fixture], max_examples=examples(150), deadline=None
 )

@@ -73,6 +73,7 @@ def test_malformed_label_selectors_are_400(selector: str) -> None:
     assert failure.value.message.startswith("unable to parse requirement:")
 
 
+@pytest.mark.tier("slow")
 @given(st.text(max_size=40), st.text(max_size=40))
 def test_any_text_is_a_selector_or_a_400(labels: str, fields: str) -> None:
     try:

@@ -34,7 +34,7 @@ def test_impossible_wiring_is_refused(section, cause):
         read_layouts("attic", section, octal_psram=True)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize(("name", "own"), [("devkit", set()), ("cardputer", {"audio", "card", "panel"})])
 def test_an_image_has_only_its_boards_drivers_and_pins(name, own):
     board = catalog.board(name)

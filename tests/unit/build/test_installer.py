@@ -89,7 +89,7 @@ def test_npm_is_needed(monkeypatch, tmp_path):
         web_tools.files()
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_users_registry_is_asked_and_must_have_the_pinned_bytes(monkeypatch, tmp_path):
     if shutil.which("npm") is None:
         raise MissingPackages(["npm"])

@@ -20,7 +20,7 @@ for words in json.loads(sys.argv[1]):
 """
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_verbs_without_a_network(tmp_path: Path) -> None:
     words = [
         ["boards"],

@@ -16,7 +16,7 @@ from kube32_build.generate import firmware, project
 
 from kube32.boards import catalog
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 ROOT = Path(__file__).resolve().parents[3]
 FIRMWARE = ROOT / "firmware"

@@ -151,7 +151,7 @@ def test_a_folder_without_a_project_is_an_error(tmp_path):
     assert done.exit_code == 1 and "kube32-cli new" in done.stdout
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_damaged_files_give_findings_and_an_error_whenever_deploy_refuses(tmp_path):
     chance = random.Random(1)
     new_project(tmp_path, "", "garage-door")

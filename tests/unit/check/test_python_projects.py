@@ -116,7 +116,7 @@ def test_an_example_has_no_warning_and_a_strict_test(tmp_path, folder):
     [
         *(("", template) for template in (DEVICE_TEMPLATES[0], EMPTY_TEMPLATE)),
         *(("python", template) for template in TEMPLATES),
-        *(pytest.param("c", template, marks=pytest.mark.nightly) for template in [*TEMPLATES][1:]),
+        *(pytest.param("c", template, marks=pytest.mark.tier("nightly")) for template in [*TEMPLATES][1:]),
         ("c", "http"),
     ],
 )

@@ -137,7 +137,7 @@ async def test_connections_are_used_again(peer: Pair) -> None:
     assert len(served.peers) == 1
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_slow_upload_does_not_inherit_the_timeout_of_a_stream(peer, monkeypatch):
     served, transport = peer
     monkeypatch.setattr("kube32.client.http.watch_socket", lambda sock: keep_alive(sock, 5, 2, 2, 300))

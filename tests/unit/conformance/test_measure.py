@@ -38,7 +38,7 @@ def measure(monkeypatch):
     return lambda name: import_module(f"measure.{name}")
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.skipif(not shutil.which("g++"), reason="needs g++")
 def test_each_condition_is_counted_and_can_be_switched(measure, tmp_path):
     numbers = count()

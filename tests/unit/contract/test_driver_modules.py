@@ -79,7 +79,7 @@ def test_a_switch_drives_only_the_restored_level(initial, active, saved, level):
     assert calls == [("k32_gpio_load", 4), ("esp32_gpio_write", 4, level), ("esp32_gpio_set_mode", 4, 1)]
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("commit", ["1ae0a7d3", "cd77f52a", "fd5d9d42"])
 def test_the_drivers_of_a_release_without_the_label_are_known(commit):
     """Otherwise an upgraded cluster would keep them."""

@@ -3,6 +3,7 @@
 from collections import Counter
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -37,6 +38,7 @@ changes = st.lists(
 )
 
 
+@pytest.mark.tier("slow")
 @given(changes)
 def test_a_load_kept_is_a_load_counted(steps: list[tuple[str, str, int, str, str, bool]]) -> None:
     kept, there = Load(), dict[str, Obj]()

@@ -92,7 +92,7 @@ async def test_a_namespace_with_a_finalizer_of_its_own_is_emptied_and_waits(cell
     await eventually(lambda: is_gone(cell))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_two_thousand_objects_do_not_keep_others_waiting(cell: Cell, clock: Clock) -> None:
     await cell.start()
     await make(cell)

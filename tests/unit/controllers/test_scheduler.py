@@ -134,7 +134,7 @@ async def test_a_gated_pod_says_so_and_is_bound_when_its_gates_are_gone(cell: Ce
     await cell.until(lambda: _bound(cell, "echo"))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_many_pods_are_bound_quickly_and_nobody_waits_for_that(cell: Cell, clock: Clock) -> None:
     for number in range(47):
         await cell.add_node(f"n{number}")

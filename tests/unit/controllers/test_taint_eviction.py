@@ -151,7 +151,7 @@ async def test_no_request_waits_for_a_pod_that_was_frozen_when_its_node_was_lost
     await cell.until(lambda: not is_held_up(cell.pod("p")))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_pod_without_an_owner_waits_for_its_worker_that_was_stopped(cell: Cell) -> None:
     """Its state is saved there, and nobody would start it again."""
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "r", "uid": "1", "controller": True}
@@ -168,7 +168,7 @@ async def test_a_pod_without_an_owner_waits_for_its_worker_that_was_stopped(cell
     assert cell.pods.get("default", "alone") is not None and not is_deleting(cell, "alone")
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_pod_with_hardware_leaves_a_lost_node_only_for_another_node_or_its_own_timeout(
     cell: Cell,
 ) -> None:

@@ -75,7 +75,7 @@ def test_make_alone_prints_help_and_installs_nothing(tmp_path: Path) -> None:
     assert set(targets) <= set(rules)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_demo_shows_the_progress_of_a_build(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     steps = [f"add_custom_command(OUTPUT {n} COMMAND touch {n})" for n in range(25)]
     target = f"add_custom_target(steps DEPENDS {' '.join(map(str, range(25)))})"

@@ -176,7 +176,7 @@ def test_unknown_sections_and_lying_lengths_are_shown(
     assert "section GLOBALS has 4294967295 bytes" in facts["problem"]
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_huge_file_takes_little_memory(tmp_path: Path) -> None:
     pages = 4096
     path = tmp_path / "huge.k32s"

@@ -86,7 +86,7 @@ def test_a_value_goes_on_in_the_next_sectors() -> None:
     assert 16 < firsts[3] < 4096
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", range(3))
 def test_a_flipped_bit_costs_one_record_and_is_said(seed: int) -> None:
     flash, state = filled(60, seed)
@@ -230,6 +230,7 @@ def fences() -> st.SearchStrategy[bytes]:
     )
 
 
+@pytest.mark.tier("slow")
 @settings(max_examples=EXAMPLES, deadline=None)
 @given(st.data())
 def test_no_image_makes_a_reader_fail(data: st.DataObject) -> None:

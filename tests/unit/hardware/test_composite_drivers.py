@@ -142,7 +142,7 @@ def test_a_change_of_mode_ends_manual_and_timed_commands():
     assert (room.after(3)["activity"], heater.is_high) == ("off", False)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_cover_pulses_and_follows_a_named_output():
     relays = Board(GARDEN["python"])
     door = Caller("cover", {"relays": relays}, opener="relays.beds", travel_s=2)

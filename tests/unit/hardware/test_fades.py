@@ -38,7 +38,7 @@ def levels(rig, *waits):
     return [rig.run(seconds) or level(rig) for seconds in waits]
 
 
-@pytest.mark.parametrize("seconds", [0.2, 2, 39, 41, pytest.param(600, marks=pytest.mark.long)])
+@pytest.mark.parametrize("seconds", [0.2, 2, 39, 41, pytest.param(600, marks=pytest.mark.tier("slow"))])
 def test_a_fade_follows_a_straight_line_in_small_steps(seconds):
     rig = light()
     report = rig.send(ON, over_s=seconds)

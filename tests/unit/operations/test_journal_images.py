@@ -157,7 +157,7 @@ def test_a_sector_without_a_header_is_known_by_its_neighbours(worn: Path, tmp_pa
     assert live(new) == live(worn)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", range(12))
 def test_flipped_bytes_cost_only_the_records_that_had_them(worn: Path, tmp_path: Path, seed: int) -> None:
     """No verb ever fails in another way than with a sentence."""
@@ -272,7 +272,7 @@ def test_a_key_cannot_steer_the_terminal(tmp_path: Path) -> None:
     assert "the record of /registry/\\x1b[2Ja/\\x9bx is not a valid object" in run("check", file)[1]
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("verb", ["dump", "check", "stats", "stats -o json"])
 def test_output_that_nobody_takes(worn: Path, verb: str) -> None:
     """A reader that has gone is no fault, a full disk is one; neither ends in a traceback."""

@@ -134,7 +134,7 @@ def test_a_page_of_0_6_0_keeps_its_series_and_fills_the_free_plots(read):
     assert Rig().history().kept_series == []
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_numbers_have_a_sensible_precision():
     if not shutil.which("node"):
         raise MissingPackages(["nodejs"])

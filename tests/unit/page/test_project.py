@@ -103,7 +103,7 @@ def test_any_project_gets_valid_names():
     assert all(is_dns_label(name) and name[0].isalpha() for name in names)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_page_words_reasons_as_the_cli_does(read):
     if not shutil.which("node"):
         raise MissingPackages(["nodejs"])

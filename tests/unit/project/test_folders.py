@@ -110,7 +110,7 @@ def test_secrets_without_values_or_readers_are_no_mistake(tmp_path):
     assert done.exit_code == 0 and "no program, driver or page that reads it" in done.stderr
 
 
-@pytest.mark.parametrize("has_git", [False, pytest.param(True, marks=pytest.mark.long)])
+@pytest.mark.parametrize("has_git", [False, pytest.param(True, marks=pytest.mark.tier("slow"))])
 @pytest.mark.parametrize(
     ("patterns", "is_ignored"),
     [

@@ -64,7 +64,7 @@ def test_a_folder_without_a_source_says_how_to_get_one(tmp_path: Path) -> None:
         build(Project(tmp_path))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_source_gets_the_c_library_only_if_it_needs_one(tmp_path: Path) -> None:
     new_project(tmp_path / "hello", "c")
     main = tmp_path / "hello" / "main.c"

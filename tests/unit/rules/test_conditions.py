@@ -53,7 +53,7 @@ def condition(dice):
     return " or ".join(" and ".join(text for text, _ in terms) for terms in groups), truth
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", range(30))
 def test_a_condition_is_true_false_or_unknown_as_in_three_valued_logic(seed):
     dice = random.Random(seed)

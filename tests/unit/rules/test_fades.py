@@ -72,7 +72,7 @@ def test_a_stop_skips_the_last_fade():
     assert (site.level("lamp"), site.log[-1]) == (0, "cycle: stopped by a command: lamp off")
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_running_light_of_0_7_0_gets_only_members_that_it_knows(monkeypatch):
     file = release("cd77f52a", with_firmware=False).tree / "host/kube32/contract/drivers/light.wasm"
     released = wasmtime.Module(drivers.ENGINE, file.read_bytes())
@@ -115,7 +115,7 @@ def test_a_mistake_is_named(action, problem):
         compiled(rules(f"when: door.open, then: {action}"))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize(
     "rule",
     [

@@ -64,7 +64,7 @@ def violations(rig, count, *, is_released=False):
     return found, reports, checks
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_invariants_hold_at_the_pins(node):
     rig = world.World(node, objects.module(), driver_module("switch"), driver_module("light"))
     found, reports, checks = violations(rig, CASES, is_released=bool(os.environ.get("KUBE32_RULES_RELEASED")))
@@ -72,7 +72,7 @@ def test_the_invariants_hold_at_the_pins(node):
     assert checks > 3 * CASES
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_they_hold_for_python_outputs_whose_sensors_fail(node):
     rig = world.World(node, objects.module(), None, driver_module("light"))
     count = min(CASES // 8, 5000)  # each start of a Python pod grows its memory by a page
@@ -81,7 +81,7 @@ def test_they_hold_for_python_outputs_whose_sensors_fail(node):
     assert checks > 2 * count
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("drivers", ["built-in", "python"])
 def test_sequences_stop_and_their_followers_do_not_drop_out(node, drivers):
     switch = driver_module("switch") if drivers == "built-in" else None

@@ -26,7 +26,7 @@ def switched(site, name):
     return [is_on for _, changed, is_on in site.changes if changed == name]
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_thermostat_of_the_guide():
     site = Site(example("A thermostat"))
     for temperature, level in ((20.5, 0), (20.4, 100), (21.5, 100), (21.6, 0), (18, 100)):
@@ -51,7 +51,7 @@ def test_the_thermostat_of_the_guide():
     assert site.level("heater") == 0
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_cut_off_of_the_guide():
     site = Site(example("A cut-off"), air={"humidity_pct": 35})
     site.tick_ms = 10_000
@@ -67,7 +67,7 @@ def test_the_cut_off_of_the_guide():
     assert site.reasons()[0].endswith("the time limit of valve has run out")
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_motion_light_of_the_guide():
     site = Site(example("A motion light"), "2026-06-01T21:55+02:00")
     site.tick_ms = 5000

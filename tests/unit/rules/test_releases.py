@@ -14,7 +14,7 @@ from kube32.formats import yaml_io
 from kube32.rules import RulesError
 from kube32.rules.objects import PROGRAM_ANNOTATION
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 RELEASES = Path(__file__).parents[2] / "e2e/durability/releases"
 # What cc1eeec1-rules.yaml was rendered from.
 SOURCE = """timezone: Europe/Berlin

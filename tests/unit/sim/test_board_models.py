@@ -38,7 +38,7 @@ def test_a_board_with_other_partitions_says_so(builds):
     assert "flash is not modeled" in gap
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_prebuilt_program_with_a_heap_runs_only_its_own_board(monkeypatch):
     monkeypatch.setenv(boards.PROGRAM_VARIABLE, str(cardputer()))
     assert boards.model("cardputer") == boards.Model(cardputer())

@@ -100,8 +100,8 @@ class Day:
         self.now = float(DAY_S)
 
 
-@pytest.mark.nightly
-@pytest.mark.long
+@pytest.mark.tier("nightly")
+@pytest.mark.tier("slow")
 def test_a_busy_day_leaves_ten_years_of_life() -> None:
     day = Day()
     day.run()
@@ -152,7 +152,7 @@ def history(flash: MemoryFlash, keys: int, value_bytes: int, updates: int) -> No
 FULL = BOARD.journal_live_bytes // stored_bytes(34, 1002)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize(
     ("keys", "value_bytes", "updates"),
     [(40, 600, 20_000), (4_000, 40, 1_000), (FULL, 1_000, 1_000)],

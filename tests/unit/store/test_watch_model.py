@@ -24,6 +24,9 @@ from kube32.store import (
     WatchStream,
 )
 
+pytestmark = pytest.mark.tier("slow")
+
+
 RING = 6
 BOOT = 5
 PODS, MAPS = "/registry/pods/", "/registry/configmaps/"

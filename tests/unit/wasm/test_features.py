@@ -120,6 +120,7 @@ WHOLE = bytes(
 )
 
 
+@pytest.mark.tier("slow")
 @settings(
     max_examples=examples(400), deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture]
 )

@@ -1,5 +1,6 @@
 """Generated pods: after moves the next 1,000 calls answer as those of a pod that never moved."""
 
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from tests.lane import examples
@@ -7,6 +8,9 @@ from tests.unit.wasm.conftest import Lab, freeze
 
 from kube32.contract import LIMITS
 from kube32.formats.k32s import decode
+
+pytestmark = pytest.mark.tier("slow")
+
 
 PAGE = 65536
 CALLS = 1000

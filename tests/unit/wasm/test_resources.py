@@ -30,7 +30,7 @@ def descriptors() -> int:
     return len(list(Path("/proc/self/fd").iterdir()))
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_thousand_pods_leave_no_memory_and_no_descriptors(lab: Lab, tmp_path: Path) -> None:
     module = lab.engine.load(bytes(wasmtime.wat2wasm(EXPORTED)))
     mounts, heap = [Mount("/tmp", tmp_path, read_only=False, quota=1000)], Heap()

@@ -5,6 +5,9 @@ from collections.abc import Awaitable, Callable
 import pytest
 import yaml
 
+pytestmark = pytest.mark.tier("slow")
+
+
 Kubectl = Callable[..., Awaitable[str]]
 APPLY = ("apply", "--server-side", "-f", "-")
 MANIFEST = """

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from tests.lane import examples
@@ -9,6 +10,9 @@ from tests.lane import examples
 from kube32.api.computed import Views
 from kube32.contract import LIMITS, resource_of
 from kube32.store import Change, NotFound, Store
+
+pytestmark = pytest.mark.tier("slow")
+
 
 Obj = dict[str, Any]
 SPACES = ("default", "other")

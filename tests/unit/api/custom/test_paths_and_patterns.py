@@ -55,6 +55,7 @@ def test_a_path_that_cannot_be_read_is_refused(path: str) -> None:
         JsonPath(path)
 
 
+@pytest.mark.tier("slow")
 @given(st.text(alphabet=".[]*?@()'\"=<>!:,ab01-\\{} ", max_size=40))
 def test_any_text_is_a_path_or_refused(text: str) -> None:
     try:
@@ -133,6 +134,7 @@ def test_a_pattern_matches_what_pythons_own_engine_matches(pattern: str) -> None
         assert compiled.search(text, [10_000]) == bool(python.search(text)), text
 
 
+@pytest.mark.tier("slow")
 @given(st.text(alphabet="ab|*+?(){}[]^$.\\12,-dwsbpL:", max_size=30), st.text(alphabet="ab1 \n", max_size=20))
 def test_any_text_is_a_pattern_or_refused(pattern: str, text: str) -> None:
     try:

@@ -168,6 +168,7 @@ async def test_a_module_goes_some_time_after_the_last_object_that_names_it(api: 
     assert (await data(api, wasm)).status == 404
 
 
+@pytest.mark.tier("slow")
 async def test_a_pod_that_is_replaced_by_force_keeps_its_module(api: Api, kubectl: Kubectl) -> None:
     """kubectl sends what it has read, after it has deleted the pod."""
     wasm = module()
@@ -186,6 +187,7 @@ async def test_a_dry_run_and_a_refused_object_leave_nothing(api: Api) -> None:
     assert (await data(api, wasm)).status == 404
 
 
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("flags", [[], ["--server-side"]])
 @pytest.mark.parametrize("size", [0, 200_000])
 async def test_applying_the_same_file_again_changes_nothing(

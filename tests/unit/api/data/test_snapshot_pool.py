@@ -155,6 +155,7 @@ def test_forgetting_frees_the_room() -> None:
 Step = tuple[str, str, int]
 
 
+@pytest.mark.tier("slow")
 @given(
     st.lists(
         st.tuples(st.sampled_from(["put", "cut", "forget"]), st.sampled_from("abcd"), st.integers(0, 700))

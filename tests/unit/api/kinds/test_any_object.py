@@ -82,7 +82,7 @@ def _fields(draw: st.DrawFn, name: str, depth: int) -> dict[str, Any]:
     return made
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("kind", KINDS)
 @given(data=st.data())
 @settings(max_examples=examples(40), deadline=None, suppress_health_check=list(HealthCheck))

@@ -9,6 +9,9 @@ from tests.unit.api.conftest import Kubectl
 from kube32.api.schema import schemas
 from kube32.contract import RESOURCES
 
+pytestmark = pytest.mark.tier("slow")
+
+
 SECRET = "eyJhdXRocyI6eyJyIjp7InVzZXJuYW1lIjoidSIsInBhc3N3b3JkIjoicCIsImF1dGgiOiJkVHB3In19fQ=="
 CREATES: list[tuple[str, str, dict[str, Any]]] = [
     (

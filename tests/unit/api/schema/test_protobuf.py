@@ -134,6 +134,7 @@ async def test_broken_bodies_are_a_status(api: Api, body: bytes, code: int, said
     assert said in answer.message
 
 
+@pytest.mark.tier("slow")
 @given(st.binary(max_size=80), st.sampled_from(["Pod", "Event", "Node", "Secret"]))
 def test_any_bytes_are_read_or_refused(data: bytes, kind: str) -> None:
     try:

@@ -113,6 +113,7 @@ def test_malformed_bytes_are_refused(data: bytes) -> None:
         protobuf.decode(data)
 
 
+@pytest.mark.tier("slow")
 @given(st.sampled_from([NAMESPACE, CONFIGMAP, SECRET]), st.data())
 def test_any_damage_is_read_or_refused_and_never_breaks_the_reader(source: str, data: Any) -> None:
     damaged = bytearray(bytes.fromhex(source))

@@ -26,6 +26,7 @@ def test_the_dictionary_is_that_of_spdy_3() -> None:
     assert zlib.adler32(DICTIONARY) == 0xE3C6A7C2
 
 
+@pytest.mark.tier("slow")
 @given(st.integers(1, 40))
 def test_frames_are_read_however_they_are_cut(size: int) -> None:
     peer = Peer()
@@ -96,6 +97,7 @@ def test_a_cut_header_block_is_refused() -> None:
         list(Decoder().feed(control(1, b"\0" * 10 + block)))
 
 
+@pytest.mark.tier("slow")
 @given(st.binary(max_size=400))
 def test_no_bytes_crash_the_decoder(data: bytes) -> None:
     try:

@@ -190,7 +190,7 @@ async def test_a_definition_goes_without_a_word_on_the_terminal(api: Api) -> Non
     assert not unheard
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_server_whose_disk_hangs_is_not_ready(api: Api, flash: Flash) -> None:
     assert (await api.get("/readyz")).status == 200
     thawed, real = threading.Event(), flash.sync

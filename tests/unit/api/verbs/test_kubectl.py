@@ -2,10 +2,14 @@
 
 from pathlib import Path
 
+import pytest
 from tests.patience import PATIENCE
 from tests.unit.api.conftest import Kubectl
 
 from kube32.contract import text
+
+pytestmark = pytest.mark.tier("slow")
+
 
 MANIFEST = """
 apiVersion: v1

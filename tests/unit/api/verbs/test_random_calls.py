@@ -18,6 +18,9 @@ from kube32.api.http import Response
 from kube32.api.server import ApiServer
 from kube32.contract import limits_for
 
+pytestmark = pytest.mark.tier("slow")
+
+
 SPACE = "/api/v1/namespaces/default"
 KINDS = {"configmaps": "ConfigMap", "secrets": "Secret", "services": "Service"}
 NAMES = ["a", "b", "c"]
@@ -225,7 +228,6 @@ class Machine:
         assert len(set(versions)) == len(versions)
 
 
-@pytest.mark.long
 @settings(max_examples=examples(60), deadline=None)
 @given(st.lists(st.one_of(CALL, CALL, CALL, WATCH), min_size=5, max_size=60))
 def test_what_was_answered_is_stored_and_watches_tell_all_of_it(pki_dir: Path, steps: list[Any]) -> None:

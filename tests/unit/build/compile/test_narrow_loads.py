@@ -10,7 +10,7 @@ from tests.unit.build.device import images
 
 from kube32.boards import catalog
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 pytest.importorskip("elftools", reason="pyelftools is not installed")
 
 CODE, DATA = 0x42000020, 0x3C000020

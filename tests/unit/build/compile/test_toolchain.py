@@ -17,7 +17,7 @@ from kube32_build.steps import run
 
 from kube32.console.errors import UserError
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 CONTENT = b"a table of a core"
 

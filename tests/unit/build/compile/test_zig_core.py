@@ -4,7 +4,7 @@ import pytest
 from kube32_build.compile import build
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_it_links_without_compiling_the_whole_cpp_library(tmp_path, monkeypatch):
     monkeypatch.setattr(build, "folder", lambda *_: tmp_path)
     build.build("native", "zig", target="k32core")

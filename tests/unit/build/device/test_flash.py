@@ -41,7 +41,7 @@ def test_a_new_board_gets_the_firmware_and_is_seen_to_run(run: Run, usb: Usb, fi
     assert chip.starts == 1
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_an_image_for_signed_updates_is_flashed_only_with_its_signature(run, usb, tmp_path):
     chip = new_chip()
     usb.plug(chip)

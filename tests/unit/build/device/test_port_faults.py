@@ -190,7 +190,7 @@ def sent(monkeypatch):
     return lines
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_every_board_ends_ready_and_no_other_is_touched(tmp_path, sent, seed):
     chance = random.Random(seed)

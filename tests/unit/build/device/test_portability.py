@@ -30,7 +30,7 @@ def test_the_firmware_as_a_process_needs_linux(run, monkeypatch):
     assert ended.code == 2 and "k32node needs Linux" in ended.err
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_build_flash_provision_and_monitor(tmp_path):
     images.write(tmp_path / "compiled", app_bytes=6000)
     python = tmp_path / "Scripts" / "python.exe"  # stands in for ESP-IDF

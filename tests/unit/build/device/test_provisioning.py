@@ -55,7 +55,7 @@ def test_every_valid_ssid_and_key_is_sent(run: Run, usb: Usb, monkeypatch, netwo
     assert board.settings[verb] == value
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_a_lost_setting_is_repeated_and_wifi_comes_last(run: Run, usb: Usb, monkeypatch):
     monkeypatch.setattr(provisioning, "ANSWER_S", 1.5)
     board = plug(usb, {"TOKEN": ["K32_OK:API\r\n"]})  # only a late answer to the command before

@@ -18,7 +18,7 @@ from tests.unit.build.device import images
 from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS, TYPE, Decoder, Frame
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 PLANE = "--control-plane"
 
 

@@ -26,7 +26,7 @@ def stored_share(selected):
     return sum(map(len, stored)) / sum(len(gzip.compress(content)) for content in contents)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_segments_make_valid_gzip_and_shared_schemas_are_stored_once():
     of_groups = [d for d in documents.embedded(None) if d.path.startswith("/openapi/v3/")]
     for document in of_groups:
@@ -39,7 +39,7 @@ def test_segments_make_valid_gzip_and_shared_schemas_are_stored_once():
     assert stored_share([d for d in documents.embedded(None) if not d.is_gzip]) < 0.75
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 def test_the_decoder_reads_every_block_type_length_and_distance(tmp_path):
     (tmp_path / "driver.cpp").write_text(DRIVER)
     includes = [f"-I{paths.FIRMWARE}", f"-I{paths.FIRMWARE / 'include'}"]

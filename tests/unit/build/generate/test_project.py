@@ -25,7 +25,7 @@ from kube32.console.errors import UserError
 from kube32.contract import limits_for
 from kube32.formats import yaml_io
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 HOSTILE = [
     '"',
@@ -63,7 +63,7 @@ def devkit(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return folder
 
 
-@pytest.mark.nightly
+@pytest.mark.tier("nightly")
 @pytest.mark.parametrize("name", ESP_BOARDS)
 def test_the_same_board_gives_the_same_project(name: str, tmp_path: Path) -> None:
     done = render(name, tmp_path / "one")

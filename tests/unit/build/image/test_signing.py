@@ -21,7 +21,7 @@ from tests.unit.build.device import images
 from kube32.boards import catalog
 from kube32.formats import firmware_image
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 pytest.importorskip("espsecure", reason="esptool is not installed")
 
 

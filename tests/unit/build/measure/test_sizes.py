@@ -12,7 +12,7 @@ from kube32_build.measure import stacks
 from tests.unit.build.device import images
 from tests.unit.build.sized_program import built as built
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.tier("slow")
 
 pytest.importorskip("elftools", reason="pyelftools is not installed")
 

@@ -274,7 +274,7 @@ async def test_templates_that_have_no_room_in_the_history_still_roll_over(world:
     assert "template" in world.status()["history"][-1]
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_slip_of_the_finger_makes_no_more_pods_than_may_wait(world: World) -> None:
     await world.create(deployment(replicas=100_000))
     waiting, room = LIMITS.workload_waiting_pods, 330
@@ -290,8 +290,8 @@ async def test_a_slip_of_the_finger_makes_no_more_pods_than_may_wait(world: Worl
     await world.until(lambda: len(world.alive()) == 1 and not world.condition("ReplicaFailure"))
 
 
-@pytest.mark.nightly
-@pytest.mark.long
+@pytest.mark.tier("nightly")
+@pytest.mark.tier("slow")
 async def test_a_job_makes_no_more_pods_than_may_wait(world: World) -> None:
     await world.create(job(parallelism=100_000, completions=100_000))
     await world.until(lambda: len(world.alive()) == 330 + LIMITS.workload_waiting_pods)

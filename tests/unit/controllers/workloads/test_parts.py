@@ -68,6 +68,7 @@ def test_pods_with_neighbours_go_earlier_and_those_that_move_last() -> None:
     assert [p["metadata"]["name"] for p in moving] == ["serves", "moves"]
 
 
+@pytest.mark.tier("slow")
 @given(st.sets(st.integers(0, 300)))
 def test_spans_of_indexes_read_back(indexes: set[int]) -> None:
     assert parse_spans(spans(indexes), 301) == indexes

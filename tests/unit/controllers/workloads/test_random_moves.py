@@ -20,7 +20,7 @@ def endpoints(obj: Obj | None) -> list[tuple[str, str]]:
     return sorted((row["targetRef"]["name"], row["nodeName"]) for row in rows)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize("seed", range(4))
 async def test_no_pod_is_too_many_whatever_happens_when(world: World, seed: int) -> None:
     chance = random.Random(seed)

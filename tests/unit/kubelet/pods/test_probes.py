@@ -126,7 +126,7 @@ async def test_a_post_start_hook_that_fails_ends_the_container(bench: Bench) -> 
     await tools.until(lambda: tools.status(bench.cluster.pod("deaf"))["restartCount"] >= 1)
 
 
-@pytest.mark.long
+@pytest.mark.tier("slow")
 async def test_a_probe_that_waits_too_long_fails_and_does_not_end_the_call(bench: Bench) -> None:
     node = await bench.node()
     slow = {"livenessProbe": probe(timeoutSeconds=1, failureThreshold=30)}
