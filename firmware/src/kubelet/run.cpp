@@ -113,6 +113,10 @@ std::optional<std::string_view> Run::env(std::string_view name) {
     return environment_.find(name);
 }
 
+std::string Run::guards() {
+    return settings_.object != nullptr ? (*settings_.object)->annotation(names::ann_guards) : std::string();
+}
+
 std::optional<JoinedString> Run::argument(uint32_t index) {
     return index < arguments_.size() ? std::optional(JoinedString{{arguments_[index]}}) : std::nullopt;
 }

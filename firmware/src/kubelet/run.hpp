@@ -202,6 +202,7 @@ class Run final : public wasm::PodServices, public wasm::Carried {
     uint64_t unix_ms() override;
     uint32_t random() override;
     std::optional<std::string_view> env(std::string_view name) override;
+    std::string guards() override;
     std::optional<wasm::JoinedString> argument(uint32_t index) override;
     std::optional<wasm::JoinedString> variable(uint32_t index) override;
     bool has(abi::Grant grant) override { return settings_.grants >> unsigned(grant) & 1; }

@@ -122,6 +122,7 @@ void ChannelTable::close_all() {
         hub_.leave(*channel.queue);
     }
     open_.clear();
+    hub_.interlocks_.forget(this);
 }
 
 } // namespace kube32::wasm

@@ -44,6 +44,8 @@ limits:
   state_bytes: 1024        # k32_state_save
   channels: 16             # that one pod has open
   channel_messages: 16     # waiting in one channel; more is -11
+  interlock_members: 16    # that one container announces with k32_interlock
+  interlock_name_bytes: 96
   key_bytes: 64            # the name of a variable
   type_bytes: 127          # Content-Type of k32_resp_begin
   early_headers: 8         # before k32_resp_begin
@@ -132,6 +134,9 @@ constants:
   # The flags of k32_net_connect, k32_net_accept and k32_net_tls, and the bits of k32_net_status.
   K32_NET_UDP: 0x10000
   K32_NET_VERIFY: 1
+  K32_INTERLOCK_READ: 0
+  K32_INTERLOCK_RELEASE: 1
+  K32_INTERLOCK_CLAIM: 2
   K32_NET_READABLE: 1
   K32_NET_WRITABLE: 4
   K32_NET_PEER_BYTES: 6
@@ -255,6 +260,7 @@ exports:
 # b bytes, o bytes that are written, w uint32_t, I int32_t, F and G floats that are written or read. waits: a call may take
 # long, and the node does something else meanwhile. extension: only this Kube32 has it; elsewhere a call to it traps.
 # since: the release that added it, as "MAJOR.MINOR". Give it to every new function, so that pods avoid nodes that lack it.
+# announced_by: instead of `since`, a variable that only nodes with the function provide. Callers check it first.
 functions:
   k32_resp_begin: {type: v(iii), group: http, params: "status:i type:s type_len:u",
     doc: "Starts the response; later calls are ignored. The content type defaults to application/json."}
@@ -498,3 +504,5 @@ functions:
     doc: "Starts TLS as a client on an outgoing TCP connection. K32_NET_VERIFY checks the server's name and certificate against the roots, in PEM or DER, or without any against the public ones and the cluster's."}
   k32_net_close: {type: i(i), extension: true, group: sockets, grant: sockets, params: "id:u",
     doc: "Frees the id. The node still sends the data that it has taken."}
+  k32_interlock: {type: i(iii), extension: true, announced_by: DEVICE_GUARDS, group: events, grant: ipc, params: "name:s name_len:u operation:u",
+    doc: "For drivers that have the variable DEVICE_GUARDS. K32_INTERLOCK_CLAIM gives an output the node's next claim number, and K32_INTERLOCK_RELEASE gives it 0. These and K32_INTERLOCK_READ return the number. K32_ERR_NOENT if no running container of the namespace has set it."}

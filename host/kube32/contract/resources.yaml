@@ -839,6 +839,9 @@ names:
   ann_rules_program: kube32.io/rules-program     # of a rules pod: the compiled rules, in base64
   ann_rules_spec: kube32.io/rules-spec           # a hash of what cannot change in a running rules pod
   rules_spec_key: spec                           # the ConfigMap that has this hash under this key owns the pod
+  rules_guards_key: guards                       # of that ConfigMap: the outputs that its rules can block, and its interlocks
+  ann_guards: kube32.io/guards                   # of a driver pod: those of them that concern its Device
+  variable_guards: DEVICE_GUARDS                 # always has the present value of that annotation
   finalizer_rules: kube32.io/rules-restart       # keeps a deleted rules pod until it is replaced
   limit_prefix: "[LIMIT] "  # of a log line in which a node reports an exceeded limit
   handler_failed_prefix: "[python] a handler failed: "  # of a log line that becomes an Event

@@ -164,8 +164,8 @@ class Controllers:
             self._budgets(watches),
             self._routes(watches),
         ]
-        self._devices = DeviceController(client, watches, self._recorder(NAMES.event_component_devices))
         summaries = watches["rules"] = Informer(client, "ConfigMap", label_selector=NAMES.label_rules)
+        self._devices = DeviceController(client, watches, self._recorder(NAMES.event_component_devices))
         about_rules = self._recorder(NAMES.event_component_devices)
         work += [self._devices, RulesController(client, pods, summaries, about_rules)]
         for informer in watches.values():

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 
 from kube32.contract import ABI, Limits
 from kube32.formats.k32s import Channel
+from kube32.wasm.interlocks import Interlocks
 
 _MOST = ABI.limits
 _AGAIN = ABI.errors["K32_ERR_AGAIN"]
@@ -25,6 +26,7 @@ class ChannelHub:
         self.lock = threading.Lock()
         self._queues: dict[tuple[str, str], tuple[deque[bytes], list[ChannelTable]]] = {}
         self._waiting_bytes = 0
+        self.interlocks = Interlocks()
 
     def attach(self, namespace: str) -> "ChannelTable":
         """A pod's channels, none open yet."""
@@ -120,6 +122,11 @@ class ChannelTable:
             self._hub.leave(name, self)
             return 0
 
+    def interlock(self, name: bytes, operation: int) -> int:
+        """k32_interlock, whose names have the scope of a channel's."""
+        with self._hub.lock:
+            return self._hub.interlocks.operate(self, self.namespace, name, operation)
+
     def snapshot(self) -> list[Channel]:
         """The open channels by handle."""
         with self._hub.lock:
@@ -133,11 +140,12 @@ class ChannelTable:
                 self._add(channel.handle, channel.name)
 
     def detach(self) -> None:
-        """The pod has ended: closes all."""
+        """The pod has ended: closes all, and withdraws its members of interlocks."""
         with self._hub.lock:
             for name in self._open.values():
                 self._hub.leave(name, self)
             self._open.clear()
+            self._hub.interlocks.forget(self)
 
     def _add(self, handle: int, name: str) -> None:
         self._open[handle] = name

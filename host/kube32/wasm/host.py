@@ -199,6 +199,7 @@ class HostServices:
     `blobs` the one with the node's blobs, None if it keeps none, of which the pod may open `blob_names`. `heap` is the
     node's memory for pods. `args` is the argv of a WASI program. `outputs` collects the pins that the pod sets.
     `save_state` and `load_state` use the workload's saved state, and may return an error of the ABI.
+    `guards` returns the present value of the annotation kube32.io/guards.
     """
 
     log: Callable[[str], None]
@@ -223,3 +224,4 @@ class HostServices:
     edges: EdgeQueue = field(default_factory=EdgeQueue)
     guard: Guard | None = None
     sockets: Sockets | None = None
+    guards: Callable[[], str] = lambda: ""

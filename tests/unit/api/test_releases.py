@@ -46,6 +46,6 @@ async def test_a_pod_gets_the_release_of_its_newest_import(api, monkeypatch, is_
 
 def test_a_new_host_function_names_its_release():
     """Without `since`, its pods would go to nodes of the previous release and trap there."""
-    assert sum(not function.since for function in ABI.functions.values()) == 121
+    assert sum(not (each.since or each.announced_by) for each in ABI.functions.values()) == 121
     dated = [release_of(function.since) for function in ABI.functions.values() if function.since]
     assert all(release and release <= release_of(__version__) for release in dated)

@@ -170,6 +170,7 @@ def test_the_abi_is_the_public_one_and_the_extensions() -> None:
         "k32_uart_receive",
         "k32_uart_setup",
         "k32_i2c_transfer",
+        "k32_interlock",
         "k32_key_event",
         "k32_onewire_transfer",
         "k32_pulse_capture",

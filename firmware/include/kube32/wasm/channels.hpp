@@ -6,6 +6,7 @@
 
 #include "kube32/base/bytes.hpp"
 #include "kube32/generated/limits.hpp"
+#include "kube32/wasm/interlocks.hpp"
 
 #include <memory>
 #include <optional>
@@ -41,6 +42,7 @@ class ChannelHub {
     std::string take(Queue &queue);
 
     std::vector<std::unique_ptr<Queue>> queues_;
+    Interlocks interlocks_;
     const uint64_t most_bytes_; // of all messages that wait
     uint64_t waiting_bytes_ = 0;
 };
@@ -60,7 +62,12 @@ class ChannelTable {
     // The oldest message, which is gone then. Without one, `error` says why: -11 or -9.
     std::optional<std::string> receive(uint32_t handle, int32_t &error);
     int32_t close(uint32_t handle);
+    // Also withdraws the pod's members of interlocks.
     void close_all();
+    // Their names have the scope of a channel's.
+    int32_t interlock(std::string_view name, uint32_t operation) {
+        return hub_.interlocks_.operate(this, space_, name, operation);
+    }
 
     // The open channels by handle, and opening them again under their handles.
     uint32_t count() const { return uint32_t(open_.size()); }

@@ -107,6 +107,8 @@ class PodServices {
     virtual uint64_t unix_ms() = 0;
     virtual uint32_t random() = 0;
     virtual std::optional<std::string_view> env(std::string_view name) = 0;
+    // The present value of the annotation kube32.io/guards.
+    virtual std::string guards() { return {}; }
     // For WASI: an entry of argv, and of the environment sorted by name. Nothing past the last.
     virtual std::optional<JoinedString> argument(uint32_t) { return std::nullopt; }
     virtual std::optional<JoinedString> variable(uint32_t) { return std::nullopt; }

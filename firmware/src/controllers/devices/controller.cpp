@@ -1,6 +1,7 @@
 // Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device.
 #include "kube32/controllers/controller.hpp"
 
+#include "guards.hpp"
 #include "health.hpp"
 #include "objects.hpp"
 
@@ -26,12 +27,21 @@ using namespace api;
 class DeviceController final : public Controller {
   public:
     explicit DeviceController(Cluster &in) : Controller(in), health_(in, *this) {
+        cluster.subscribe(Kind::ConfigMap, *this);
         cluster.subscribe(Kind::Pod, *this);
         cluster.subscribe(Kind::Service, *this);
         watch(Kind::Device);
     }
 
     void changed(Kind kind, const Value &old, const Value &now) override {
+        if (kind == Kind::ConfigMap) {
+            if (old["data"].has(names::rules_guards_key) || now["data"].has(names::rules_guards_key)) {
+                for (const Value each : cluster.list(Kind::Device, namespace_of(now ? now : old))) {
+                    add(key_of(each));
+                }
+            }
+            return;
+        }
         std::string key = key_of(now ? now : old);
         if (kind == Kind::Pod) {
             key.resize(key.ends_with("-driver") ? key.rfind('-') : 0);
@@ -81,7 +91,7 @@ class DeviceController final : public Controller {
                 is_retry_due(key, pod)) {
                 return cluster.remove(pod);
             }
-            if (labels_of(pod) != labels) {
+            if (device::set_guards(cluster, owner, pod) || labels_of(pod) != labels) {
                 pod.set_at("metadata.labels", labels);
                 return cluster.update(pod);
             }
@@ -119,6 +129,7 @@ class DeviceController final : public Controller {
                 connect_to_named_devices(owner, pod);
             }
         }
+        device::set_guards(cluster, owner, pod);
         K32_TRY(cluster.create(Kind::Pod, pod));
         cluster.event(owner, names::event_component_devices, events::SuccessfulCreate, name_of(pod));
         return {};

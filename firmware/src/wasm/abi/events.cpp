@@ -1,5 +1,5 @@
-// Events and channels: k32_event_emit, k32_publish, kube32_channel_*. Of a channel only its opening needs the
-// grant.
+// Events and channels: k32_event_emit, k32_publish, kube32_channel_*, k32_interlock. Of a channel only its
+// opening needs the grant.
 #include "host_call.hpp"
 
 #include "kube32/formats/utf8.hpp"
@@ -79,6 +79,16 @@ uint64_t HostCall::receive(bool waits, int32_t otherwise) {
 
 uint64_t HostCall::kube32_channel_close() {
     return result(services().channels().close(a[0]));
+}
+
+uint64_t HostCall::k32_interlock() {
+    if (denied()) {
+        return result(K32_ERR_PERM);
+    }
+    if (!memory.holds(a[0], a[1])) {
+        return result(K32_ERR_FAULT);
+    }
+    return result(services().channels().interlock(text(a[0], a[1]), a[2]));
 }
 
 } // namespace kube32::wasm

@@ -1,6 +1,8 @@
 // Host functions about the pod and its node: log, clocks, randomness, environment, memory, waiting, the end.
 #include "host_call.hpp"
 
+#include "kube32/generated/names.hpp"
+
 namespace kube32::wasm {
 
 using namespace abi;
@@ -37,7 +39,10 @@ uint64_t HostCall::k32_env_get() {
     if (a[1] == 0 || a[1] > key_bytes || !memory.holds(a[0], a[1]) || !memory.holds(a[2], a[3])) {
         return result(K32_ERR_FAULT);
     }
-    const std::optional<std::string_view> value = services().env(text(a[0], a[1]));
+    const std::string_view name = text(a[0], a[1]);
+    const std::string guards = name == names::variable_guards ? services().guards() : std::string();
+    const std::optional<std::string_view> value =
+        guards.empty() ? services().env(name) : std::string_view(guards);
     if (!value) {
         return result(-1);
     }

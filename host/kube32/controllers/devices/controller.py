@@ -17,12 +17,14 @@ from kube32.contract.devices import (
     driver_digest,
     driver_module,
 )
+from kube32.controllers.devices.guards import guards_in, guards_of, with_guards
 from kube32.controllers.devices.health import HealthChecks
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of, service_of, state_of
 from kube32.model.devices import driver_of
 from kube32.model.objects import (
     Key,
     Obj,
+    annotation,
     controller_of,
     is_deleting,
     is_finished,
@@ -41,7 +43,7 @@ _NAMED_DEVICE = re.compile(r"\{([a-z0-9-]{1,57})\.")
 
 
 class DeviceController:
-    """`watches` has the informers of Device, Pod, Service and Node."""
+    """`watches` has the informers of Device, Pod, Service and Node, and as `rules` that of the rules' ConfigMaps."""
 
     def __init__(self, client: ApiClient, watches: Mapping[str, Informer], events: EventRecorder) -> None:
         self._client = client
@@ -54,6 +56,12 @@ class DeviceController:
         watches["Device"].subscribe(lambda kind, device, old: self._queue.add(key_of(device)))
         watches["Pod"].subscribe(self._on_dependent)
         watches["Service"].subscribe(self._on_dependent)
+        watches["rules"].subscribe(self._on_rules)
+
+    def _on_rules(self, kind: str, summary: Obj, old: Obj | None) -> None:
+        for word in {*guards_in(summary), *guards_in(old)}:
+            for output in word.split(","):
+                self._queue.add((namespace_of(summary), output.partition(".")[0]))
 
     def _on_dependent(self, kind: str, obj: Obj, old: Obj | None) -> None:
         for name in (name_of(obj), name_of(obj).removesuffix("-driver")):
@@ -94,7 +102,7 @@ class DeviceController:
             if not spec_of(device).get("image") and await self._install(spec_of(device)["driver"]):
                 _adapt_to_built_in(device, wanted)
                 _connect_to_named_devices(device, wanted)
-            await self._client.create("Pod", wanted)
+            await self._client.create("Pod", with_guards(wanted, await guards_of(self._client, device)))
             self._events.event(device, "SuccessfulCreate", pod=name_of(wanted))
         else:
             await self._update(device, pod, labels_of(wanted))
@@ -108,6 +116,8 @@ class DeviceController:
             await self._client.delete("Pod", name, namespace, uid=uid_of(pod))
         elif labels_of(pod) != labels:
             await self._client.update("Pod", {**pod, "metadata": {**pod["metadata"], "labels": labels}})
+        elif (guards := await guards_of(self._client, device)) != (annotation(pod, NAMES.ann_guards) or ""):
+            await self._client.update("Pod", with_guards(pod, guards))
         else:
             await self._report(device, pod, *state_of(pod))
 

@@ -132,6 +132,7 @@ class Starter:
             heap=node.heap,
             board=node.hardware,
             claim=context.claim,
+            guards=lambda: annotation(context.pod, NAMES.ann_guards) or "",
             outputs=set() if holds_outputs else context.outputs.setdefault(str(container.get("name")), set()),
         )
         if (states := node.saved_states) is not None:

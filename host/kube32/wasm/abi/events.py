@@ -1,4 +1,4 @@
-"""Events and channels: k32_event_emit, k32_publish, kube32_channel_*."""
+"""Events and channels: k32_event_emit, k32_publish, kube32_channel_*, k32_interlock."""
 
 import time
 from collections.abc import Callable
@@ -45,6 +45,7 @@ class EventFunctions:
             "kube32_channel_send": self._send,
             "kube32_channel_recv": self._receive,
             "kube32_channel_close": self._channels.close,
+            "k32_interlock": self._interlock,
         }
 
     def _publish(
@@ -68,6 +69,13 @@ class EventFunctions:
             return _AGAIN
         taken = self._services.publish(name, self._memory.read(data, length))
         return taken if taken < 0 else length
+
+    def _interlock(self, name: int, length: int, operation: int) -> int:
+        if self._firewall.denies("ipc", "k32_interlock"):
+            return DENIED
+        if not self._memory.holds(name, length):
+            return _FAULT
+        return self._channels.interlock(self._memory.read(name, length), operation)
 
     def _open(self, name: int, _flags: int) -> int:
         """The name ends with a 0 byte."""

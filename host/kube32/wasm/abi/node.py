@@ -4,7 +4,7 @@ import secrets
 from collections.abc import Callable
 from functools import cached_property
 
-from kube32.contract import ABI, Limits
+from kube32.contract import ABI, NAMES, Limits
 from kube32.wasm.abi.state import Interrupted, signed
 from kube32.wasm.host import HostServices, PodExit
 from kube32.wasm.memory import PodMemory
@@ -13,6 +13,7 @@ _FAULT = ABI.errors["K32_ERR_FAULT"]
 _UNSET = -1
 _KEY_BYTES = ABI.limits["key_bytes"]
 _U32_BYTES = 4
+_GUARDS = NAMES.variable_guards.encode()
 
 
 class NodeFunctions:
@@ -64,7 +65,9 @@ class NodeFunctions:
             return _FAULT
         if not (self._memory.holds(key, length) and self._memory.holds(out, capacity)):
             return _FAULT
-        value = self._env.get(self._memory.read(key, length))
+        name = self._memory.read(key, length)
+        guards = self._services.guards() if name == _GUARDS else ""
+        value = guards.encode() or self._env.get(name)
         if value is None:
             return _UNSET
         self._memory.write(out, (value + b"\0")[:capacity])
