@@ -83,6 +83,19 @@ def test_a_recursion_without_a_frame_is_stopped(call, names):
     assert (running.run(), len(running.told)) == (9, 8)
 
 
+def test_only_unreachable_functions_are_dropped():
+    functions = """
+        (func $dead (call $ring)) (func $ring (call $dead) (call $shared))
+        (func $shared (call $host (i32.const 1))) (func $listed (call $host (i32.const 2)))
+        (func (export "run") (call $shared) (call_indirect (i32.const 0)))
+    """
+    module = module_of(functions, "$listed")
+    module.drop_unreachable_functions()
+    running = Running(module)
+    running.run()
+    assert (running.told, len(module.functions)) == ([1, 2], 3)
+
+
 def statements(dice, labels):
     """Random code in LLVM's style. Local 3 bounds the loops."""
 

@@ -91,7 +91,17 @@ def _with_constant_segment(linked: bytes) -> bytes:
     module = w.Module(linked)
     layout = relocate(module)
     copy_inputs(_rewritten(module), layout)
+    _drop_host_compiler(module)
     return module.encoded()
+
+
+def _drop_host_compiler(module: w.Module) -> None:
+    """Only the flat runtime compiles files, so pods need no code that saves them."""
+    del module.exports["py_compile"], module.exports["py_set_stack"]
+    for index, name in module.names.items():
+        if name == "compile_source":  # the table keeps it
+            module.functions[index].code = [(w.UNREACHABLE, None), (w.END, None)]
+    module.drop_unreachable_functions()
 
 
 def _fill_placeholders(module: w.Module, check: int) -> None:

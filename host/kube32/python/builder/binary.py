@@ -240,6 +240,17 @@ class Module:
         """The functions that are exported or in the table, and so have callers that the code does not show."""
         return {*self._table, *(index for kind, index in self.exports.values() if kind == _FUNCTION)}
 
+    def drop_unreachable_functions(self) -> None:
+        """Removes the functions that no entry point leads to."""
+        reached: set[int] = set()
+        pending = list(self.entry_points)
+        while pending:
+            index = pending.pop()
+            if index in self.functions and index not in reached:
+                reached.add(index)
+                pending += (target for op, target in self.functions[index].code if op == CALL)
+        self.functions = {index: each for index, each in self.functions.items() if index in reached}
+
     def signature_of(self, call: Instruction) -> Signature:
         """The parameters and results of a direct or indirect call's target."""
         op, target = call
@@ -300,7 +311,7 @@ class Module:
         """The binary. The functions that are called most often come first, where an index takes one byte."""
         calls = Counter(target for each in self.functions.values() for op, target in each.code if op == CALL)
         order = sorted(self.functions, key=lambda index: -calls[index])
-        moved = {old: new for new, old in enumerate(order, min(order))}
+        moved = {old: new for new, old in enumerate(order, len(self.imports))}
         bodies = []
         for function in map(self.functions.__getitem__, order):
             code = [
