@@ -99,9 +99,9 @@ def test_check_names_what_does_not_fit_the_driver(tmp_path):
     rules = """
     rules:
     - {while: fan.on, then: block relays.pmp}  # error: did you mean 'pump'?
-    - {while: fan.on, then: block relays}  # error: name an output
+    - {while: fan.on, then: relays on}  # error: name an output
     - {while: relays.lwan, then: fan on}  # error: no reading 'lwan'
-    - {while: fan.on, then: block relays.all}  # warning: relays.pump has 'initial'
+    - {while: fan.on, then: block relays}
     """
     main = "from kube32 import Device\nDevice('relays.all')\nDevice('fan.default')\n"
     files = {

@@ -44,8 +44,15 @@ NOINLINE static void put_members(const Action *action) {
     }
 }
 
-// With `is_early`, the sequence is being ended, so an "off" does not fade.
-NOINLINE static void perform(uint32_t index, const Action *action, const char *separator, int is_early) {
+// Whether a hold without `override` has the output on, and so refuses manual commands.
+static int is_held(uint32_t device) {
+    decide();
+    return decisions[device].keeper && is_on_mode(decisions[device].mode);
+}
+
+// With `is_early`, the sequence is being ended, so an "off" does not fade. Returns whether it has asked for
+// an "off" that is more than the end of its own "on".
+NOINLINE static int perform(uint32_t index, const Action *action, const char *separator, int is_early) {
     const uint32_t kind = kind_of(action), device = action->device;
     const int skips_fade = is_early && kind == DO_OFF && action->kind & ACTION_FADES;
     put(separator);
@@ -66,23 +73,38 @@ NOINLINE static void perform(uint32_t index, const Action *action, const char *s
         const Text body = whole(text(action->argument));
         put_failure(device, body.length ? call(device, body.at, body.length, &length) : 200);
     } else if (kind > DO_TOGGLE) {
-        return;
+        return 0;
     } else if (kind == DO_TOGGLE && !devices[device].has_level) {
         put(FLASH(" (skipped: it is unavailable)"));
     } else if (override_left_ms(index, device)) {
         put(FLASH(" (skipped: overridden)"));
+    } else if (has_flag(index, RULE_MANUAL) && is_held(device)) {
+        put(FLASH(" (skipped: held by "));
+        put_rule(decisions[device].keeper);
+        put(")");
     } else if (kind == DO_ON) {
         request_on(index, action);
     } else if (kind == DO_OFF) {
         request_off(skips_fade ? (Command){index + 1, 0} : command_of(index, action), device,
                     action->argument != OFF_ENDS_OWN);
+        return action->argument != OFF_ENDS_OWN;
     } else {
-        request_toggle(index, action);
+        return request_toggle(index, action);
     }
+    return 0;
+}
+
+// Whether an action after `wait` is an "off" that is due when its sequence ends early. Before a second start,
+// that is only one which ends what the first has turned on: the new run will reach the others.
+NOINLINE static int is_owed(uint32_t index, const Action *wait, const Action *action, int restarts) {
+    if (kind_of(action) == DO_SEND)
+        return action->value == SEND_IS_OFF || (action->value && !restarts);
+    return kind_of(action) == DO_OFF &&
+           (!restarts || has_action(first_action(index), wait, DO_ON, action->device));
 }
 
 // Of the rest of a sequence, runs only the "off" actions. Completes the log line.
-NOINLINE static void skip_rest(uint32_t index) {
+NOINLINE static void skip_rest(uint32_t index, int restarts) {
     const Action *wait = wait_of(index);
     const char *separator = ": ";
     if (wait) {
@@ -90,7 +112,7 @@ NOINLINE static void skip_rest(uint32_t index) {
         rules[index].at_ms -= waited_ms(index, wait);
     }
     for (const Action *action = wait; action; action = next_action(action))
-        if (kind_of(action) == DO_OFF || (kind_of(action) == DO_SEND && action->value == SEND_IS_OFF)) {
+        if (is_owed(index, wait, action, restarts)) {
             perform(index, action, separator, 1);
             separator = ", ";
         }
@@ -101,7 +123,7 @@ NOINLINE static void drop_sequence(uint32_t index) {
     if (wait_of(index)) {
         begin_line(index);
         put(FLASH("the rest is dropped"));
-        skip_rest(index);
+        skip_rest(index, 0);
     }
 }
 
@@ -129,18 +151,33 @@ NOINLINE static void stop_sequences(uint64_t set, uint32_t stopper) {
         const uint32_t index = __builtin_ctzll(set);
         if (!is_running(index))
             continue;
-        for (uint32_t device = 0; device < program.header.devices; device++)
-            if (has_timed_command(index, device))
+        const int restarts = stopper == index + 1;
+        const Action *const first = first_action(index);
+        for (uint32_t device = 0; device < program.header.devices; device++) {
+            const int will_toggle =
+                restarts && has_action(first, find_action(index, DO_WAIT), DO_TOGGLE, device);
+            if (has_timed_command(index, device) && !will_toggle)
                 end_timed_command(index, device);
+        }
         begin_line(index);
         put(FLASH("stopped by "));
-        if (stopper == index + 1)
+        if (restarts)
             put(FLASH("its next start"));
         else if (stopper)
             put_rule(stopper);
         else
             put(FLASH("a command"));
-        skip_rest(index);
+        skip_rest(index, restarts);
+    }
+}
+
+// Somebody else's "off" stops the sequences that would undo it, and one whose step it has just prevented.
+NOINLINE static void obey_foreign_offs(void) {
+    for (; foreign_offs; foreign_offs &= foreign_offs - 1) {
+        const uint32_t device = __builtin_ctz(foreign_offs);
+        const uint32_t prevented = sent[device].was_outdated ? sent[device].command.rule : 0;
+        sent[device].was_outdated = 0;
+        stop_sequences(sequences_turning_on(device) | 1ull << prevented >> 1, 0);
     }
 }
 
@@ -165,8 +202,13 @@ NOINLINE static void run_actions(uint32_t index, const Action *action) {
             separator = "";
             continue;
         }
-        perform(index, action, separator, 0);
-        separator = ", ";
+        const int is_explicit_off = perform(index, action, separator, 0);
+        const uint64_t undoing = is_explicit_off ? sequences_turning_on(action->device) : 0;
+        separator = undoing ? "" : ", ";
+        if (undoing) {
+            flush();
+            stop_sequences(undoing, index + 1);
+        }
         if (kind == DO_WAIT) {
             state->progress = action + 1 - first_action(index);
             set_time(state, now_ms);

@@ -67,6 +67,39 @@ NOINLINE static int32_t send_command(uint32_t device, uint32_t body_at) {
     return status;
 }
 
+// Begins the body of a command for an output. The log line must be empty.
+NOINLINE static void begin_action(const char *name) {
+    put("{\"action\":\"");
+    put(name);
+    put("\"");
+}
+
+NOINLINE static void put_rule_member(uint32_t rule) {
+    put(FLASH(",\"rule\":\""));
+    put_rule_for_driver(rule);
+    put("\"");
+}
+
+// An older driver would refuse this member, and the next.
+NOINLINE static void put_file_member(uint32_t device) {
+    if (!devices[device].has_serial)
+        return;
+    put(FLASH(",\"file\":\""));
+    put(file_name());
+    put("\"");
+}
+
+NOINLINE static void put_serial(uint32_t device) {
+    if (devices[device].has_serial)
+        put_number(FLASH(",\"seen\":"), devices[device].serial);
+}
+
+// Sends the command. Returns the HTTP status or an error.
+NOINLINE static int32_t end_action(uint32_t device) {
+    put("}");
+    return send_command(device, 0);
+}
+
 NOINLINE static void put_failure(uint32_t device, int32_t status) {
     if (status == 200)
         return;

@@ -129,7 +129,8 @@ static void put_term(const Term *term, Truth truth) {
         if (truth == FAULT)
             put(FLASH("the clock is not set"));
         else
-            put_time(is_reached ? "at " : "it is ", is_reached ? (uint32_t)term->value >> 16 : minute);
+            put_time(is_reached ? FLASH("at ") : FLASH("it is "),
+                     is_reached ? (uint32_t)term->value >> 16 : minute);
     } else if (is_unknown(truth)) {
         put_reading(missing_reading(term));
         put(FLASH(" is unknown"));

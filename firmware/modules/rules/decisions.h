@@ -4,20 +4,24 @@
 
 #include "requests.h"
 
-// `on_count` is the number of requests for "on". For INTERLOCK, `winner` is the member that stays on. A BLOCK
-// without a rule is another file's.
+// `on_count` is the number of requests for "on", up to 2. `keeper` is a rule without `override` that holds
+// the output, whichever request wins. For INTERLOCK, `winner` is the member that stays on. A BLOCK without a
+// rule is another file's, or a missing verdict.
 typedef struct {
     uint32_t until_ms;
     Command command;
     uint8_t mode : 3, winner : 5;
-    uint8_t on_count;
+    uint8_t on_count : 2, keeper : 6;
 } Decision;
 
 static Decision decisions[MAX_DEVICES];
 
 NOINLINE static void offer(uint32_t device, uint32_t mode, Command command, uint32_t until_ms) {
     Decision *decision = &decisions[device];
-    decision->on_count += is_on_mode(mode);
+    decision->on_count += is_on_mode(mode) && decision->on_count < 2;
+    if (mode == HOLD && !find_action(command.rule - 1, DO_OVERRIDE) &&
+        (!decision->keeper || rules[command.rule - 1].rank > rules[decision->keeper - 1].rank))
+        decision->keeper = command.rule;
     if (mode > decision->mode ||
         (mode == decision->mode && rules[command.rule - 1].rank > rules[decision->command.rule - 1].rank)) {
         decision->mode = mode;
@@ -66,8 +70,8 @@ static void decide_interlocks(void) {
 NOINLINE static void decide(void) {
     for (uint32_t device = 0; device < program.header.devices; device++) {
         const Requests *asked = &requests[device];
-        decisions[device] = (Decision){
-            .command = asked->plain, .mode = asked->plain_mode, .on_count = asked->plain_mode == PLAIN};
+        const uint32_t mode = is_stale(asked) ? LEAVE : asked->plain_mode;
+        decisions[device] = (Decision){.command = asked->plain, .mode = mode, .on_count = mode == PLAIN};
         if (asked->timed.rule && !is_due(asked->timed_until_ms))
             offer(device, TIMED, asked->timed, asked->timed_until_ms);
     }

@@ -40,6 +40,8 @@ static int64_t text_number_of(Text value) {
 // The report in `inbox`, and its "readings", which are empty if the Device has none. `levels` is the same, or
 // else the "output" of a driver whose sensors have failed.
 static Text report, readings, levels;
+// A bit for each output that has had somebody else's explicit "off" since the last evaluation.
+static uint32_t foreign_offs;
 
 NOINLINE static int64_t number_in(const Text *object, const char *name) {
     const int64_t value = thousandths_of(member_of(*object, name));
@@ -53,7 +55,7 @@ NOINLINE static void store_readings(uint32_t device) {
         if (reading->device != device)
             continue;
         unread_levels &= ~(1u << i);
-        Text value = member_of(member_of(report, "live"), text(reading->name));
+        Text value = member_of(member_of(report, FLASH("live")), text(reading->name));
         if (!value.length || !readings.length)
             value = member_of(levels, text(reading->name));
         values[i] = devices[device].is_starting && !value.length ? NO_VALUE
@@ -81,26 +83,47 @@ static int is_output(uint32_t device) {
     return program.devices[device].interlocks != 0;
 }
 
+NOINLINE static int has_member(const char *name) {
+    return member_of(report, name).length != 0;
+}
+
+NOINLINE static int is_true_in(const Text *object, const char *name) {
+    return text_is(member_of(*object, name), "true");
+}
+
+// Whether a member of the report is this string. `word` may be a FLASH.
+NOINLINE static int has_string(const char *name, const char *word) {
+    Text value = member_of(report, name);
+    return unwrap(&value, '"', '"') && text_is(value, word);
+}
+
+static int has_reason(const char *word) {
+    return has_string("reason", word);
+}
+
 static void log_outside_change(uint32_t device, int has_restarted, int is_new_command) {
     const Observed *seen = &devices[device];
     flush();
     put_device("", device);
-    put(seen->is_on ? " is on" : " is off");
+    put(seen->is_on ? FLASH(" is on") : FLASH(" is off"));
+    const int has_lost = has_reason(FLASH("interlock")) || has_reason(FLASH("no_arbiter"));
     put(is_new_command     ? FLASH(": a manual command")
+        : has_lost         ? FLASH(": an interlock")
         : has_restarted    ? FLASH(": its driver has restarted")
         : seen->is_blocked ? FLASH(": it is blocked")
-        : seen->is_on || !seen->has_control || sent[device].is_pending || member_of(report, "set_by").length
+        : seen->is_on || !seen->has_control || sent[device].is_pending || has_member(FLASH("set_by"))
             ? ""
             : FLASH(": its time limit has ended"));
     flush();
 }
 
 // A change that the rules have not made replaces their commands. Holds and blocks take the output back.
-static void follow_outside_change(uint32_t device, int has_restarted, int is_new_command) {
+static void follow_outside_change(uint32_t device, int has_restarted, int is_new_command,
+                                  int is_own_command) {
     Sent *last = &sent[device];
     const int has_expired = last->mode == TIMED && is_due(last->renew_at_ms - RETRY_MS);
-    const int is_own_command = is_new_command && last->mode % BRIDGED == TIMED && devices[device].is_on;
-    leave_alone(device);
+    if (!is_own_command || !requests[device].timer_owner || requests[device].timed.rule)
+        leave_alone(device);
     if (!is_own_command)
         forget_timer_owner(device);
     if (is_new_command || (last->mode % BRIDGED == TIMED && !has_expired))
@@ -116,35 +139,77 @@ static void follow_outside_change(uint32_t device, int has_restarted, int is_new
         last->mode = LEAVE;
 }
 
+// For a driver of protocol 3. Returns whether somebody else has sent an explicit "off".
+NOINLINE static int follow_serial(uint32_t device, int has_restarted) {
+    Observed *seen = &devices[device];
+    const int32_t serial = number_in(&report, FLASH("serial"));
+    const int32_t stop_serial = number_in(&report, FLASH("stop_serial"));
+    const uint16_t known = has_restarted ? 0 : seen->serial;
+    const int16_t added = serial - known, added_by_stop = stop_serial - known;
+    const int has_stop = seen->has_serial && stop_serial >= 0 && added_by_stop > 0 && added_by_stop <= added;
+    seen->has_serial = serial >= 0;
+    seen->serial = serial;
+    seen->is_granted &= !added && !has_restarted;
+    seen->needs_grant = !seen->is_granted && has_reason(FLASH("waiting"));
+    // The winner must be read before a hold can take the interlock back.
+    for (uint32_t other = 0; added && other < program.header.devices; other++)
+        if (are_interlocked(device, other) && has_reason(FLASH("interlock"))) {
+            devices[other].was_tried = 0;
+            devices[other].poll_at_ms = now_ms;
+        }
+    return has_stop;
+}
+
+// Prompts a verdict if the driver has lost that of these rules.
+NOINLINE static void follow_verdicts(uint32_t device) {
+    Observed *seen = &devices[device];
+    Sent *last = &sent[device];
+    const int lacks_any = has_reason(FLASH("no_verdict"));
+    const int lacks_own = lacks_any && has_string("by", file_name());
+    seen->is_blocked = lacks_any || has_member(FLASH("blocked_by"));
+    last->is_released &= !lacks_own;
+    if (last->mode == BLOCK && seen->has_control && (lacks_own || !seen->is_blocked))
+        last->renew_at_ms = now_ms;
+}
+
 static void observe_output(uint32_t device, int64_t uptime_ms, int has_restarted) {
     Observed *seen = &devices[device];
-    const int64_t manual_at_ms = number_in(&report, "manual_at");
-    const uint8_t is_on = text_is(member_of(levels, "on"), "true");
-    const uint8_t brightness = manual_at_ms < 0 ? seen->brightness : number_in(&levels, "brightness_pct");
+    const int64_t manual_at_ms = number_in(&report, FLASH("manual_at"));
+    const int is_foreign_off = follow_serial(device, has_restarted);
+    const uint8_t is_on = is_true_in(&levels, "on") || has_reason(FLASH("waiting"));
+    const uint8_t brightness =
+        manual_at_ms < 0 ? seen->brightness : number_in(&levels, FLASH("brightness_pct"));
     const int is_new_command = manual_at_ms > 0 && (uint16_t)manual_at_ms != seen->manual_stamp;
     const int differs = is_on != seen->is_on || (is_on && brightness != seen->brightness);
+    const int is_own_command = is_new_command && seen->has_own_stamp && !differs;
+    seen->has_own_stamp = 0;
     seen->is_on = is_on;
     seen->brightness = brightness;
     seen->has_control = manual_at_ms >= 0;
-    seen->names_manual = member_of(report, FLASH("protocol")).length != 0;
+    seen->names_manual = has_member(FLASH("protocol"));
     const int64_t fade_end_ms = number_in(&report, FLASH("fade_end_at"));
     seen->can_fade = fade_end_ms >= 0;
     seen->is_fading_out = fade_end_ms > 0 && !is_on;
-    seen->is_blocked = member_of(report, "blocked_by").length != 0;
+    follow_verdicts(device);
+    // A block, and the return from one, replace no command.
+    const int is_replaced = differs && !seen->resumes && !seen->is_blocked && !sent[device].is_pending;
+    seen->resumes = is_true_in(&report, FLASH("resumes"));
     seen->is_manual = manual_at_ms > 0 && (uint64_t)(uptime_ms - manual_at_ms) < MAX_AGE_MS;
     seen->manual_stamp = manual_at_ms;
     if (is_new_command || !seen->was_tried)
         seen->manual_at_ms = now_ms - (uint32_t)(uptime_ms - manual_at_ms);
-    if (sent[device].mode == BLOCK && seen->has_control && !seen->is_blocked)
-        sent[device].renew_at_ms = now_ms;
     if (differs && is_output(device))
         log_outside_change(device, has_restarted, is_new_command);
-    if (has_restarted || is_new_command || (differs && !sent[device].is_pending))
-        follow_outside_change(device, has_restarted, is_new_command);
+    if (has_restarted || is_new_command || is_foreign_off || is_replaced)
+        follow_outside_change(device, has_restarted, is_new_command, is_own_command);
+    if (is_foreign_off)
+        foreign_offs |= 1u << device;
+    if (is_foreign_off && !is_on && !seen->is_manual && !is_resuming) // from a rule of another file
+        suspend_holds(device, 0);
     const int is_first_report = !seen->was_tried || !seen->has_level;
-    const int64_t left_ms = is_first_report && is_on ? number_in(&report, FLASH("off_at")) - uptime_ms : 0;
-    if (left_ms > 0)
-        recover_timer(device, member_of(report, "set_by"), left_ms);
+    const int64_t left_ms = (is_on ? number_in(&report, FLASH("off_at")) : fade_end_ms) - uptime_ms;
+    if (is_first_report && left_ms > 0)
+        recover_timer(device, member_of(report, FLASH("set_by")), left_ms);
 }
 
 // Compares the driver's clock with its last report. Returns whether it has restarted.
@@ -159,7 +224,7 @@ static int follow_uptime(Observed *state, int64_t uptime_ms) {
 }
 
 // Decides whether a Device without a reading is starting or down. Returns 0 while it may keep its readings.
-static int classify_failure(Observed *state, int32_t status, uint32_t start_ms) {
+NOINLINE static int classify_failure(Observed *state, int32_t status, uint32_t start_ms) {
     enum { UNIT_MS = 16 };
     if (!state->is_failing)
         state->is_failing = 1, state->failing_since = start_ms / UNIT_MS;
@@ -175,16 +240,16 @@ static int classify_failure(Observed *state, int32_t status, uint32_t start_ms) 
 }
 
 // Sets `report`, `readings` and `levels`. Returns the HTTP status or an error.
-static int32_t read_report(uint32_t device) {
+NOINLINE static int32_t read_report(uint32_t device) {
     uint32_t length = 0;
     const int32_t status = fetch_report(device, &length);
     readings = (Text){inbox, status > 0 ? length : 0};
     report = cut_json(&readings, 0);
-    readings = member_of(report, "readings");
+    readings = member_of(report, FLASH("readings"));
     const Text ok = member_of(report, "ok");
     if (status != 200 || !text_is(ok, "true"))
         readings.length = 0;
-    levels = readings.length ? readings : member_of(report, "output");
+    levels = readings.length ? readings : member_of(report, FLASH("output"));
     devices[device].responds = ok.length != 0;
     // The node's own response, while the driver's pod starts.
     return status == 503 && !ok.length ? K32_ERR_NOENT : status;
@@ -192,7 +257,7 @@ static int32_t read_report(uint32_t device) {
 
 static void observe(uint32_t device, uint32_t start_ms) {
     Observed *state = &devices[device];
-    const int64_t uptime_ms = number_in(&report, "uptime_ms");
+    const int64_t uptime_ms = number_in(&report, FLASH("uptime_ms"));
     const int has_restarted = follow_uptime(state, uptime_ms);
     if (!state->has_level && is_renewed(sent[device].mode))
         sent[device].renew_at_ms = now_ms;
@@ -201,7 +266,7 @@ static void observe(uint32_t device, uint32_t start_ms) {
         repeat_states(device);
         begin_resuming(0, 0);
     }
-    count_presses(state, number_in(&readings, "presses"));
+    count_presses(state, number_in(&readings, FLASH("presses")));
     observe_output(device, uptime_ms, has_restarted);
     state->read_at_ms = start_ms;
 }
@@ -213,14 +278,18 @@ NOINLINE static void poll(uint32_t device) {
     now_ms = k32_time_ms();
     if (levels.length)
         observe(device, start_ms);
-    else if (member_of(report, "manual_at").length) // it can be blocked although its part fails
+    else if (has_member(FLASH("manual_at"))) { // it can be blocked although its part fails
         state->has_control = 1;
+        state->has_serial = has_member(FLASH("serial"));
+    }
     state->has_level = levels.length != 0;
     if (readings.length) {
         state->is_failing = state->is_starting = 0;
         state->was_read = 1;
-        state->poll_at_ms =
-            now_ms + (state->has_presses ? BUTTON_POLL_MS : POLL_MS) / (state->has_events ? 1 : POLL_SPEEDUP);
+        state->poll_at_ms = now_ms + (state->needs_grant   ? RETRY_MS
+                                      : state->has_presses ? BUTTON_POLL_MS
+                                                           : POLL_MS) /
+                                         (state->has_events ? 1 : POLL_SPEEDUP);
         // A renewal must not overwrite a manual command whose event was lost.
         if (sent[device].renew_at_ms - now_ms - 1 < state->poll_at_ms - now_ms)
             state->poll_at_ms = sent[device].renew_at_ms;

@@ -37,6 +37,7 @@ static void retire(uint32_t index) {
 // The Devices that stay are decided after the next evaluation, so that an output does not drop in between.
 NOINLINE static void carry_over(const Program *next) {
     uint8_t rule_from[MAX_RULES] = {0}, device_from[MAX_DEVICES] = {0};
+    obey_foreign_offs();
     match_rules(next, rule_from);
     for (uint32_t old = 0; old < program.header.rules; old++)
         if (!successor(rule_from, MAX_RULES, old + 1))

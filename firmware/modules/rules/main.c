@@ -72,6 +72,7 @@ NOINLINE static void run(void) {
     }
     if (!is_ready())
         return;
+    obey_foreign_offs();
     if (pause_ms > MAX_MIGRATION_MS)
         forget_stale_events();
     for (uint32_t i = 0; pause_ms > MAX_SEQUENCE_PAUSE_MS && i < program.header.rules; i++)
@@ -111,6 +112,19 @@ K32_EXPORT("k32_tick") int32_t k32_tick(uint32_t argument) {
     return !is_ready();
 }
 
+// The next pod will not know where the sequences were.
+K32_EXPORT("k32_stop") int32_t k32_stop(void) {
+    enter();
+    uint32_t dropped = 0;
+    for (uint32_t i = 0; i < program.header.rules; i++) {
+        dropped |= wait_of(i) != 0;
+        drop_sequence(i);
+    }
+    if (dropped)
+        send_offs();
+    return 0;
+}
+
 K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
     return size <= sizeof inbox ? inbox : 0;
 }
@@ -142,7 +156,7 @@ int32_t k32_event(const char *topic, uint32_t length, const char *payload, uint3
 
 NOINLINE static int is_pod_uid(const char *word, uint32_t length) {
     char uid[48];
-    uid[variable("POD_UID", uid, sizeof uid - 1)] = 0;
+    uid[variable(FLASH("POD_UID"), uid, sizeof uid - 1)] = 0;
     return *uid && text_is((Text){word, length}, uid);
 }
 
@@ -210,8 +224,8 @@ K32_EXPORT("k32_handle") int32_t k32_handle(const char *request, uint32_t length
     while (cut(&body, '\n').length) // the headers
         ;
     enter();
-    const int with_reasons = text_is(target, "/why");
-    const int is_post = text_is(method, "POST");
+    const int with_reasons = text_is(target, FLASH("/why"));
+    const int is_post = text_is(method, FLASH("POST"));
     const int starts = text_is(target, FLASH("/start"));
     if (is_post && (starts || text_is(target, FLASH("/stop")))) {
         const uint64_t named = requested_sequences(body.at, body.length);

@@ -5,7 +5,7 @@
 #define PAUSES_H
 
 #include "clock.h"
-#include "requests.h"
+#include "verdicts.h"
 
 enum {
     // After a longer pause, events are stale, and a snapshot may be a checkpoint whose successor has acted.
@@ -25,6 +25,7 @@ NOINLINE static void begin_resuming(int64_t length_ms, int is_estimated) {
     if (length_ms > pause_ms)
         pause_ms = length_ms < MAX_AGE_MS ? length_ms : MAX_AGE_MS, is_estimate = is_estimated;
     is_resuming = 1;
+    releases_due_at_ms = now_ms;
     for (Observed *state = devices; state < devices + MAX_DEVICES; state++)
         state->was_tried = 0, state->poll_at_ms = now_ms;
 }
@@ -35,6 +36,12 @@ static void measure_pause(int64_t length_ms) {
         pause_ms = is_estimate = 0;
     if (length_ms > MAX_MIGRATION_MS && length_ms > (int64_t)pause_ms + MAX_MIGRATION_MS)
         begin_resuming(length_ms, 0);
+}
+
+// The alternatives of `when` that fire if they are already true.
+static uint32_t armed_at_start(uint32_t index) {
+    return has_flag(index, RULE_FIRES_AT_START) ? ~event_alternatives(&program, program.rules[index].when)
+                                                : 0;
 }
 
 // Forgets the events of a long pause, and lets time limits count it. `for` and `wait` resume where they were.
@@ -51,8 +58,7 @@ static void forget_stale_events(void) {
     }
     for (uint32_t i = 0; i < program.header.rules; i++) {
         RuleState *state = &rules[i];
-        if (!has_flag(i, RULE_FIRES_AT_START))
-            state->armed = 0;
+        state->armed &= armed_at_start(i);
         if (state->is_old)
             state->at_s -= pause_ms / 1000;
         else if (!state->progress || has_flag(i, RULE_HOLDS) || pause_ms > MAX_SEQUENCE_PAUSE_MS)

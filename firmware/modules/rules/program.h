@@ -31,7 +31,7 @@ typedef struct {
 } Term;
 
 // `argument` is a brightness, the text to send, the reading to add to, the name of the sequence to stop, or
-// OFF_ENDS_OWN. `value` is a duration in milliseconds, a number in thousandths, or SEND_IS_OFF. With
+// OFF_ENDS_OWN. `value` is a duration in milliseconds, a number in thousandths, or a SEND_ constant. With
 // ACTION_FADES, the text after `text` has the seconds of the fade.
 typedef struct {
     uint8_t kind, device, argument, text;
@@ -70,13 +70,23 @@ static uint32_t kind_of(const Action *action) {
     return action->kind & DO_STOP ? DO_STOP : action->kind & ACTION_KIND;
 }
 
+// A bit for each alternative of a condition that has TERM_EVENT. Those after the eighth share one.
+__attribute__((noinline)) static uint32_t event_alternatives(const Program *program, uint32_t first) {
+    uint32_t found = 0, bit = 1;
+    for (uint32_t i = first; i != NONE; i = program->terms[i].op & TERM_LAST ? NONE : i + 1) {
+        found |= program->terms[i].op & TERM_EVENT ? bit : 0;
+        bit <<= program->terms[i].op & TERM_OR && bit < 0x80;
+    }
+    return found;
+}
+
 // Requires `bytes` to be aligned. Returns 0 if the tables do not fit.
 static int locate_tables(Program *program, const char *bytes, uint32_t length) {
     if (length <= sizeof(Header) || length > MAX_PROGRAM_BYTES || bytes[length - 1])
         return 0;
     const Header h = program->header = *(const Header *)bytes;
-    if ((h.magic != MAGIC && h.magic != MAGIC_2) || h.rules > MAX_RULES || h.devices > MAX_DEVICES ||
-        h.readings > MAX_READINGS ||
+    if ((h.magic != MAGIC && h.magic != MAGIC_2 && h.magic != MAGIC_3) || h.rules > MAX_RULES ||
+        h.devices > MAX_DEVICES || h.readings > MAX_READINGS ||
         sizeof h + h.rules * sizeof(Rule) + h.terms * sizeof(Term) + h.actions * sizeof(Action) +
                 h.devices * sizeof(Device) + h.readings * sizeof(Reading) + h.changes * sizeof(Change) >=
             length)

@@ -17,9 +17,12 @@ typedef struct {
     // given the last one. `is_time_reported`: `timed_until_ms` comes from the driver, so it includes any
     // pause.
     uint8_t is_new : 1, logged : 3, is_time_reported : 1;
-    uint8_t manual_rule;
+    // `has_stood`: the plain "on" has been decided without a block, so it returns after one.
+    // `is_explicit`: the new "off" is more than the end of its own rule's "on".
+    uint8_t manual_rule : 6, has_stood : 1, is_explicit : 1;
     // The rule whose timed command is in effect without being a request, so that its sequence can still end
-    // it. That is a `manual` rule, or one whose command is from before an edit or a restart of the pod.
+    // it. That is a `manual` rule, or one whose command is from before an edit or a restart of the pod. A
+    // fade of a sequence counts as such a command.
     uint8_t timer_owner;
 } Requests;
 
@@ -54,6 +57,10 @@ NOINLINE static const Action *action_of(Command command) {
     return action < program.actions + program.header.actions ? action : 0;
 }
 
+NOINLINE static uint32_t fade_ms_of(const Action *action) {
+    return action && action->kind & ACTION_FADES ? thousandths_of(whole(text(action->text + 1))) : 0;
+}
+
 // The argument of an "on", which is 0 if that keeps the present brightness.
 NOINLINE static uint32_t percent_of(Command command) {
     const Action *action = action_of(command);
@@ -71,6 +78,21 @@ NOINLINE static const Action *find_action(uint32_t index, uint32_t kind) {
     return action;
 }
 
+// Whether a rule can run for a while after it has fired.
+NOINLINE static int is_sequence(uint32_t index) {
+    if (has_flag(index, RULE_HOLDS))
+        return 0;
+    for (const Action *action = first_action(index); action; action = next_action(action))
+        if (kind_of(action) == DO_WAIT || (kind_of(action) <= DO_TOGGLE && action->value))
+            return 1;
+    return 0;
+}
+
+// For a rule with `until`. The programs of earlier releases can have a held "off".
+static int is_block(const Action *action) {
+    return kind_of(action) == DO_BLOCK || kind_of(action) == DO_OFF;
+}
+
 // For how much longer a manual command outranks a rule.
 NOINLINE static uint32_t override_left_ms(uint32_t index, uint32_t device) {
     const int is_unsent = requests[device].manual_rule != 0;
@@ -79,7 +101,7 @@ NOINLINE static uint32_t override_left_ms(uint32_t index, uint32_t device) {
     return override && age_ms < (uint32_t) override->value ? override->value - age_ms : 0;
 }
 
-// What an action of a rule with `until` asks for in the rule's present phase. A held "off" is undone by "on".
+// What an action of a rule with `until` asks for in the rule's present phase.
 NOINLINE static uint32_t wish_of(uint32_t index, const Action *action) {
     const RuleState *state = &rules[index];
     const uint32_t kind = kind_of(action), on = action->value ? TIMED : HOLD;
@@ -87,10 +109,8 @@ NOINLINE static uint32_t wish_of(uint32_t index, const Action *action) {
     const int acts = state->phase == ACTIVE || (is_failed && fails_on == (kind == DO_ON));
     if (kind == DO_ON)
         return acts ? on : LEAVE;
-    if (kind == DO_OFF)
-        return acts ? KEEP_OFF : is_failed || state->phase == IDLE ? HOLD : LEAVE;
     const int is_cautious = state->awaits_sensor && !has_flag(index, RULE_FAILSAFE_ON | RULE_FAILSAFE_KEEP);
-    return kind == DO_BLOCK && (acts || is_cautious) ? BLOCK : LEAVE;
+    return is_block(action) && (acts || is_cautious) ? BLOCK : LEAVE;
 }
 
 // Why a wish does not count, or 0.
@@ -100,6 +120,8 @@ NOINLINE static uint32_t objection_to(uint32_t index, const Action *action, uint
         return NOTE_MANUAL;
     if (!is_on_mode(wish))
         return 0;
+    if (wish == TIMED && state->outcome == NOTE_MISSED)
+        return NOTE_MISSED;
     if (wish == TIMED && (state->is_old || is_due(state->at_ms + action->value)))
         return NOTE_EXPIRED;
     if (state->suspended & bit_of(index, action))
@@ -141,6 +163,8 @@ NOINLINE static void set_plain(uint32_t device, uint32_t mode, Command command) 
     editable[device].plain_mode = mode;
     editable[device].plain = command;
     editable[device].is_toggled = 0;
+    editable[device].has_stood &= mode == PLAIN;
+    editable[device].is_explicit &= mode == OFF;
 }
 
 static void note_logged(uint32_t device, uint32_t what) {
@@ -169,6 +193,16 @@ NOINLINE static void open_request(uint32_t index, uint32_t device, uint32_t logg
     }
 }
 
+// A sequence runs until its fades have ended.
+NOINLINE static void time_fade(uint32_t device, Command command) {
+    Requests *asked = &editable[device];
+    const uint32_t fade_ms = devices[device].can_fade ? fade_ms_of(action_of(command)) : 0;
+    if (fade_ms && !asked->timed.rule && is_sequence(command.rule - 1)) {
+        asked->timer_owner = command.rule;
+        asked->timed_until_ms = now_ms + fade_ms;
+    }
+}
+
 static void request_on(uint32_t index, const Action *action) {
     Requests *asked = &editable[action->device];
     const Command command = command_of(index, action);
@@ -177,9 +211,10 @@ static void request_on(uint32_t index, const Action *action) {
         asked->timed = command;
         asked->timer_owner = asked->manual_rule;
         asked->timed_until_ms = now_ms + action->value;
-    } else {
+    } else if (!asked->has_stood || rules[index].is_wanted || !devices[action->device].is_blocked) {
         set_plain(action->device, PLAIN, command);
         asked->is_toggled = kind_of(action) == DO_TOGGLE;
+        time_fade(action->device, command);
     }
     make_latest(index, action->device);
 }
@@ -189,16 +224,29 @@ NOINLINE static void request_off(Command command, uint32_t device, int suspends)
     open_request(index, device, LOGGED_OFF);
     editable[device].timed.rule = 0;
     set_plain(device, OFF, command);
+    if (devices[device].is_on || devices[device].is_fading_out)
+        time_fade(device, command);
+    editable[device].is_explicit |= suspends;
     if (suspends && !has_flag(index, RULE_MANUAL))
         suspend_holds(device, 0);
 }
 
-static void request_toggle(uint32_t index, const Action *action) {
+// A plain "on" that has arrived during a block lasts only while its rule's state is still true.
+static int is_stale(const Requests *asked) {
+    const int is_wanted = asked->plain.rule && rules[asked->plain.rule - 1].is_wanted;
+    return asked->plain_mode == PLAIN && !asked->has_stood && !asked->is_new && !is_wanted;
+}
+
+// Returns whether it is an "off".
+static int request_toggle(uint32_t index, const Action *action) {
     const Requests *asked = &requests[action->device];
-    if (asked->timed.rule || asked->plain_mode == PLAIN || (devices[action->device].is_on && !asked->is_new))
+    const int is_on = asked->timed.rule || (asked->plain_mode == PLAIN && !is_stale(asked)) ||
+                      (devices[action->device].is_on && !asked->is_new);
+    if (is_on)
         request_off(command_of(index, action), action->device, 1);
     else
         request_on(index, action);
+    return is_on;
 }
 
 // Whether a timed command of a rule without `until` is in effect for an output.
@@ -219,10 +267,12 @@ static void adopt_timer(uint32_t index, uint32_t device, uint32_t left_ms) {
     asked->is_time_reported = 1;
 }
 
-// Ends a rule's timed command early. The next request then applies, as it would have after the whole time.
+// Ends a rule's timed command early. The next request then applies, as it would have after the whole time. A
+// plain "on" stays, also while it fades.
 static void end_timed_command(uint32_t index, uint32_t device) {
-    if (requests[device].timer_owner)
+    if (requests[device].timer_owner && requests[device].plain_mode != PLAIN)
         request_off((Command){index + 1, 0}, device, 0);
+    forget_timer_owner(device);
     editable[device].timed.rule = 0;
 }
 
@@ -245,11 +295,16 @@ static int is_ended_by_driver(uint32_t device) {
     return sent[device].mode == TIMED && is_due(sent[device].renew_at_ms) && !requests[device].is_new;
 }
 
-// Drops the commands that must not act after a decision has ended. Only a plain "on" outlasts a block.
+// Drops the commands that must not act after a decision has ended. Only a plain "on" outlasts a block, and so
+// does whatever somebody else has set, because the driver returns to that.
 static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
     Requests *asked = &editable[device];
-    const int returns = asked->plain_mode == PLAIN && !asked->manual_rule && mode != INTERLOCK &&
-                        !(mode == BLOCK && asked->is_toggled);
+    const int is_plain = asked->plain_mode == PLAIN;
+    if (mode == BLOCK ? is_plain && !asked->has_stood && asked->is_toggled : is_stale(asked))
+        set_plain(device, LEAVE, asked->plain);
+    asked->has_stood |= mode != BLOCK && asked->plain_mode == PLAIN;
+    const int returns =
+        mode == BLOCK ? !asked->is_toggled : is_plain && !asked->manual_rule && mode != INTERLOCK;
     if (mode >= INTERLOCK || is_due(asked->timed_until_ms))
         asked->timed.rule = 0;
     if ((mode > PLAIN && rule != asked->timer_owner) || is_due(asked->timed_until_ms))
@@ -265,6 +320,7 @@ static void close_requests(uint32_t device) {
     editable[device].is_new = 0;
     editable[device].logged = 0;
     editable[device].is_time_reported = 0;
+    editable[device].is_explicit = 0;
     editable[device].manual_rule = 0;
 }
 
@@ -272,8 +328,11 @@ static void close_requests(uint32_t device) {
 NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
     Requests *asked = &editable[device];
     const Sent *last = &sent[device];
-    if (asked->timer_owner == rule)
+    if (asked->timer_owner == rule) {
         forget_timer_owner(device);
+        if (asked->plain_mode == OFF && !last->is_pending) // so that the driver's report gives its fade again
+            leave_alone(device);
+    }
     if (asked->timed.rule == rule) {
         asked->timed.rule = 0;
         if (last->mode == TIMED && last->command.rule == rule && asked->plain_mode == OFF)
@@ -281,6 +340,14 @@ NOINLINE static void withdraw(uint32_t device, uint32_t rule) {
     }
     if (asked->plain.rule == rule && asked->plain_mode == PLAIN)
         set_plain(device, last->mode == PLAIN ? LEAVE : OFF, asked->plain);
+}
+
+// After an "on" has failed. It could come too late, unless its rule's state is still true.
+static void give_up(uint32_t device, uint32_t rule) {
+    if (sent[device].mode == PLAIN && rule && rules[rule - 1].is_wanted)
+        editable[device].has_stood = 0;
+    else
+        withdraw(device, rule);
 }
 
 // After a long pause. A command that is not in effect may have been cancelled meanwhile, without a trace.
@@ -291,7 +358,7 @@ static void age_requests(uint32_t device, uint32_t pause_ms) {
     if (devices[device].is_on)
         return;
     asked->timed.rule = 0;
-    if (asked->plain_mode == PLAIN) {
+    if (asked->plain_mode == PLAIN && !devices[device].resumes) {
         set_plain(device, OFF, asked->plain);
         repeat_states(device);
     }

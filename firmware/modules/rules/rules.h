@@ -11,7 +11,7 @@ enum { MAX_ROUNDS = 4 };
 static void put_trigger(const Rule *rule) {
     put_cause(rule->when);
     if (rule->for_ms) {
-        put_thousandths(rule->flags & RULE_REPEATS ? "every " : " for ", rule->for_ms);
+        put_thousandths(rule->flags & RULE_REPEATS ? FLASH("every ") : FLASH(" for "), rule->for_ms);
         put("s");
     }
 }
@@ -22,8 +22,10 @@ static void put_trigger(const Rule *rule) {
 static int has_lasted(uint32_t index, Truth when) {
     const Rule *rule = &program.rules[index];
     RuleState *state = &rules[index];
-    if (!state->was_evaluated)
-        state->armed = has_flag(index, RULE_FIRES_AT_START) ? UINT8_MAX : 0, state->outcome = 0;
+    if (!state->was_evaluated) {
+        state->armed = armed_at_start(index);
+        state->outcome *= state->is_latched;
+    }
     state->was_evaluated = 1;
     if (when != YES) {
         state->armed |= state->edge == TIMING ? UINT8_MAX : false_alternatives;
@@ -32,11 +34,12 @@ static int has_lasted(uint32_t index, Truth when) {
             state->outcome = 0;
         return 0;
     }
-    const int is_armed = state->armed & true_alternatives || has_flag(index, RULE_HOLDS);
+    const int holds = has_flag(index, RULE_HOLDS);
+    const int is_armed = (state->armed | (holds ? armed_at_start(index) : 0)) & true_alternatives;
     state->armed &= ~(true_alternatives | false_alternatives);
     if (state->edge == WAITING) {
-        state->edge = is_armed ? TIMING : DONE, state->since_ms = now_ms;
-        if (!is_armed && !state->outcome) {
+        state->edge = is_armed || holds ? TIMING : DONE, state->since_ms = now_ms;
+        if (!is_armed && !state->outcome && !state->is_latched) {
             state->outcome = NOTE_MISSED;
             begin_line(index);
             put_cause(rule->when);
@@ -71,9 +74,12 @@ static int is_triggered(uint32_t index) {
     const Truth when = truth_of(rule->when);
     if (has_flag(index, RULE_SETS_STATE) && (when == NO || rules[index].edge == DONE))
         rules[index].repeated = 0;
-    if (!(has_flag(index, RULE_ON_CHANGE) ? has_flipped(&rules[index]) : has_lasted(index, when)))
+    const int fires = has_flag(index, RULE_ON_CHANGE) ? has_flipped(&rules[index]) : has_lasted(index, when);
+    const int is_state = rules[index].edge == DONE && true_alternatives & armed_at_start(index);
+    const Truth condition = truth_of(rule->condition);
+    rules[index].is_wanted = is_state && condition == YES && has_flag(index, RULE_SETS_STATE);
+    if (!fires)
         return 0;
-    Truth condition = truth_of(rule->condition);
     rules[index].outcome = condition == YES ? NOTE_FIRED : NOTE_SKIPPED;
     if (condition != YES && (condition != NO || !(rule->flags & RULE_REPEATS))) {
         begin_line(index);
@@ -107,9 +113,7 @@ static uint32_t next_phase(uint32_t index) {
     const Truth guard = truth_of(rule->condition);
     const Truth lasts = rule->until == NONE ? when : negation(truth_of(rule->until));
     const Truth began = state->is_latched ? YES : when == YES && state->edge != DONE ? NO : when;
-    Truth is_active = conjunction(guard, conjunction(lasts, began));
-    if (is_active == NO && guard != YES && find_action(index, DO_OFF)) // which would be on while it is idle
-        is_active = guard;
+    const Truth is_active = conjunction(guard, conjunction(lasts, began));
     deciding_condition = guard == is_active && guard != YES          ? rule->condition
                          : lasts != is_active || rule->until == NONE ? rule->when
                          : is_active == YES && when == YES           ? rule->when
@@ -134,16 +138,16 @@ static uint32_t next_phase(uint32_t index) {
 
 // Logs an action whose wish has changed, unless another rule keeps its output on.
 static void announce(uint32_t index, const Action *action, uint32_t wish, uint32_t *count) {
-    const uint32_t is_block = kind_of(action) == DO_BLOCK;
+    const int blocks = is_block(action);
     note_logged(action->device, LOGGED_OTHER);
     decide();
-    if (!wish && !is_block && is_on_mode(decisions[action->device].mode))
+    if (!wish && !blocks && is_on_mode(decisions[action->device].mode))
         return;
-    if (wish || !is_block)
+    if (wish || !blocks)
         note_logged(action->device, is_on_mode(wish) ? LOGGED_ON : LOGGED_OFF);
     put((*count)++ ? ", " : ": ");
-    put_device(!is_block ? "" : wish ? "block " : "unblock ", action->device);
-    if (!is_block) {
+    put_device(!blocks ? "" : wish ? FLASH("block ") : FLASH("unblock "), action->device);
+    if (!blocks) {
         put(" ");
         put(rules[index].phase == ACTIVE ? text(action->text) : is_on_mode(wish) ? "on" : "off");
     }
@@ -169,7 +173,8 @@ NOINLINE static void follow_hold(uint32_t index) {
     const ActionBitPairs changes = wished ^ wishes_of(index);
     const uint32_t is_started = state->is_latched || (phase == FAILED && has_flag(index, RULE_FAILSAFE_ON));
     const int fires = state->is_latched && !was_latched, resumes = was_latched && state->is_latched;
-    if (is_started && !state->is_started)
+    state->awaits_outputs = is_started && (state->awaits_outputs || !state->is_started);
+    if (state->awaits_outputs)
         set_time(state, now_ms);
     if (fires || is_started != state->is_started)
         state->suspended = 0;
@@ -187,11 +192,11 @@ NOINLINE static void follow_hold(uint32_t index) {
         if (kind_of(action) > DO_ON && kind_of(action) != DO_BLOCK)
             continue;
         const Observed *output = &devices[action->device];
-        const uint32_t wish = wish_of(index, action), is_block = kind_of(action) == DO_BLOCK;
+        const uint32_t wish = wish_of(index, action), blocks = is_block(action);
         const int has_changed = changes & bit_of(index, action) * BOTH_HALVES || (fires && wish) ||
-                                (before == UNSURE && phase != UNSURE && !is_block);
+                                (before == UNSURE && phase != UNSURE && !blocks);
         const int has_lapsed = output->is_manual && phase != UNSURE && find_action(index, DO_OVERRIDE);
-        if (is_block) // an earlier pod of these rules may have left it
+        if (blocks) // an earlier pod of these rules may have left it
             sent[action->device].has_blocked |= is_resuming && output->is_blocked;
         else if (!wish && (has_changed || has_lapsed))
             reclaim(index, action->device);
@@ -205,6 +210,23 @@ NOINLINE static void follow_hold(uint32_t index) {
     if (count || (phase == FAILED && before != FAILED))
         flush();
     line_length = 0;
+}
+
+// Whether an output cannot be turned on only because its driver, or the sensor of its block, is starting.
+static int is_output_starting(uint32_t device) {
+    const uint32_t rule = decisions[device].mode == BLOCK ? decisions[device].command.rule : 0;
+    return rule ? rules[rule - 1].awaits_sensor : devices[device].is_starting && !devices[device].has_level;
+}
+
+// The time limits of a hold wait for that, so that a start does not use up a sump pump's run.
+NOINLINE static void begin_time_limits(void) {
+    for (uint32_t i = 0; i < program.header.rules; i++) {
+        int waits = 0;
+        for (const Action *action = first_action(i); action; action = next_action(action))
+            if (kind_of(action) == DO_ON && action->value && !(waits = is_output_starting(action->device)))
+                break;
+        rules[i].awaits_outputs &= waits;
+    }
 }
 
 // One evaluation
@@ -282,6 +304,7 @@ NOINLINE static void evaluate(void) {
         begin_handovers();
         follow_rules();
         settle();
+        begin_time_limits();
         if (!end_handovers())
             return;
     }

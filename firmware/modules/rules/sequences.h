@@ -21,16 +21,6 @@ NOINLINE static const Action *wait_of(uint32_t index) {
                : 0;
 }
 
-// Whether a rule can run for a while after it has fired.
-NOINLINE static int is_sequence(uint32_t index) {
-    if (has_flag(index, RULE_HOLDS))
-        return 0;
-    for (const Action *action = first_action(index); action; action = next_action(action))
-        if (kind_of(action) == DO_WAIT || (kind_of(action) <= DO_TOGGLE && action->value))
-            return 1;
-    return 0;
-}
-
 // The output whose timed command from this rule lasts longest, or NONE. With `is_decided`, a command that a
 // block or an interlock is about to cancel does not count.
 NOINLINE static uint32_t last_timed_output(uint32_t index, int is_decided) {
@@ -50,28 +40,39 @@ static int is_running(uint32_t index) {
     return wait_of(index) || last_timed_output(index, 0) != NONE;
 }
 
-// Whether an "off" of this output comes after `action`.
-NOINLINE static int is_ended_after(const Action *action, uint32_t device) {
-    while (action && !(kind_of(action) == DO_OFF && action->device == device))
+// Whether an action from `action` up to `end` has this kind and this output.
+NOINLINE static int has_action(const Action *action, const Action *end, uint32_t kind, uint32_t device) {
+    while (action && action != end && !(kind_of(action) == kind && action->device == device))
         action = next_action(action);
-    return action != 0;
+    return action && action != end;
 }
 
-// The time until the last wait and the last timed command of a running sequence will have ended.
+// A bit for each running sequence that would turn an output on after its wait.
+NOINLINE static uint64_t sequences_turning_on(uint32_t device) {
+    uint64_t found = 0;
+    for (uint32_t index = 0; index < program.header.rules; index++)
+        if (has_action(wait_of(index), 0, DO_ON, device) || has_action(wait_of(index), 0, DO_TOGGLE, device))
+            found |= 1ull << index;
+    return found;
+}
+
+// The time until the last wait, timed command and fade of a running sequence will have ended.
 NOINLINE static int64_t left_ms_of(uint32_t index) {
     const Action *const wait = wait_of(index);
     int64_t step_ms = wait ? (int32_t)(rules[index].at_ms - now_ms) : 0;
     int64_t end_ms = 0;
     for (uint32_t device = 0; device < program.header.devices; device++) {
         const uint32_t own_ms = requests[device].timed_until_ms - now_ms;
-        if (has_timed_command(index, device) && !is_ended_after(wait, device) && own_ms > end_ms)
+        if (has_timed_command(index, device) && !has_action(wait, 0, DO_OFF, device) && own_ms > end_ms)
             end_ms = own_ms;
     }
     for (const Action *action = wait; action; action = next_action(action)) {
         const uint32_t kind = kind_of(action);
-        const int lasts = kind == DO_WAIT || (kind <= DO_TOGGLE && !is_ended_after(action, action->device));
-        if (lasts && step_ms + action->value > end_ms)
-            end_ms = step_ms + action->value;
+        const int lasts = kind == DO_WAIT ||
+                          (kind <= DO_TOGGLE && !has_action(next_action(action), 0, DO_OFF, action->device));
+        const uint32_t length_ms = action->value ? (uint32_t)action->value : fade_ms_of(action);
+        if (lasts && step_ms + length_ms > end_ms)
+            end_ms = step_ms + length_ms;
         if (kind == DO_WAIT)
             step_ms += action->value;
     }

@@ -11,7 +11,7 @@
 #define NOINLINE __attribute__((noinline))
 
 // What decides an output, in rising precedence. LEAVE keeps whatever somebody else has set.
-enum { LEAVE, OFF, PLAIN, HOLD, TIMED, KEEP_OFF, INTERLOCK, BLOCK };
+enum { LEAVE, OFF, PLAIN, HOLD, TIMED, INTERLOCK, BLOCK };
 // A timed command with another "on" below it. Its limit is extended, so that the output stays on in between.
 enum { BRIDGED = 8 };
 
@@ -26,6 +26,8 @@ typedef struct {
     uint32_t poll_at_ms, read_at_ms, uptime_ds, manual_at_ms;
     // The low bits of its count of presses, of its "manual_at", and of the time of its first failure.
     uint16_t presses, manual_stamp, failing_since;
+    // The "serial" of its last report, plus the commands of these rules that have advanced it since.
+    uint16_t serial;
     uint8_t brightness, new_presses;
     // The last read gave a report of the driver, the level of its output, or no readings.
     uint8_t responds : 1, has_level : 1, is_failing : 1;
@@ -37,15 +39,24 @@ typedef struct {
     uint8_t is_on : 1, is_manual : 1, is_blocked : 1;
     // `names_manual`: the driver takes `set_manually`. `is_fading_out`: it counts as off, and is still lit.
     uint8_t names_manual : 1, can_fade : 1, is_fading_out : 1;
+    // A `manual` rule has sent a command since the last read.
+    uint8_t has_own_stamp : 1;
+    // `has_serial`: the driver speaks protocol 3. `resumes`: a block has suspended its "on".
+    uint8_t has_serial : 1, resumes : 1;
+    // An output that waits for its interlock counts as on. It needs one grant, which is tried once for each
+    // read.
+    uint8_t needs_grant : 1, is_granted : 1;
 } Observed;
 
-// The last command for an output. A pending one is unconfirmed. `has_blocked`: the driver may have a block
-// from these rules.
+// The last command for an output. A pending one is unconfirmed. `is_firm`: it has made the driver refuse
+// manual commands. `was_outdated`: the driver has refused it, because somebody else's had come first.
 typedef struct {
     uint32_t renew_at_ms;
     Command command;
     uint8_t mode;
-    uint8_t is_pending : 1, has_failed : 1, has_blocked : 1;
+    uint8_t is_pending : 1, has_failed : 1, is_firm : 1, was_outdated : 1;
+    // The driver may have a block from these rules, or needs no release now, or has just failed to take one.
+    uint8_t has_blocked : 1, is_released : 1, has_release_failed : 1;
 } Sent;
 
 // Where `when` stands. It is TIMING while `for` runs.
@@ -83,6 +94,9 @@ typedef struct __attribute__((packed, aligned(2))) {
     uint8_t edge : 2, phase : 3, outcome : 2, was_evaluated : 1;
     // The latch is set from `when` to `until`, and lasts through faults. `is_started`: its time limits run.
     uint8_t is_latched : 1, is_started : 1, was_decided : 1, awaits_sensor : 1, is_old : 1;
+    // `is_wanted`: its `when` is a state that is true, and so is its `if`. `awaits_outputs`: its time limits
+    // have not begun, because no output could be turned on yet.
+    uint8_t is_wanted : 1, awaits_outputs : 1;
 } RuleState;
 
 static _Alignas(4) char program_bytes[MAX_PROGRAM_BYTES];
@@ -195,6 +209,13 @@ NOINLINE static void put_rule_for_driver(uint32_t number) {
     for (char *at = line + start; at < line + line_length; at++)
         if (*at == ',' || *at == '"' || *at == '\\')
             *at = ' ';
+}
+
+// The name of this rules file. It is in `literal`, so it is valid until the next FLASH.
+NOINLINE static const char *file_name(void) {
+    char *const name = (char *)literal;
+    name[variable(FILE_VARIABLE, name, sizeof literal - 1)] = 0;
+    return name;
 }
 
 static void begin_line(uint32_t index) {

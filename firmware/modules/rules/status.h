@@ -28,7 +28,7 @@ static void explain_outputs(uint32_t index, Reason *reason) {
             continue;
         const Decision *decision = &decisions[device];
         uint32_t note = objection_to(index, action, wish);
-        if (!note && is_on_mode(wish) && decision->mode >= KEEP_OFF)
+        if (!note && is_on_mode(wish) && decision->mode >= INTERLOCK)
             note = decision->mode == INTERLOCK ? NOTE_INTERLOCK : NOTE_BLOCKED;
         else if (!note && action->argument && action->argument != percent_of(decision->command))
             note = NOTE_OUTRANKED;
@@ -58,7 +58,9 @@ NOINLINE static void explain(uint32_t index, Reason *reason) {
     if (!has_flag(index, RULE_HOLDS)) {
         const uint32_t timed = last_timed_output(index, 0);
         if (!wait && !is_timing && timed != NONE) {
-            reason->note = NOTE_RUNNING;
+            const int is_fade =
+                !requests[timed].timed.rule && (requests[timed].plain_mode == PLAIN || !devices[timed].is_on);
+            reason->note = is_fade ? NOTE_FADING : NOTE_RUNNING;
             reason->device = timed;
             reason->left_ms = requests[timed].timed_until_ms - now_ms;
         }
@@ -96,7 +98,7 @@ NOINLINE static void answer_status(int with_reasons) {
     const int is_current = is_ready() && !is_resuming;
     answer_begin(200, FLASH("application/json"));
     is_answering = 1;
-    put_number("{\"id\":", program.header.id);
+    put_number(FLASH("{\"id\":"), program.header.id);
     put(FLASH(",\"ready\":"));
     put(is_current ? "true" : "false");
     put(FLASH(",\"clock\":"));

@@ -1,10 +1,7 @@
-"""The outputs of a Device, their settings, and the values in a command.
+"""The outputs of a Device, and their settings.
 
 A description is that of RemoteDevice.description. Its `outputs` are those that the driver serves at /outputs/NAME.
 """
-
-import json
-import re
 
 from kube32.contract.devices import setting_key
 from kube32.contract.mqtt import OUTPUT_TYPES
@@ -21,7 +18,6 @@ FEATURES = ("speed_pct", "preset", "color", "effect")
 """Of a fan or a light. On the whole Device, those of a named output have its name as a prefix."""
 # The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
 _DOORS = ("door", "garage", "gate", None)
-_JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
 
 
 def further(entities: Obj) -> dict[str, str]:
@@ -64,13 +60,6 @@ def settings_of(config: Obj, name: str, *, is_main: bool) -> Obj:
     """The SETTINGS that apply to one output. The keys of `config` are those of `setting_key`."""
     prefixes = [f"{ALL}-", *[""] * is_main, setting_key(f"{name}-")]  # in rising precedence
     return {key: config[prefix + key] for prefix in prefixes for key in SETTINGS if prefix + key in config}
-
-
-def member_value(text: str, kind: object) -> object:
-    """The value in KEY=VALUE. `kind` is the member's type in the description, or None."""
-    if kind == "bool" and text in ("on", "off"):
-        return text == "on"
-    return json.loads(text) if kind != "string" and _JSON_SCALAR.fullmatch(text) else text
 
 
 def percent_member(actions: Obj) -> str:

@@ -24,6 +24,7 @@ class Note(IntEnum):
     BLOCKED = 13
     INTERLOCK = 14
     RUNNING = 15
+    FADING = 16
 
 
 _NOTES = {
@@ -42,6 +43,7 @@ _NOTES = {
     Note.BLOCKED: "{device} is blocked by {rule}",
     Note.INTERLOCK: "{device} is interlocked with {partner}, which is on",
     Note.RUNNING: "{device} stays on for {left} more",
+    Note.FADING: "{device} fades for {left} more",
 }
 
 

@@ -15,7 +15,7 @@ from kube32.model.entities import Description, state_of
 from kube32.model.objects import Obj, status_of
 from kube32.model.rule_reasons import duration_text
 from kube32.operations.devices import find
-from kube32.rules.commands import Command, parse
+from kube32.rules.commands import Command, parse, value_of
 from kube32.rules.model import unknown
 
 NUMBER = re.compile(r"[-+]?([0-9]{1,18}(\.[0-9]*)?|\.[0-9]+)")
@@ -136,7 +136,7 @@ def action_of(word: str, members: Sequence[str], actions: Obj) -> Obj | None:
     for key, value in dict(command.members).items():
         if key in action:
             raise UserError(f"{key}={value} conflicts with {'for' if key == _DURATION else word}")
-        action[key] = model_outputs.member_value(value, actions.get(action["action"], {}).get(key))
+        action[key] = value_of(value, actions.get(action["action"], {}).get(key))
     known = actions.get(action["action"])
     if known is None or not action.keys() <= {"action", *known}:
         return None

@@ -8,7 +8,7 @@ from kube32.model.objects import Obj
 from kube32.rules import format as fmt
 from kube32.rules import sequences
 from kube32.rules.catalog import Known
-from kube32.rules.commands import Command, parse
+from kube32.rules.commands import Command, parse, split, value_of
 from kube32.rules.model import Action, Reading, RulesError, quoted, unknown
 from kube32.rules.words import Words, duration, is_number
 
@@ -61,11 +61,8 @@ def _actions(words: Words) -> list[Action]:
 
 def _command(words: Words, device: Known) -> Command:
     """Reads the words up to the next action."""
-    phrase = [words.take(f"an action ({', '.join(_verbs(device))})")]
-    while words.next not in ("", ",", "and"):
-        sign = phrase.pop() if phrase[-1] in ("-", "+") else ""
-        phrase.append(sign + words.take(""))
-    return parse(phrase, device.actions or ())
+    phrase = words.phrase(f"an action ({', '.join(_verbs(device))})")
+    return parse(split(phrase), device.actions or ())
 
 
 def _of_command(words: Words, device: Known) -> list[Action]:
@@ -96,10 +93,26 @@ def _of_command(words: Words, device: Known) -> list[Action]:
 
 
 def _block(words: Words) -> list[Action]:
-    """The text tells whether the rule names the one output that it means."""
     word = words.take("a switch or light")
-    text = "block" if word.partition(".")[2] in ("", model_outputs.ALL) else "block one"
-    return [Action(fmt.DO_BLOCK, output.name, text) for output in words._outputs(word)]
+    name, _, output = word.partition(".")
+    device = words.device(name)
+    if not output and not device._main_output and device.outputs:
+        output = model_outputs.ALL
+    blocked = [each.name for each in words._outputs(f"{name}.{output}" if output else word)]
+    others = dict.fromkeys([*device.outputs, *model_outputs.further(device.entities)])
+    left_out = [each for each in others if f"{name}.{each}" not in blocked]
+    if left_out and output in ("", model_outputs.ALL):
+        raise _partial_block(word, device, left_out)
+    return [Action(fmt.DO_BLOCK, each, "block") for each in blocked]
+
+
+def _partial_block(word: str, device: Known, left_out: list[str]) -> RulesError:
+    name = device.name
+    for_all = f"write 'block {name}.all'" if {*left_out} <= {*device.outputs} else device.upgrade_advice
+    return RulesError(
+        f"'block {word}' would leave out {', '.join(f'{name}.{each}' for each in left_out)}; {for_all}, "
+        f"or name the outputs that you mean, as in 'block {name}.{device._main_output or device.outputs[0]}'"
+    )
 
 
 def _sets_only_its_level(device: Known) -> bool:
@@ -187,8 +200,8 @@ def _other_action(command: Command, device: Known) -> Action:
         if verb == "set" and key in _level_members(device) and device.actions and device.takes("set", "on"):
             raise RulesError(f"'set' cannot change {key}; write an action such as '{device.name} on for 5m'")
         options = device.options(key) if verb == "set" else []
-        kind = "string" if options or value.startswith('"') else (device.actions or {}).get(verb, {}).get(key)
-        body[key] = model_outputs.member_value(value.strip('"'), kind)
+        kind = "string" if options else (device.actions or {}).get(verb, {}).get(key)
+        body[key] = value_of(value, kind)
         if options and body[key] not in options:
             raise unknown("option", body[key], options, f"{device.name}.{key}")
     if verb == "set" and device.is_built_in and "." not in device.name and device.takes("set", "on", "color"):

@@ -28,6 +28,8 @@ class Known:
     """Those beside `on` that its running driver serves by name."""
     dimmable: tuple[str, ...] = ()
     """Those of them that have a brightness."""
+    is_setting: bool = False
+    """Whether it is a number or a flag."""
 
     @property
     def _main_output(self) -> str:
@@ -139,6 +141,7 @@ def known(device: Obj, description: Obj | None = None) -> Known:
         not spec.get("image"),
         tuple((description or {}).get("outputs", ())),
         tuple((description or {}).get("dimmable", ())),
+        not spec.get("image") and spec["driver"] in ("number", "flag"),
     )
 
 

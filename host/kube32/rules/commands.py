@@ -1,5 +1,6 @@
 """The syntax of a command to a Device, for rules, `devices set` and test.yaml (docs/reference/rules.md)."""
 
+import json
 import re
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
@@ -7,7 +8,11 @@ from dataclasses import dataclass
 from kube32.rules.model import RulesError, nearest, quoted, unknown
 
 _AMOUNT = re.compile(r"[-+]?([0-9]+\.?[0-9]*|\.[0-9]+)%?")
+_JSON_SCALAR = re.compile(r"true|false|null|-?(0|[1-9][0-9]{0,17})(\.[0-9]+)?")
 _TIMES = ("for", "over")
+QUOTED = r"""(?:"[^"]*"|'[^']*')"""
+"""The pattern of a value in quotes."""
+_WORD = re.compile(rf"[^\s=]+={QUOTED}(?!\S)|[-+]\s+(?=[0-9.])\S+|\S+")
 _PERCENT = re.compile(r"([0-9]{1,9})%")
 
 
@@ -30,6 +35,25 @@ class Command:
         if int(found[1]) > 100:
             raise RulesError(f"{self.amount}: the brightness must be from 0% to 100%")
         return int(found[1])
+
+
+def split(text: str) -> list[str]:
+    """The words of a command that no shell has split. A member's value keeps its quotes. Raises RulesError."""
+    words: list[str] = _WORD.findall(text)
+    for word in words:
+        value = word.partition("=")[2]
+        if value.startswith('"') and not re.fullmatch(QUOTED, value):
+            raise RulesError(f"{quoted(word)}: the value must end with its closing quote")
+    return ["for" if word == "--for" else word if "=" in word else "".join(word.split()) for word in words]
+
+
+def value_of(text: str, kind: object) -> object:
+    """The value in KEY=VALUE. `kind` is the member's type in the description, or None. Quotes make it a text."""
+    if re.fullmatch(QUOTED, text):
+        return text[1:-1]
+    if kind == "bool" and text in ("on", "off"):
+        return text == "on"
+    return json.loads(text) if kind != "string" and _JSON_SCALAR.fullmatch(text) else text
 
 
 def parse(words: Sequence[str], actions: Collection[str] = ()) -> Command:

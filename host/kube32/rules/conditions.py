@@ -9,7 +9,7 @@ from kube32.rules._sun import Moment, SunTerm, moment_in
 from kube32.rules.model import ALL_DAYS, Condition, Reading, RulesError, Term, quoted, unknown
 from kube32.rules.words import Words, in_range, is_number
 
-_DAY_MINUTES = 1440
+DAY_MINUTES = 1440
 _DAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
 _DAY_NUMBERS = {name[:length]: day for length in (3, None) for day, name in enumerate(_DAYS)}
 _DAY_GROUPS = {"weekdays": 0x1F, "weekends": 0x60}
@@ -77,7 +77,7 @@ def _term(words: Words) -> Term:
     if words.accept("between"):
         term = _period(words)
     elif words.next in ("on", *_DAY_GROUPS):
-        term = Term(fmt.OP_BETWEEN, value=_DAY_MINUTES, days=_optional_days(words))
+        term = Term(fmt.OP_BETWEEN, value=DAY_MINUTES, days=_optional_days(words))
     else:
         term = _comparison(words)
     return replace(term, is_negated=term.is_negated != is_negated)
@@ -98,10 +98,15 @@ def _period(words: Words) -> Term:
         raise RulesError("write a period as in 'between 22:00 and 06:00'")
     if (end := _time(words)) == start:
         raise RulesError("the period starts and ends at the same time")
+    return between(start, end, _optional_days(words))
+
+
+def between(start: Moment, end: Moment, days: int) -> Term:
+    """The period between two different times. `days` are those on which it starts."""
     if start.is_of_sun or end.is_of_sun:
-        return SunTerm(fmt.OP_BETWEEN, days=_optional_days(words), start=start, end=end)
-    length = (end.minutes - start.minutes) % _DAY_MINUTES
-    return Term(fmt.OP_BETWEEN, value=start.minutes << 16 | length, days=_optional_days(words))
+        return SunTerm(fmt.OP_BETWEEN, days=days, start=start, end=end)
+    length = (end.minutes - start.minutes) % DAY_MINUTES
+    return Term(fmt.OP_BETWEEN, value=start.minutes << 16 | length, days=days)
 
 
 def _optional_days(words: Words) -> int:

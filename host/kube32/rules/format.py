@@ -2,9 +2,10 @@
 
 from typing import Final
 
-MAGIC: Final = int.from_bytes(b"K3R1", "little")
-# An older module refuses this one. It marks a fade, a `retrigger`, a last `wait` or a rule without a trigger.
-MAGIC_2: Final = int.from_bytes(b"K3RB", "little")
+# The module runs programs with each of these. One without rules has the first, so that every module runs it.
+# Any other has the last, which the modules that send no verdicts refuse.
+MAGIC, MAGIC_2, MAGIC_3 = (int.from_bytes(each, "little") for each in (b"K3R1", b"K3RB", b"K3RC"))
+FILE_VARIABLE: Final = "RULES_FILE"
 PROGRAM_PATH: Final = "/rules/program"
 MAX_PROGRAM_BYTES: Final = 2048
 MAX_RULES: Final = 48
@@ -30,6 +31,8 @@ FROM_MIDNIGHT, FROM_SUNRISE, FROM_SUNSET = range(3)
 ANCHOR_BITS, ANCHOR_MASK, ENDS_NEXT_DAY = 2, 3, 16
 # TERM_OR ends a conjunction, and TERM_LAST the condition.
 TERM_OP, TERM_NOT, TERM_OR, TERM_LAST = 7, 8, 16, 32
+# Its alternative of `when` counts only at the moment at which it becomes true.
+TERM_EVENT: Final = 64
 
 # DO_OVERRIDE comes last in a rule, and has the duration of its `override`.
 DO_OFF, DO_ON, DO_TOGGLE, DO_SEND, DO_ADD, DO_WAIT, DO_BLOCK, DO_OVERRIDE = range(8)
@@ -39,8 +42,10 @@ OFF_ENDS_OWN: Final = 1
 ON_SETS_SPEED: Final = 128
 # The value of a DO_SEND that turns something off, so that a dropped sequence still sends it.
 SEND_IS_OFF: Final = 1
+# The same, if the first step turns that on. A second start does not send it.
+SEND_ENDS_FIRST_STEP: Final = 2
 ACTION_KIND, ACTION_LAST = 7, 8
-# A further kind. It has no Device, so a module that only knows those in ACTION_KIND refuses the program.
+# A further kind, which has no Device.
 DO_STOP: Final = 16
 ACTION_FADES: Final = 32
 # In the kind of a rule's first action: what a start does while the sequence runs, unless it overlaps.
@@ -49,5 +54,5 @@ FIRST_RESTARTS, FIRST_IGNORES = 64, 128
 READING_NUMBER, READING_PRESS, READING_TEXT, READING_HEALTH = range(4)
 # Whether a sequence runs. It has no Device either.
 READING_RUNNING: Final = 4
-# Added to the number of an output's entry, it is the kind of that output's level. An older module reads a number.
+# Added to the number of an output's entry, it is the kind of that output's level.
 READING_LEVEL: Final = 128

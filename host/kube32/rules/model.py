@@ -8,6 +8,7 @@ from zoneinfo import ZoneInfo
 
 from kube32.console.errors import UserError
 from kube32.model.objects import Obj
+from kube32.model.outputs import MAIN
 from kube32.rules import format as fmt
 
 ALL_DAYS = 0x7F
@@ -63,6 +64,8 @@ class Term:
     value: int | str = 0
     days: int = 0
     is_negated: bool = False
+    is_event: bool = field(default=False, kw_only=True, repr=False)
+    """Its alternative counts only at the moment at which it becomes true, so not at a start or after a block."""
 
 
 Condition = tuple[tuple[Term, ...], ...]
@@ -96,7 +99,7 @@ class Rule:
     actions: tuple[Action, ...]
     override_ms: int = field(default=0, repr=False)
     retrigger: str = field(default="", repr=False)
-    """What a start does while its sequence runs, or "" if the rule does not say."""
+    """What a start does while its sequence runs, or "" where that makes no difference."""
 
     @property
     def _has_trigger(self) -> bool:
@@ -141,6 +144,14 @@ class RuleSet:
         return sorted(
             {action.device.partition(".")[0] for rule in self.rules for action in rule.actions} - {""}
         )
+
+    @property
+    def guards(self) -> list[tuple[str, ...]]:
+        """Each output that a rule can block, and the members of each interlock, all as DEVICE.OUTPUT."""
+        blocks = [each for rule in self.rules for each in rule.actions if each.kind == fmt.DO_BLOCK]
+        groups = [*((action.device,) for action in blocks), *self.interlocks]
+        named = [tuple(name if "." in name else f"{name}.{MAIN}" for name in group) for group in groups]
+        return list(dict.fromkeys(named))
 
     @property
     def devices(self) -> list[str]:

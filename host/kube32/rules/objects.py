@@ -16,7 +16,7 @@ from kube32.model.projects import COMPONENT, RULES_COMPONENT
 from kube32.model.rule_sets import LABEL, SUMMARY_KEY
 from kube32.rules import reader
 from kube32.rules.catalog import known
-from kube32.rules.format import MAX_DEVICES, PROGRAM_PATH
+from kube32.rules.format import FILE_VARIABLE, MAX_DEVICES, PROGRAM_PATH
 from kube32.rules.model import RulesError, RuleSet
 from kube32.rules.program import encode, id_of
 from kube32.rules.project_zone import zone_beside
@@ -47,8 +47,8 @@ class Compiled:
 
     @property
     def objects(self) -> list[Obj]:
-        """In the order in which to create them."""
-        return [*self.numbers, self.summary, self.pod]
+        """In the order in which to create them. A driver must know its guards when it starts."""
+        return [self.summary, *self.numbers, self.pod]
 
 
 def module() -> bytes:
@@ -169,6 +169,8 @@ def _summary(rule_set: RuleSet, program: bytes) -> Obj:
     metadata = _metadata(rule_set, pod_name(rule_set.name))
     data = {SUMMARY_KEY: json.dumps(rules, ensure_ascii=False), "devices": ",".join(rule_set.devices)}
     data["outputs"] = ",".join(rule_set.outputs)
+    # Also if it is empty, so that it replaces what another field manager has written.
+    data["guards"] = " ".join(",".join(group) for group in rule_set.guards)
     if rule_set._endpoints != rule_set.devices:
         data["endpoints"] = ",".join(rule_set._endpoints)
     data["id"] = str(id_of(program))
@@ -189,7 +191,10 @@ def _pod(rule_set: RuleSet, program: bytes, node: str) -> Obj:
     container = {
         "name": "rules",
         "image": f"{NAMES.image_inline}rules",
-        "env": [{"name": "POD_UID", "valueFrom": {"fieldRef": {"fieldPath": "metadata.uid"}}}],
+        "env": [
+            {"name": "POD_UID", "valueFrom": {"fieldRef": {"fieldPath": "metadata.uid"}}},
+            {"name": FILE_VARIABLE, "value": rule_set.name},
+        ],
         "resources": {"limits": {"memory": memory}},
         "securityContext": {"capabilities": {"add": ["SERVICE_CALL"]}},
         "volumeMounts": [{"name": "rules", "mountPath": str(path.parent)}],

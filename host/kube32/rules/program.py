@@ -91,7 +91,7 @@ class _Encoder:
 
     def _term(self, term: Term, end: int) -> bytes:
         value = self.texts.index(term.value) if isinstance(term.value, str) else term.value
-        op = term.op | fmt.TERM_NOT * term.is_negated | end
+        op = term.op | fmt.TERM_NOT * term.is_negated | fmt.TERM_EVENT * term.is_event | end
         if isinstance(term, SunTerm):
             op += fmt.OP_SUN_BETWEEN - fmt.OP_BETWEEN
             value = halves(term.start.minutes, term.end.minutes)
@@ -137,14 +137,8 @@ def _encode(rule_set: RuleSet, devices: Mapping[str, Known]) -> bytes:
     if _HEADER.size + len(body) > fmt.MAX_PROGRAM_BYTES:
         raise _FullError(f"{fmt.MAX_PROGRAM_BYTES} bytes when compiled")
     counts = [len(section) for section in sections]
-    magic = fmt.MAGIC_2 if any(map(_needs_second_format, rule_set.rules)) else fmt.MAGIC
+    magic = fmt.MAGIC_3 if rule_set.rules or rule_set.interlocks else fmt.MAGIC
     return _HEADER.pack(magic, _key((counts, offset, body), 4), *counts, offset, uses_clock) + body
-
-
-def _needs_second_format(rule: Rule) -> bool:
-    fades = any(action.fade_ms is not None for action in rule.actions)
-    ends_with_wait = rule.actions[-1].kind == fmt.DO_WAIT
-    return fades or ends_with_wait or rule.retrigger in _RETRIGGER_BITS or not rule._has_trigger
 
 
 def _groups(rule_set: RuleSet, name: str) -> int:

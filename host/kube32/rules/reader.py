@@ -16,7 +16,7 @@ from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import NULL, PREFIX
 from kube32.model.names import is_dns_label
 from kube32.model.objects import Obj
-from kube32.rules import _sun, meaning, sequences, traps
+from kube32.rules import _sun, meaning, periods, sequences, traps
 from kube32.rules import format as fmt
 from kube32.rules.actions import parse_actions
 from kube32.rules.catalog import Known, _Catalog, known
@@ -46,8 +46,6 @@ _RETRIGGERS = ("overlap", "restart", "ignore")
 _MAX_NAME, _MAX_TEXT, _MAX_ITEMS, _MAX_INTERLOCKS, _MAX_NUMBER = 40, 400, 32, 8, 1_000_000
 _LEAST_LEASE_S, _LEAST_PERIOD_MS = 3, 200
 _MAX_CHANGE_ALTERNATIVES = 8
-# A rule with this long a `for` also fires for a condition that is true at the start, unless it toggles or adds.
-_SAFE_DELAY_MS = 60_000
 _UNIT = re.compile(rb'[^"\\]{1,15}')  # as the driver requires
 _NO_ELSE = (
     "a rule has no 'else'; to undo its action at the end, write 'while' instead of 'when', or add 'until'"
@@ -236,7 +234,7 @@ class _RuleReader:
             flags |= fmt.RULE_MANUAL
         if not flags and all(map(self._is_repeatable, actions)):
             flags |= fmt.RULE_SETS_STATE
-        is_delayed = for_ms >= _SAFE_DELAY_MS and not any(map(_is_relative, actions))
+        is_delayed = for_ms >= meaning.SAFE_DELAY_MS and not any(map(_is_relative, actions))
         if is_delayed or flags & (fmt.RULE_HOLDS | fmt.RULE_REPEATS | fmt.RULE_SETS_STATE):
             flags |= fmt.RULE_FIRES_AT_START
         source: Obj = {"line": self._node.start_mark.line + 1}
@@ -244,6 +242,9 @@ class _RuleReader:
             joint = ", " if key == "then" else " and "
             source[key] = " ".join(joint.join(_text(item, key) for item in _items(node, key)).split())
         until, condition = self._condition("until"), self._condition("if")
+        if periods.has_only_times(when) and periods.has_only_times(until):
+            with _at(fields["until"]):
+                when, until = periods.periods(when, until), ()
         name, override_ms, retrigger = self._name(), self._override(actions), self._retrigger()
         return Rule(name, source, flags, when, until, condition, for_ms, actions, override_ms, retrigger)
 
@@ -413,7 +414,7 @@ class _RuleReader:
 
     def _check_held(self, action: Action, earlier: list[Action]) -> None:
         kinds = {each.kind for each in (*earlier, action) if each.device == action.device}
-        if {fmt.DO_BLOCK, fmt.DO_ON} <= kinds:
+        if fmt.DO_ON in kinds and kinds & {fmt.DO_BLOCK, fmt.DO_OFF}:
             raise RulesError(f"the rule both blocks {action.device} and turns it on")
         if action.kind == fmt.DO_BLOCK:
             return
@@ -424,7 +425,8 @@ class _RuleReader:
             raise RulesError(
                 f"{text} cannot be undone; with 'until' or 'while', use on, off, block or a brightness"
             )
-        if not action.value and self._devices[action.device].setting("max-on-s", 60) < _LEAST_LEASE_S:
+        is_renewed = action.kind == fmt.DO_ON and not action.value
+        if is_renewed and self._devices[action.device].setting("max-on-s", 60) < _LEAST_LEASE_S:
             raise RulesError(f"{action.device} cannot be held on: its max-on-s is below {_LEAST_LEASE_S}")
 
     def _check_interlocks(self, action: Action, earlier: list[Action]) -> None:
@@ -505,29 +507,26 @@ def read(
     errors, interlocks = findings.error_count(), []
     for group in groups:
         with findings.tolerated():
-            interlocks.append((group, _interlock(group, devices)))
-    rule_set = replace(rule_set, interlocks=tuple(names for _, names in interlocks))
+            interlocks.append(_interlock(group, devices))
+    rule_set = replace(rule_set, interlocks=tuple(interlocks))
     nodes = _list(fields["rules"], "'rules'", fmt.MAX_RULES) if "rules" in fields else []
     devices.rule_names = _rule_names(nodes)
     written = _rules(nodes, devices, rule_set, text)
+    if findings.error_count() == errors:  # a faulty rule may turn an output on
+        for rule in written:
+            for mistake in meaning.lone_offs(rule, written):
+                findings.report(TextError(mistake, rule.source["line"]))
     warnings = [
-        (node.start_mark.line + 1, warning)
-        for node, names in interlocks
-        for warning in traps.in_interlock(names, devices)
-    ]
-    warnings += [
         (rule.source["line"], each) for rule in written for each in traps.in_rule(rule, written, devices)
     ]
     if mismatch := _sun.mismatch(zone, location):
         warnings.append((fields["location"].start_mark.line + 1, mismatch))
-    rules = tuple(meaning.resolved(rule, written, devices) for rule in written)
+    rules = tuple(meaning.resolved(rule, devices) for rule in written)
     for rule in rules:
         if rule.override_ms and all(action.kind == fmt.DO_BLOCK for action in rule.actions):
             raise TextError("this 'off' acts as a block, and nothing overrides a block", rule.source["line"])
         for mistake in sequences.mistakes_in(rule, rules):
             findings.report(TextError(mistake, rule.source["line"]))
-        notes = [*sequences.undone_offs(rule, rules), *sequences.overlaps(rule, rule_set.interlocks)]
-        warnings += [(rule.source["line"], findings.Note(each)) for each in notes]
     rule_set = replace(rule_set, rules=rules)
     if findings.error_count() == errors:  # a faulty rule may turn an output off
         warnings += [

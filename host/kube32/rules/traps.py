@@ -4,13 +4,11 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 
 from kube32.console.findings import Note
-from kube32.model import outputs
 from kube32.model.entities import Description
 from kube32.model.objects import Obj
 from kube32.rules import format as fmt
-from kube32.rules._sun import start_of
 from kube32.rules.catalog import Known
-from kube32.rules.meaning import is_turned_on_by_another, resolved, time_until_off
+from kube32.rules.meaning import time_until_off
 from kube32.rules.model import Action, Condition, Rule, RuleSet
 
 # A sequence that is shorter is meant to finish, whatever becomes of its `if`.
@@ -21,27 +19,16 @@ def _is_set(device: Known, key: str) -> bool:
     return str(device.config.get(key)).lower() in ("on", "true", "1")
 
 
-def in_interlock(group: Sequence[str], devices: Mapping[str, Known]) -> Iterator[str]:
-    """The warnings for an interlock."""
-    for name in group:
-        if _is_set(devices[name], "restore"):
-            yield (
-                f"{name} has 'restore', so it can come back on together with another member after a power cut; "
-                "remove that setting"
-            )
-
-
 def in_rule(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     """The warnings for one of `rules`, as they were written."""
     yield from _in_conditions(rule, rules, devices)
-    yield from _in_presses(resolved(rule, rules, devices), rules)
-    yield from _in_blocks(resolved(rule, rules, devices), devices)
     for at, action in enumerate(rule.actions):
         if not action.device:
             continue
         device, holds = devices[action.device], bool(rule.flags & fmt.RULE_HOLDS)
-        yield from _in_held(action, rule, rules, device) if holds else _in_sent(action, device)
-        if action.fade_ms is not None and not device._can_fade:
+        yield from _in_held(action, device) if holds else _in_sent(action, device)
+        is_block = holds and action.kind != fmt.DO_ON
+        if action.fade_ms is not None and not is_block and not device._can_fade:
             yield Note(_no_fade(device))
         if rule.override_ms and _is_set(device, "restore"):
             yield f"a power cut ends the override, although {device.name} has 'restore'; a flag in 'if' would last"
@@ -77,17 +64,8 @@ def _has(condition: Condition, op: int) -> bool:
     return any(term.op == op for terms in condition for term in terms)
 
 
-def _is_only(condition: Condition, op: int) -> bool:
-    return bool(condition) and all(term.op == op for terms in condition for term in terms)
-
-
 def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Known]) -> Iterator[str]:
     holds, kinds = rule.flags & fmt.RULE_HOLDS, [action.kind for action in rule.actions]
-    if _is_only(rule.when, fmt.OP_AT) and _is_only(rule.until, fmt.OP_AT):
-        start, end = (start_of(c[0][0]) for c in (rule.when, rule.until))
-        yield f"a power cut in between ends this rule; write 'while: between {start} and {end}'"
-    if holds and _is_only(rule.when, fmt.OP_BETWEEN) and any(action.value for action in rule.actions):
-        yield "the time limit starts again after each power cut in this period; write 'when: at' with its start"
     if not holds and "for" in rule.source and _has(rule.condition, fmt.OP_BETWEEN):
         yield "'if' is checked only once, when 'for' ends; join the period to 'when' with 'and'"
     waits_ms = sum(action.value for action in rule.actions if action.kind == fmt.DO_WAIT)
@@ -106,38 +84,6 @@ def _in_conditions(rule: Rule, rules: Sequence[Rule], devices: Mapping[str, Know
                 is_guarded = any((each.device, each.name) == (name, "present") for each in others)
                 if "present" in (devices[name].readings or ()) and not is_guarded:
                     yield f"{name}.{term.left.name} keeps its value, so it fires only once; add '{name}.present and'"
-
-
-def _in_presses(rule: Rule, rules: Sequence[Rule]) -> Iterator[str]:
-    terms = [term for terms in rule.when for term in terms]
-    presses = [term for term in terms if term.left and term.left.kind == fmt.READING_PRESS]
-    if not presses or rule.flags & (fmt.RULE_HOLDS | fmt.RULE_MANUAL):
-        return
-    held = [action for other in rules if other.flags & fmt.RULE_HOLDS for action in other.actions]
-    blocked = {action.device for action in held if action.kind in (fmt.DO_BLOCK, fmt.DO_OFF)}
-    for name in [action.device for action in rule.actions if action.kind == fmt.DO_ON and not action.value]:
-        if name in blocked:
-            yield (
-                f"a press during a block turns {name} on when the block ends, however much later; "
-                "add 'manual: true', or a time limit"
-            )
-        if rule.flags & fmt.RULE_SETS_STATE and terms == presses and presses[0].is_negated:
-            yield f"this also turns {name} on after each power cut; for a wall switch, add 'manual: true'"
-
-
-def _in_blocks(rule: Rule, devices: Mapping[str, Known]) -> Iterator[str]:
-    blocks = [action for action in rule.actions if action.kind == fmt.DO_BLOCK]
-    blocked = {action.device for action in blocks}
-    for name in {action.device.partition(".")[0] for action in blocks if action.text != "block one"}:
-        device = devices[name]
-        left_out = [each for each in outputs.further(device.entities) if f"{name}.{each}" not in blocked]
-        if not left_out:
-            continue
-        advice = f"write 'block {name}.all'" if {*left_out} <= {*device.outputs} else device.upgrade_advice
-        yield (
-            f"the block leaves out {', '.join(f'{name}.{each}' for each in left_out)}; {advice}, "
-            f"or name the outputs that you mean, as in 'block {name}.{device._main_output or device.outputs[0]}'"
-        )
 
 
 def _in_members(body: Obj, device: Known) -> Iterator[str]:
@@ -159,18 +105,10 @@ def _in_members(body: Obj, device: Known) -> Iterator[str]:
             )
 
 
-def _in_held(action: Action, rule: Rule, rules: Sequence[Rule], device: Known) -> Iterator[str]:
-    name, blocks = device.name, action.kind == fmt.DO_BLOCK
-    if action.kind == fmt.DO_OFF:
-        blocks = is_turned_on_by_another(name, rule, rules)
-        yield (
-            f"'{name} off' acts as a block here, because another rule turns {name} on; write 'block {name}'"
-            if blocks
-            else f"this rule also turns {name} on while it is not active; to only keep it off, write 'block {name}'"
-        )
-    for key in ("initial", "restore"):
-        if blocks and _is_set(device, key):
-            yield f"{name} has '{key}', so it can run for a moment after a restart, despite the block; remove it"
+def _in_held(action: Action, device: Known) -> Iterator[str]:
+    name, blocks = device.name, action.kind != fmt.DO_ON
+    if blocks and action.fade_ms is not None:
+        yield Note(f"this 'off' is a block, which acts at once; write 'block {name}'")
     if blocks and not device.has_control:
         yield (
             f"the driver of {name} cannot refuse commands, so the block turns it off a moment after each; "

@@ -12,7 +12,7 @@ from kube32.rules.model import RulesError, nearest, quoted, unknown
 
 # A hyphen inside a word belongs to it, as in `back-door`, so a minus sign needs a space before it.
 _WORD = re.compile(
-    r"""(?:"[^"]*"|[\w.:%][\w.:%-]*)(?:=(?:"[^"]*"|[^\s,="]+)(?=[\s,]|$))?|'[^']*'|[<>=!]=|\S"""
+    r"""(?:"[^"]*"|[\w.:%][\w.:%-]*)(?:=(?:"[^"]*"|'[^']*'|[^\s,="]+)(?=[\s,]|$))?|'[^']*'|[<>=!]=|\S"""
 )
 _NUMBER = re.compile(r"[0-9]+(\.[0-9]+)?|\.[0-9]+")
 _OUTPUT = re.compile(rf"[A-Za-z0-9_-]{{1,{fmt.MAX_OUTPUT_NAME}}}")
@@ -24,7 +24,8 @@ class Words:
     """A cursor over the words of a text. Its methods raise RulesError."""
 
     def __init__(self, text: str, devices: Mapping[str, Known]) -> None:
-        self._words: list[str] = _WORD.findall(text)[::-1]
+        self._text = text
+        self._words = list(_WORD.finditer(text))[::-1]
         self._last = ""
         self.devices = devices
         self.has_changes = False
@@ -33,14 +34,22 @@ class Words:
     @property
     def next(self) -> str:
         """The next word, or "" at the end."""
-        return self._words[-1] if self._words else ""
+        return self._words[-1][0] if self._words else ""
 
     def take(self, what: str) -> str:
         """The next word, which `what` describes."""
         if not self._words:
             raise RulesError(f"expected {what}" + (f" after {quoted(self._last)}" if self._last else ""))
-        self._last = self._words.pop()
+        self._last = self._words.pop()[0]
         return self._last
+
+    def phrase(self, what: str) -> str:
+        """The text from the next word up to a comma, `and` or the end, as it was written."""
+        start = self._words[-1].start() if self._words else 0
+        self.take(what)
+        while self.next not in ("", ",", "and"):
+            self.take("")
+        return self._text[start : self._words[-1].start() if self._words else None]
 
     def accept(self, *choices: str) -> str:
         """Takes the next word if it is one of these. Otherwise returns ""."""

@@ -85,7 +85,10 @@ def _is_command(words: list[str]) -> bool:
 def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:
     """The step's summary and action. Raises YamlError."""
     written = fields.text(node, "device")
-    words = ["for" if word == "--for" else word for word in written.split()]
+    try:
+        words = commands.split(written)
+    except RulesError as error:
+        raise error_at(node, str(error)) from None
     if len(words) < 2 or not _is_command(words[1:]):
         raise error_at(node, 'device takes a name and an action, such as "valve on for 5s" or "setpoint 21"')
     return written, Operate(words[0], words[1], tuple(words[2:]))

@@ -15,11 +15,15 @@ from tests.e2e.support.devkit import devkit_program
 PROJECTS = Path(__file__).with_name("trap_projects")
 
 
-def test_an_exclamation_mark_is_refused():
-    folder = PROJECTS / "negation"
+@pytest.mark.parametrize(
+    ("name", "error"),
+    [("negation", "'!' does not negate; write 'not'"), ("held-off", "no rule turns pump on")],
+)
+def test_a_trap_is_refused(name, error):
+    folder = PROJECTS / name
     words = ["rules", "check", str(folder / "rules.yaml"), "--devices", str(folder / "devices.yaml")]
     done = CliRunner().invoke(app, words)
-    assert (done.exit_code, "rules.yaml:2: '!' does not negate; write 'not'" in done.output) == (2, True)
+    assert (done.exit_code, f"rules.yaml:2: {error}" in done.output) == (2, True)
 
 
 @pytest.mark.tier("nightly")

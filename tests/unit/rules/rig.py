@@ -94,6 +94,8 @@ class Fake:
 class Rig:
     """`changes` lists each change of an output as (seconds, name, is_on)."""
 
+    name = b"rules"
+
     def __init__(self, text, clock="2026-06-01T12:00+02:00", *, tick_ms=1000, start=True, **readings):
         self.now, self.tick_ms, self.has_events = 0, tick_ms, True
         self.log, self.changes, self.pending = [], [], []
@@ -259,8 +261,10 @@ class Rig:
     def _k32_log(self, *text):
         self.log.append(self._read(*text).decode())
 
-    def _k32_env_get(self, _key, _length, pointer, capacity):
-        return self._write(pointer, capacity, b"uid")
+    def _k32_env_get(self, key, length, pointer, capacity):
+        return self._write(
+            pointer, capacity, {b"POD_UID": b"uid", b"RULES_FILE": self.name}[self._read(key, length)]
+        )
 
     def _k32_resp_begin(self, status, *_):
         self.status = status

@@ -23,7 +23,7 @@ def warnings(text, devices=DEVICES):
 
 
 @pytest.mark.parametrize(
-    "action", ["gate on", "pump on", "relay toggle", "relay on for 1m", "relay on, manual: true"]
+    "action", ["gate on", "pump on", "relay on", "relay toggle", "relay on for 1m", "relay on, manual: true"]
 )
 def test_a_press_during_a_block_is_dropped(action):
     name = action.split()[0]
@@ -44,15 +44,6 @@ def test_a_block_does_not_split_a_pulse_in_two():
     for is_open in (True, False):
         site.set("door", open=is_open)
     assert site.changes == [(0, "gate", True), (0, "gate", False)]
-
-
-def test_a_plain_on_returns_after_a_block_with_a_warning_and_a_log_line():
-    text = rules("when: button.pressed, then: relay on", "while: door.open, then: block relay")
-    site = Site(text, door={"open": True})
-    site.click()
-    site.set("door", open=False)
-    assert (site.level("relay"), site.log[-1]) == (100, "rule 1: relay on")
-    assert warnings(text) == ["a press during a block turns relay on when the block ends, however much later"]
 
 
 @pytest.mark.parametrize("action", ["relay toggle", "setpoint add 1"])
@@ -158,18 +149,10 @@ def test_a_block_is_repeated_to_a_released_driver_whose_readings_fail():
     assert sum("failed" in line for line in rig.log) == 1
 
 
-def test_settings_that_a_restart_defeats_are_named():
-    devices = [*DEVICES, device("mill", "switch", initial=True), device("spot", "light", restore=True)]
-    text = rules(
-        "while: door.open, then: block mill",
-        "while: door.open, then: spot on, override: 1h",
-        "when: not button.pressed, then: lamp on",
-    )
-    assert warnings(text, devices) == [
-        "mill has 'initial', so it can run for a moment after a restart, despite the block",
-        "a power cut ends the override, although spot has 'restore'",
-        "this also turns lamp on after each power cut",
-    ]
+def test_an_override_that_a_restart_defeats_is_named():
+    devices = [*DEVICES, device("spot", "light", restore=True)]
+    text = rules("while: door.open, then: spot on, override: 1h")
+    assert warnings(text, devices) == ["a power cut ends the override, although spot has 'restore'"]
 
 
 def test_a_python_output_that_does_not_run_yet_gets_no_false_warning():

@@ -4,7 +4,6 @@ import pytest
 import wasmtime
 from tests.support.releases import release
 from tests.unit.hardware import rig as drivers
-from tests.unit.rules import rig as rigs
 from tests.unit.rules.rig import Rig, compiled
 from tests.unit.rules.sequences import rules, stop
 from tests.unit.rules.site import Site
@@ -67,7 +66,7 @@ def test_a_block_an_off_and_an_interlock_act_at_once(fade, cause):
 def test_a_stop_skips_the_last_fade():
     site = Site(rules("name: cycle, when: button.pressed, then: [lamp on, wait 1m, lamp off over 1m]"))
     site.click()
-    assert site.request("GET /")["rules"][0]["left_ms"] == 60000
+    assert site.request("GET /")["rules"][0]["left_ms"] == 120_000
     stop(site)
     assert (site.level("lamp"), site.log[-1]) == (0, "cycle: stopped by a command: lamp off")
 
@@ -113,18 +112,3 @@ def test_a_driver_without_fades_gets_a_note():
 def test_a_mistake_is_named(action, problem):
     with pytest.raises(RulesError, match=f"rules.yaml:2: .*{problem}"):
         compiled(rules(f"when: door.open, then: {action}"))
-
-
-@pytest.mark.tier("slow")
-@pytest.mark.parametrize(
-    "rule",
-    [
-        "when: door.open, then: lamp on over 1s",
-        "name: cycle, then: lamp on for 1s",
-        "when: door.open, then: lamp on for 1s, retrigger: ignore",
-    ],
-)
-def test_the_module_of_0_7_0_refuses_what_it_would_ignore(monkeypatch, rule):
-    file = release("cd77f52a", with_firmware=False).tree / "host/kube32/rules/rules.wasm"
-    monkeypatch.setattr(rigs, "_module", lambda: wasmtime.Module.from_file(rigs.ENGINE, str(file)))
-    assert Rig(rules("when: door.open, then: lamp on for 1s")).apply(rules(rule)) == 400

@@ -311,7 +311,7 @@ def test_a_short_silence_changes_nothing_and_a_long_one_is_a_fault():
 
 @pytest.mark.parametrize(
     ("action", "failsafe", "temperature", "is_on"),
-    [("off", "off", 20, False), ("on", "on", 20, True), ("on", "keep", 30, True), ("on", "keep", 20, False)],
+    [("on", "off", 30, False), ("on", "on", 20, True), ("on", "keep", 30, True), ("on", "keep", 20, False)],
 )
 def test_failsafe(action, failsafe, temperature, is_on):
     text = rules(f"while: air.temperature_c > 25, then: fan {action}, failsafe: {failsafe}")

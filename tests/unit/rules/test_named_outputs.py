@@ -2,7 +2,9 @@
 
 import base64
 import json
+import shlex
 import struct
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -13,8 +15,10 @@ from tests.unit.rules.rig import DEVICES, ENGINE, Fake, Rig, compiled, device
 
 from kube32.contract import NAMES
 from kube32.deploy.entity_checks import unguarded
+from kube32.formats import yaml_io
 from kube32.operations.device_actions import action_of
 from kube32.rules import RulesError, objects
+from kube32.testing.device_steps import read_operate
 
 SET = {"action": "set"}
 OWN = device("garden", "own", **{"beds.max-on-s": 5})
@@ -119,15 +123,29 @@ def test_rules_hold_and_time_the_speeds_of_fans(monkeypatch):
 
 
 @pytest.mark.parametrize(
-    "command", ["mode=dry", "set mode=dry", "-2.5", "set 18", "40%", "add -1", "show text=hi for 10s"]
+    "command",
+    [
+        *("mode=dry", "set mode=dry", "-2.5", "set 18", "40%", "add -1", "add - 1", "show text=hi for 10s"),
+        *('show text="Door, open" for_s=60', "show text='Door and gate'", 'mode="#ff0000"', "mode=it's"),
+    ],
 )
-def test_a_rule_sends_what_the_command_line_sends(command):
+def test_a_rule_sends_what_the_command_line_and_a_test_send(command):
     actions = {"set": {"mode": "string", "value": "number"}, "add": {"value": "number"}}
     actions["show"] = {"text": "string", "for_s": "s"}
     described = {"garden": {"readings": {}, "actions": actions}}
-    rules = compiled(f"rules: [{{when: door.open, then: garden {command}}}]", [*DEVICES, OWN], described)
-    word, *members = command.split()
-    assert json.loads(rules.rule_set.rules[0].actions[0].argument) == action_of(word, members, actions)
+    text = json.dumps({"rules": [{"when": "door.open", "then": f"garden {command}"}]})
+    sent = json.loads(compiled(text, [*DEVICES, OWN], described).rule_set.rules[0].actions[0].argument)
+    _, step = read_operate(yaml_io.compose(json.dumps(f"garden {command}")), Path())
+    assert sent == action_of(step.word, step.members, actions)
+    assert not any(str(value).startswith(('"', "'")) for value in sent.values())
+    if "'s" not in command and "- " not in command:
+        word, *members = shlex.split(command)
+        assert sent == action_of(word, members, actions)
+
+
+def test_a_quote_must_be_closed():
+    with pytest.raises(RulesError, match="must end with its closing quote"):
+        with_garden('rules: [{when: door.open, then: garden set lawn="o n}]')
 
 
 def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
@@ -139,7 +157,6 @@ def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
 @pytest.mark.parametrize(
     ("rule", "start"),
     [
-        ("while: door.open, then: block garden", "the block leaves out garden.lawn, garden.beds;"),
         ("while: door.open, then: block garden.on", ""),
         ("while: door.open, then: block garden.all", ""),
         ("when: door.open, then: garden set lawn=shut", 'the driver of garden will refuse lawn="shut"'),
@@ -148,6 +165,31 @@ def test_a_rule_that_sets_an_entity_fires_at_a_start_and_logs_the_value():
 def test_warnings(rule, start):
     warnings = with_garden(f"rules: [{{{rule}}}]").rule_set.warnings
     assert [text[: len(start)] for _, text in warnings] == [start] * bool(start)
+
+
+def test_a_bare_block_is_refused_beside_a_main_output_and_covers_all_without_one():
+    text = "rules: [{while: door.open, then: block garden}]"
+    with pytest.raises(RulesError, match=r"leave out garden.lawn, .*'block garden.all', .*'block garden.on'"):
+        with_garden(text)
+    valves = DESCRIPTION | {"actions": {"set": {"lawn": "bool", "beds": "bool", "for_s": "s"}}}
+    assert compiled(text, [*DEVICES, OWN], {"garden": valves}).summary["data"]["guards"] == (
+        "garden.lawn garden.beds"
+    )
+
+
+def test_the_summary_comes_first_and_names_the_guards():
+    text = """
+        flags: [rain]
+        interlocks: [[relay, garden.lawn]]
+        rules:
+        - {while: rain, then: [block garden.beds, fan off]}
+        - {while: door.open, then: [block garden.beds, block garden.on]}
+        - {when: button.pressed, then: [fan on, valve off]}
+    """
+    assert (
+        with_garden(text).objects[0]["data"]["guards"] == "garden.beds fan.on garden.on relay.on,garden.lawn"
+    )
+    assert with_garden("rules: []").summary["data"]["guards"] == ""
 
 
 @pytest.mark.parametrize(

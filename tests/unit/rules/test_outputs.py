@@ -96,15 +96,6 @@ def test_a_cut_off_beside_a_thermostat_never_turns_the_heater_on():
     assert site.level("heater") == 100
 
 
-def test_a_held_off_that_stands_alone_is_undone_by_on_and_takes_its_output_back():
-    site = Site(rules("while: door.open, then: fan off", "while: pir.detected, then: fan off"))
-    assert site.level("fan") == 100
-    site.set("door", open=True)
-    site.set("pir", detected=True)
-    site.set("pir", detected=False)
-    assert (site.command("fan", on=True)["held_by"], site.level("fan")) == ("rule 1", 0)
-
-
 def test_a_failsafe_does_not_run_an_output_against_its_guard():
     site = Site(rules(f"{FROST}, if: not door.open, failsafe: on"), door={"open": True})
     site.set("air", 503)

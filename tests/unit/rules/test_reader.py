@@ -270,8 +270,8 @@ def test_check_and_render_need_no_cluster(tmp_path):
     )
     objects = yaml_io.load_all(run("-n", "shed", "rules", "render", file, "--devices", devices)[1])
     assert [(obj["kind"], obj["metadata"]["name"], obj["metadata"]["namespace"]) for obj in objects] == [
-        ("Device", "setpoint", "shed"),
         ("ConfigMap", "my-garden-rules", "shed"),
+        ("Device", "setpoint", "shed"),
         ("Pod", "my-garden-rules", "shed"),
     ]
     assert json.loads(objects[1]["data"]["rules.json"])[0]["name"] == "light"

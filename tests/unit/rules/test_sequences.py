@@ -79,13 +79,6 @@ def test_a_stop_spares_what_others_have_turned_on(manual):
     assert [change for change in site.changes if not change[2]] == [(1, "lamp", False)]
 
 
-def test_an_off_alone_does_not_end_it():
-    site = Site(rules(CYCLE, "when: door.open, then: [valve off, fan off]"))
-    site.click()
-    site.set("door", open=True)
-    assert site.levels("fan", 4) == [100]
-
-
 def test_one_button_can_start_and_stop_it():
     site = Site(
         rules("when: button.pressed, if: cycle.running, then: stop cycle", f"{CYCLE}, if: not cycle.running")
@@ -270,33 +263,15 @@ def test_devices_keep_their_meaning():
     assert "stop" in compiled(switch, [*DEVICES, device("stop", "switch")]).rule_set.outputs
 
 
-@pytest.mark.parametrize(
-    ("sequence", "actions", "advice"),
-    [
-        (CYCLE, "valve off, fan off", "'cycle', which may turn fan on again; add 'stop cycle'"),
-        (CYCLE.partition(", ")[2], "fan off", "in line 2, which may turn fan on again; give it a 'name'"),
-        (CYCLE, "stop cycle, fan off", ""),
-        (CYCLE, "valve off", ""),
-        (CYCLE, "fan on, wait 1s, fan off", ""),
-    ],
-)
-def test_an_off_that_a_sequence_undoes_is_reported(sequence, actions, advice):
-    found = compiled(
-        rules(f"{sequence}, retrigger: restart", f"when: door.open, then: [{actions}]")
-    ).rule_set.warnings
-    assert [(line, advice in text) for line, text in found] == [(3, True)] * bool(advice)
-
-
-@pytest.mark.parametrize(
-    "rule", ["when: door.open, then: stop cycle", "while: cycle.running, then: relay on"]
-)
-def test_a_released_module_refuses_the_new_words(monkeypatch, rule):
+def test_a_released_module_refuses_todays_programs_except_the_empty_one(monkeypatch):
     pod = yaml_io.load_all((paths.ROOT / "tests/e2e/durability/releases/cc1eeec1-rules.yaml").read_text())[-1]
-    released = base64.b64decode(pod["metadata"]["annotations"][NAMES.ann_wasm_base64])
+    annotations = pod["metadata"]["annotations"]
+    released = base64.b64decode(annotations[NAMES.ann_wasm_base64])
     monkeypatch.setattr(rigs, "_module", lambda: wasmtime.Module(rigs.ENGINE, released))
-    rig = Rig(rules(CYCLE, FOLLOWER))
-    rig.click()
-    assert (rig.is_on("pump"), stop(rig), rig.apply(rules(CYCLE, rule))) == (True, 403, 400)
+    rig = Rig(rules(CYCLE), start=False)
+    rig.file = annotations[NAMES.ann_rules_program].encode()
+    rig.start()
+    assert (stop(rig), rig.apply(rules(CYCLE)), rig.apply("rules: []")["rules"]) == (403, 400, [])
 
 
 def test_the_age_of_a_firing_is_exact_after_the_clock_has_wrapped():
@@ -326,9 +301,9 @@ def test_the_count_of_firings_does_not_wrap():
     assert rig.request("GET /")["rules"][0]["fired"] == 65537
 
 
-def test_that_report_does_not_fail_a_strict_check(tmp_path):
-    devices = "valve: {driver: flag}, fan: {driver: flag}, button: {driver: button, pins: {pin: 4}}"
+def test_a_note_does_not_fail_a_strict_check(tmp_path):
+    devices = "valve: {driver: flag}, button: {driver: button, pins: {pin: 4}}"
     (tmp_path / "devices.yaml").write_text(f"devices: {{{devices}}}")
-    (tmp_path / "rules.yaml").write_text(rules(CYCLE, "when: not button.pressed, then: fan off"))
+    (tmp_path / "rules.yaml").write_text(rules("when: button.pressed, then: valve on over 1s"))
     done = CliRunner().invoke(app, ["check", "--strict", str(tmp_path)])
-    assert done.exit_code == 0 and "rules.yaml:3: note: 'off' does not end" in done.output, done.output
+    assert done.exit_code == 0 and "rules.yaml:2: note: the driver of valve" in done.output, done.output

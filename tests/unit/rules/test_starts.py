@@ -137,26 +137,6 @@ def test_a_mistake_is_named(rule, problem):
         compiled(rules(rule))
 
 
-@pytest.mark.parametrize(
-    ("text", "has_note"),
-    [
-        (rules(CYCLE), True),
-        (rules(CYCLE.replace("valve on for 3s, wait 3s", "valve on, wait 3s, valve off")), True),
-        (rules(CYCLE.replace("wait 3s", "wait 2s")), False),
-        (rules(CYCLE.replace("fan", "valve")), False),
-        (rules(f"{CYCLE}, retrigger: overlap"), False),
-        (rules(f"{CYCLE}, if: not cycle.running"), False),
-        ("interlocks: [[valve, fan]]\n" + rules(CYCLE), False),
-    ],
-)
-def test_steps_that_overlap_only_after_a_second_start_get_a_note(text, has_note):
-    found = [each for _, each in compiled(text).rule_set.warnings]
-    wanted = (
-        "a second start turns valve on while fan is still on; add 'retrigger: restart' or 'retrigger: ignore'"
-    )
-    assert found == [wanted] * has_note and all(isinstance(each, Note) for each in found)
-
-
 @pytest.mark.parametrize(("wait", "notes"), [("300ms", 0), ("10m", 1)])
 def test_an_if_before_a_sequence_gets_at_most_a_note(wait, notes):
     text = rules(f"when: button.pressed, if: door.open, then: [valve on for 1h, wait {wait}, fan on for 1h]")

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from tests.unit.rules.rig import DEVICES, compiled, device
+from tests.unit.rules.rig import compiled
 
 from kube32.project import rules_files
 from kube32.project.source import DEVICE_TEMPLATES
@@ -14,17 +14,10 @@ HEAD = "timezone: UTC\nnumbers: {level: {step: 1}}\nrules:\n- {when: pir.detecte
 @pytest.mark.parametrize(
     ("trap", "advice", "better"),
     [
-        ("while: door.open, then: fan off", "also turns fan on while", "while: door.open, then: block fan"),
-        ("while: door.open, then: heater off", "acts as a block", "while: door.open, then: block heater"),
         (
-            "when: at 18:00, until: at 23:05, then: lamp on",
-            "write 'while: between 18:00 and 23:05'",
-            "while: between 18:00 and 23:05, then: lamp on",
-        ),
-        (
-            "while: between 18:00 and 23:00, then: valve on for 4s",
-            "starts again after each power cut",
-            "when: at 18:00, then: valve on for 4s",
+            "while: door.open, then: heater off over 1s",
+            "a block, which acts at once",
+            "while: door.open, then: heater off",
         ),
         (
             "when: door.open, for: 10m, if: between 22:00 and 06:00, then: relay on for 1s",
@@ -53,12 +46,6 @@ def test_a_trap_gets_one_warning_with_its_line_and_the_better_form_gets_none(tra
     ((line, message),) = compiled(f"{HEAD}- {{{trap}}}").rule_set.warnings
     assert (line, advice in message) == (5, True)
     assert compiled(f"{HEAD}- {{{better}}}").rule_set.warnings == ()
-
-
-def test_restore_in_an_interlock():
-    devices = [*DEVICES, device("up", "switch", restore=True)]
-    ((line, message),) = compiled("interlocks:\n- [fan, relay]\n- [up, fan]", devices).rule_set.warnings
-    assert (line, message.startswith("up has 'restore'")) == (3, True)
 
 
 @pytest.mark.parametrize("template", DEVICE_TEMPLATES)
