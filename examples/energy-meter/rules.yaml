@@ -5,3 +5,4 @@ rules:
   - when: meter.power_w > limit
     until: meter.power_w < limit - 200
     then: warning on
+    override: 1h

@@ -7,3 +7,4 @@ rules:
     then: right-opener on for 1s
   - while: left-door.open and between 22:00 and 06:00 or right-door.open and between 22:00 and 06:00
     then: warning on
+    override: 1h

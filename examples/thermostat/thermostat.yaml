@@ -5,3 +5,4 @@ rules:
 - when: air.temperature_c < setpoint - 0.5
   until: air.temperature_c > setpoint + 0.5
   then: heater on
+  override: 1h
