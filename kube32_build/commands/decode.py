@@ -7,7 +7,7 @@ import click
 
 from kube32.boards.catalog import Board
 from kube32.console.errors import UserError
-from kube32.formats.text_files import TextError, encoding_of, read_bounded
+from kube32.formats.text_files import TextError, read_bounded
 from kube32_build.causes import cause_of
 from kube32_build.commands.device import _decoder, _symbol_options, needing_extra
 
@@ -47,4 +47,4 @@ def _read(file: str) -> str:
     data = sys.stdin.buffer.read(_MAX_BYTES + 1) if file == "-" else read_bounded(Path(file), _MAX_BYTES)
     if len(data) > _MAX_BYTES:
         raise TextError(f"it exceeds the limit of {_MAX_BYTES} bytes")
-    return data.decode(encoding_of(data), "replace").lstrip("\ufeff")
+    return data.decode("utf-8-sig", "replace")

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from kube32.boards.catalog import Board
 from kube32.console.errors import UserError
-from kube32.formats.text_files import TextError, encoding_of, read_bounded
+from kube32.formats.text_files import TextError, read_bounded
 from kube32.system.disk import write_atomic
 from kube32.system.files import open_fd
 from kube32.system.shell import pip_install
@@ -60,8 +60,6 @@ def load_key(path: Path) -> SigningKey:
         raise UserError(f"the signing key {path} is not a file; kube32-build keygen creates one")
     try:
         pem = read_bounded(path, _MAX_KEY_BYTES)
-        if (encoding := encoding_of(pem)) != "utf-8":
-            raise UserError(f"{path} is in {encoding.upper()}, which espsecure cannot read; save it as UTF-8")
         # Validation tests the primes, which is slow. espsecure does it when it signs.
         key = serialization.load_pem_private_key(pem, None, unsafe_skip_rsa_key_validation=True)
     except OSError as error:
@@ -71,7 +69,7 @@ def load_key(path: Path) -> SigningKey:
             f"{path} has a passphrase, which espsecure does not support; use an unencrypted key"
         ) from None
     except (TextError, ValueError, UnsupportedAlgorithm):
-        raise UserError(f"{path} is not a private key in PEM format") from None
+        raise UserError(f"{path} is not a private key in PEM format, saved as UTF-8") from None
     if not isinstance(key, rsa.RSAPrivateKey) or key.key_size != _KEY_BITS:
         raise UserError(f"{path} is not an RSA-{_KEY_BITS} key; kube32-build keygen creates one")
     return SigningKey(path.absolute(), key.public_key().public_numbers().n)

@@ -1,7 +1,6 @@
 """The fields of a single board file, each checked by its rule and kept with its file and line."""
 
 import re
-import reprlib
 import unicodedata
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -11,10 +10,13 @@ from typing import Any
 import yaml
 
 from kube32.boards.components import all_components
+from kube32.console import findings
 from kube32.console.errors import UserError
 from kube32.formats import yaml_io
-from kube32.formats.text_files import TextError, read_text
-from kube32.formats.yaml_io import scalars
+from kube32.formats.spelling import quoted, suggestion
+from kube32.formats.user_files import UserFile
+from kube32.formats.yaml_io import fields, scalars
+from kube32.formats.yaml_io.nodes import line_of
 
 _FILE_BYTES = 1 << 20
 PROFILES = ("sim", "board-psram", "board")
@@ -129,36 +131,17 @@ _FIELDS = {
 
 def read_fields(path: Path) -> dict[str, Field]:
     """The fields of a file by name, without the empty ones. Raises UserError."""
-    try:
-        root = yaml_io.compose(read_text(path, _FILE_BYTES))
-        if not isinstance(root, yaml.MappingNode):
-            raise UserError(f"{path}:1: a board file must be a map of fields")
-        return _fields(path, root)
-    except yaml_io.YamlError as error:
-        raise UserError(f"invalid YAML: {error.message}", file=path, line=error.line) from None
-    except TextError as error:
-        raise UserError(f"cannot be read: {error}", file=path) from None
-    except OSError as error:
-        raise UserError(f"cannot be read: {error.strerror}", file=path) from None
-
-
-def _fields(path: Path, root: yaml.MappingNode) -> dict[str, Field]:
+    if (root := fields.only(UserFile(path).read_documents(_FILE_BYTES))) is None:
+        raise UserError("the file is empty", file=path, line=1)
+    with findings.on_trial():
+        given = fields.mapping(root, "a board file", _FIELDS)
+    keys = fields.keys(root)
     found: dict[str, Field] = {}
-    for key, node in root.value:
-        line = key.start_mark.line + 1
-        name = str(yaml_io.value_of(key))
-        if name not in _FIELDS:
-            shown = reprlib.repr(name)[1:-1]
-            raise UserError(
-                f'unknown field "{shown}"; the fields are {", ".join(_FIELDS)}', file=path, line=line
-            )
-        if name in found:
-            raise UserError(f"{name} is set twice", file=path, line=line)
-        if node.tag == scalars.NULL:
-            continue
-        found[name] = Field(_value(_FIELDS[name], node), path, line)
-        if problem := _problem(name, found[name].value):
-            raise found[name].error(problem)
+    for name, node in given.items():
+        if not fields.is_null(node):
+            found[name] = Field(_value(_FIELDS[name], node), path, line_of(keys.get(name, node)))
+            if problem := _problem(name, found[name].value):
+                raise found[name].error(problem)
     return found
 
 
@@ -172,7 +155,7 @@ def _problem(name: str, value: Any) -> str:
     if not rule.holds(value):
         return f"{name} {_culprit(rule, value)} is not {rule.what}"
     if name == "components" and (unknown := sorted(set(value) - set(all_components()))):
-        return f"unknown component {unknown[0]!r:.200}; the components are {', '.join(all_components())}"
+        return f"unknown component {quoted(unknown[0])}; {suggestion(unknown[0], all_components(), 'components')}"
     return ""
 
 
@@ -189,7 +172,11 @@ def _value(rule: _Rule, node: yaml.Node) -> Any:
     is_size = rule in (_FLASH, _PSRAM) and isinstance(node, yaml.ScalarNode)
     if is_size and (size := _MEGABYTES.fullmatch(node.value)):
         return int(size[1]) << 20
-    return yaml_io.value_of(node, _option if rule is _OPTIONS else None)
+    if rule in (_BYTES, _FLASH, _PSRAM) and (number := fields.number_in(node)) is not None:
+        return number
+    if rule is _FLAG and (flag := fields.boolean_in(node)) is not None:
+        return flag
+    return fields.value(node, _option if rule is _OPTIONS else fields.scalar)
 
 
 def _text(node: yaml.ScalarNode) -> str:

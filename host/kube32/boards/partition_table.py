@@ -8,9 +8,9 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from kube32.console.errors import UserError
+from kube32.console.errors import UserError, about_file
 from kube32.contract import CONSTANTS
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import read_text
 
 TABLE_AT = 0x8000
 SECTOR, APP_ALIGNMENT, MMU_PAGE = 0x1000, 0x10000, 0x10000
@@ -68,11 +68,8 @@ class Partition:
 
 def rows(path: Path, chip: str = "esp32s3") -> list[Partition]:
     """The partitions of a file, with blank offsets filled in. Raises UserError for a faulty row."""
-    try:
+    with about_file(path):
         lines = read_text(path, FILE_BYTES).splitlines()
-    except (OSError, TextError) as error:
-        cause = getattr(error, "strerror", None) or error
-        raise UserError(f"cannot be read: {cause}", file=path) from None
     found: list[Partition] = []
     lines_by_name: dict[str, int] = {}
     free_from = FIRST

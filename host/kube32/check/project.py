@@ -152,7 +152,7 @@ class _Checker:
             return
         names = {name for lines in self._lines.values() for name in lines.devices}
         if file != DEVICES or not names:  # any key may be a name
-            names.update(_KEY.findall(file_at(self._folder / file).text))
+            names.update(_KEY.findall(file_at(self._folder / file).yaml_text))
         specs = {name_of(device): spec_of(device) for device in self._wanted.devices}
         for name in sorted(names - self._devices.keys()):
             self._faulty.add(name)

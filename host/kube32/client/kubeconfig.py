@@ -14,7 +14,7 @@ from yaml import ScalarNode
 
 from kube32.console.errors import UserError
 from kube32.formats import yaml_io
-from kube32.formats.text_files import TextError, decode, read_bounded, read_text
+from kube32.formats.text_files import TextError, read_bounded, read_text
 from kube32.formats.yaml_io.nodes import LOADER
 from kube32.formats.yaml_io.writer import Dumper
 from kube32.model.objects import Obj
@@ -80,20 +80,16 @@ class _Entry:
         return self.file_content(field)
 
     def file_content(self, field: str) -> bytes | None:
-        """Returns the content of the file that `field` names, without a BOM and as UTF-8. None if missing."""
+        """Returns the content of the file that `field` names, without a BOM. None if missing."""
         if not (named := self.text(field)):
             return None
         path = self.file.parent / named
         try:
-            content = read_bounded(path, yaml_io.FILE_BYTES)
+            return read_text(path, yaml_io.FILE_BYTES).encode()
         except (OSError, ValueError) as error:
             where = f"{field} of {self.kind} {self.name!r}"
             cause = error.strerror if isinstance(error, OSError) else error
             raise KubeconfigError(f"{where}: {path}: {cause}; correct the path", file=self.file) from None
-        try:
-            return decode(content).encode()
-        except TextError:
-            return content  # PEM allows any bytes around its blocks
 
 
 class _Merged:
@@ -134,7 +130,7 @@ class _Merged:
 
 def parse_kubeconfig(path: Path) -> Any:
     """Returns the content of a file without validating it. Raises TextError, OSError."""
-    return yaml_io.load(read_text(path, yaml_io.FILE_BYTES), convert=_scalar)
+    return yaml_io.load(yaml_io.decode(read_bounded(path, yaml_io.FILE_BYTES)), convert=_scalar)
 
 
 def _scalar(key: str, node: ScalarNode) -> Any:

@@ -15,7 +15,7 @@ from yaml.nodes import MappingNode, Node, ScalarNode, SequenceNode
 
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.formats import yaml_io
-from kube32.formats.text_files import TextError, read_text
+from kube32.formats.text_files import TextError, read_bounded
 from kube32.system import files
 from kube32.system.disk import write_atomic
 
@@ -163,7 +163,9 @@ def _cannot(path: Path, cause: str) -> KubeconfigError:
 
 def _read(path: Path) -> MappingNode:
     try:
-        root = yaml_io.compose(read_text(path, yaml_io.FILE_BYTES)) if path.exists() else None
+        root = (
+            yaml_io.compose(yaml_io.decode(read_bounded(path, yaml_io.FILE_BYTES))) if path.exists() else None
+        )
     except OSError as error:
         raise _cannot(path, error.strerror or str(error)) from None
     except TextError as error:

@@ -83,7 +83,7 @@ def report(error: Exception) -> None:
     if (collector := _current.get()) is None:
         raise error
     text = str(error)
-    if isinstance(error, TextError):
+    if isinstance(error, TextError) and error.file is None:
         text = f"{collector.place}:{error.line or 1}: {error.message}"
     finding = Finding(text, is_error=True, place=collector.place)
     if not collector.takes_new_errors and finding not in collector.found:

@@ -1,15 +1,10 @@
-"""Reads users' files with a size limit, in the encodings that editors and shells save: UTF-8, or any with a BOM."""
+"""Reads users' files with a size limit, and decodes their text, which is UTF-8 with or without a BOM."""
 
-import codecs
 from pathlib import Path
 
 from kube32.console.errors import UserError
 
-# UTF-32 first: its little-endian BOM starts with that of UTF-16.
-_ENCODINGS = (
-    ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
-    ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "utf-16"),
-)
+REMEDY = "save the file as UTF-8 text"
 
 
 class TextError(UserError, ValueError):
@@ -28,22 +23,16 @@ def read_bounded(path: Path, limit: int) -> bytes:
     return data
 
 
-def encoding_of(data: bytes) -> str:
-    """The encoding that the BOM names, or else UTF-8."""
-    return next((name for marks, name in _ENCODINGS if data.startswith(marks)), "utf-8")
-
-
 def decode(data: bytes) -> str:
     """Returns the text without its BOM. Raises TextError."""
-    encoding = encoding_of(data)
     try:
-        text = data.decode(encoding)
+        text = data.decode("utf-8-sig")
     except UnicodeDecodeError as error:
-        line = data[: error.start].decode(encoding, "replace").count("\n") + 1
-        raise TextError(f"invalid {encoding.upper()}; save the file as UTF-8 text", line) from None
+        line = error.object.count(b"\n", 0, error.start) + 1
+        raise TextError(f"invalid UTF-8; {REMEDY}", line) from None
     if (at := text.find("\0")) >= 0:
-        raise TextError("found a NUL character; save the file as UTF-8 text", text.count("\n", 0, at) + 1)
-    return text.lstrip("\ufeff")
+        raise TextError(f"found a NUL character; {REMEDY}", text.count("\n", 0, at) + 1)
+    return text
 
 
 def read_text(path: Path, limit: int) -> str:

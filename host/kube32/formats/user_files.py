@@ -9,13 +9,14 @@ from typing import Any, TypeVar
 
 import yaml
 
+from kube32.console.errors import UserError, about_file
+from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError, decode
-from kube32.formats.yaml_io.nodes import FILE_BYTES, compose_all
-from kube32.formats.yaml_io.scalars import MERGE
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import FILE_BYTES
 
 TEXT_BYTES = 1 << 18
 """The limit of devices.yaml."""
-_MERGED_LEVELS = 3  # down to a Device's fields; below them, yaml_io.value_of merges as kubectl does
 T = TypeVar("T")
 
 _shared: ContextVar[dict[Hashable, Any] | None] = ContextVar("user_files", default=None)
@@ -52,6 +53,7 @@ class UserFile:
 
     def __init__(self, path: Path) -> None:
         self._path = path
+        self._documents: list[yaml.Node] | None = None
 
     @cached_property
     def _content(self) -> bytes | OSError:
@@ -67,33 +69,59 @@ class UserFile:
             raise self._content
         return self._content[:count]
 
-    def read_text(self, limit: int) -> str:
-        """As text_files.read_text. Raises TextError, OSError."""
+    def _bounded(self, limit: int) -> bytes:
         if len(data := self.start(limit + 1)) > limit:
-            raise TextError(f"the file exceeds the limit of {limit} bytes")
-        return decode(data)
+            raise TextError(f"the file exceeds the limit of {limit} bytes", 1)
+        return data
+
+    def read_text(self, limit: int) -> str:
+        """The text of a source file. Raises UserError."""
+        with about_file(self._path):
+            return decode(self._bounded(limit))
+
+    def read_yaml(self, limit: int) -> str:
+        """The text of a YAML file. Raises UserError."""
+        with about_file(self._path):
+            return yaml_io.decode(self._bounded(limit))
+
+    def read_documents(self, limit: int) -> list[yaml.Node]:
+        """As yaml_io.fields.documents. The file is parsed once. Raises UserError."""
+        text = self.read_yaml(limit)
+        if self._documents is None:
+            self._documents = fields.documents(text, self._path)
+        return self._documents
+
+    @cached_property
+    def _is_regular(self) -> bool:
+        with suppress(OSError):  # the name may be too long
+            return self._path.is_file()
+        return False
 
     @cached_property
     def text(self) -> str:
-        """The start of a regular file in any encoding, or ""."""
-        with suppress(OSError, ValueError):
-            if self._path.is_file():
-                with suppress(TextError):
-                    return self.read_text(TEXT_BYTES)
-                return self.start(TEXT_BYTES).replace(b"\0", b"").decode("ascii", "ignore")
+        """That of a regular source file, or "" if it cannot be read."""
+        with suppress(UserError):
+            return self.read_text(FILE_BYTES) if self._is_regular else ""
+        return ""
+
+    @cached_property
+    def yaml_text(self) -> str:
+        """That of a regular YAML file, or "" if it cannot be read."""
+        with suppress(UserError):
+            return self.read_yaml(TEXT_BYTES) if self._is_regular else ""
         return ""
 
     @cached_property
     def documents(self) -> list[yaml.Node] | None:
-        """None if its `text` is not YAML."""
-        with suppress(TextError):
-            return documents_in(self.text)
+        """None if a regular file cannot be read as YAML."""
+        with suppress(UserError):
+            return self.read_documents(TEXT_BYTES) if self._is_regular else []
         return None
 
     @cached_property
     def fields(self) -> dict[str, yaml.Node]:
         """Those of its first document."""
-        return members_of(next(iter(self.documents or ()), None))
+        return fields.members(next(iter(self.documents or ()), None))
 
     def nodes(self) -> Iterator[yaml.Node]:
         """All nodes of its documents, also the keys."""
@@ -104,36 +132,3 @@ class UserFile:
                 pending += [each for pair in node.value for each in pair]
             elif isinstance(node, yaml.SequenceNode):
                 pending += node.value
-
-
-def members_of(node: yaml.Node | None) -> dict[str, yaml.Node]:
-    """The values of a mapping by their keys, or {} for anything else."""
-    return {str(key.value): value for key, value in node.value} if isinstance(node, yaml.MappingNode) else {}
-
-
-def documents_in(text: str) -> list[yaml.Node]:
-    """As compose_all, with the entries of merged mappings in place of the upper merge keys. Raises YamlError."""
-    return [_merged(root, _MERGED_LEVELS) for root in compose_all(text)]
-
-
-def _merged(node: yaml.Node, levels: int) -> yaml.Node:
-    if not (levels and isinstance(node, yaml.MappingNode)):
-        return node
-    pairs = [(key, _merged(value, levels - 1)) for key, value in _pairs_of(node)]
-    return yaml.MappingNode(node.tag, pairs, node.start_mark, flow_style=node.flow_style)
-
-
-def _pairs_of(node: yaml.MappingNode) -> list[tuple[yaml.Node, yaml.Node]]:
-    """A mapping's own keys take precedence, and then those of its earlier sources."""
-    taken = {str(key.value) for key, _ in node.value}
-    pairs = []
-    for key, value in node.value:
-        sources = value.value if isinstance(value, yaml.SequenceNode) else [value]
-        if key.tag != MERGE or not all(isinstance(source, yaml.MappingNode) for source in sources):
-            pairs.append((key, value))
-            continue
-        for source in sources:
-            added = [pair for pair in _pairs_of(source) if str(pair[0].value) not in taken]
-            taken.update(str(name.value) for name, _ in added)
-            pairs += added
-    return pairs

@@ -13,11 +13,11 @@ from pathlib import Path
 
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
-from kube32.console.errors import UserError
+from kube32.console.errors import UserError, about_file
 from kube32.console.output import print_json
 from kube32.contract import NAMES
 from kube32.contract.mqtt import BOUNDS, STATUS_PATH, WORDS
-from kube32.formats.text_files import encoding_of
+from kube32.formats.text_files import read_text
 from kube32.model.objects import Obj, metadata_of, name_of
 from kube32.mqtt.settings import Settings, data_of
 from kube32.operations.users import ask
@@ -92,12 +92,8 @@ def _check(data: dict[str, str]) -> None:
 
 def _read_ca(path: Path) -> str:
     """Only the certificates, so that a private key in the same file does not reach the cluster."""
-    try:
-        with path.open("rb") as file:
-            content = file.read(_CA_BYTES)
-    except OSError as error:
-        raise UserError(str(error.strerror), file=path) from None
-    text = re.sub("\r\n?", "\n", content.decode(encoding_of(content), errors="replace"))
+    with about_file(path):
+        text = re.sub("\r\n?", "\n", read_text(path, _CA_BYTES))
     found = re.findall(r"-----BEGIN CERTIFICATE-----[\w+/=\s]+-----END CERTIFICATE-----", text, re.ASCII)
     if not found:
         raise UserError(f"{path} contains no PEM certificate")
@@ -106,14 +102,11 @@ def _read_ca(path: Path) -> str:
 
 def _password(username: str, *, from_stdin: bool) -> str:
     if from_stdin:
-        limit = 8 * BOUNDS["credential_bytes"]
-        line = sys.stdin.buffer.readline(limit)
-        if (encoding := encoding_of(line)) != "utf-8":  # the byte of a line feed can be part of any character
-            line += sys.stdin.buffer.read(limit - len(line))
+        line = sys.stdin.buffer.readline(8 * BOUNDS["credential_bytes"])
         try:
-            return line.decode(encoding).removeprefix("\ufeff").partition("\n")[0].rstrip("\r")
+            return line.decode("utf-8-sig").rstrip("\r\n")
         except UnicodeDecodeError:
-            raise UserError(f"the password is not {encoding.upper()}") from None
+            raise UserError("the password is not UTF-8") from None
     if not sys.stdin.isatty():
         raise UserError("cannot prompt for the password without a terminal; use --password-stdin")
     return _prompt(getpass.getpass, f"Password of {username}: ")

@@ -17,7 +17,7 @@ from kube32.contract import NAMES, resource_of
 from kube32.contract.data import load
 from kube32.formats import yaml_io
 from kube32.formats.text_files import TextError
-from kube32.formats.user_files import TEXT_BYTES, documents_in, file_at
+from kube32.formats.user_files import TEXT_BYTES, file_at
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.model.names import is_dns_label
@@ -32,7 +32,6 @@ if TYPE_CHECKING:
 _MOST_DEVICES = 1000
 _NAME_CHARS = 63
 _TEXT_KEYS = re.compile(r"line\d|unit")
-_ZERO_PADDED = re.compile(r"[-+]?0[0-9]{1,18}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,21 +52,15 @@ def read(file: Path, *, is_project: bool = True) -> list[Entry]:
 
     Unless `is_project`, manifests may have namespaces, and other kinds are skipped.
     """
-    try:
-        documents = documents_in(file_at(file).read_text(TEXT_BYTES if is_project else yaml_io.FILE_BYTES))
-        if not documents:
-            raise TextError('the file is empty; it needs a mapping named "devices"', 1)
-        if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
-            found = _manifests(file) if is_project else _any_devices(file)
-            _check_manifests(found, documents)
-            return _with_programs(found, file.parent)
-        if len(documents) > 1:
-            raise error_at(documents[1], "expected one document, found a second")
-        return _with_programs(_short_form(documents[0], file), file.parent)
-    except OSError as error:
-        raise UserError(str(error.strerror), file=file) from None
-    except TextError as error:
-        raise UserError(str(error.message), file=file, line=error.line or 1) from None
+    documents = file_at(file).read_documents(TEXT_BYTES if is_project else yaml_io.FILE_BYTES)
+    if not documents:
+        raise TextError('the file is empty; it needs a mapping named "devices"', 1, file)
+    if {"kind", "apiVersion"} & fields.mapping(documents[0], file.name).keys():
+        found = _manifests(file) if is_project else _any_devices(file)
+        _check_manifests(found, documents)
+        return _with_programs(found, file.parent)
+    fields.only(documents)
+    return _with_programs(_short_form(documents[0], file), file.parent)
 
 
 def _with_programs(entries: list[Entry], folder: Path) -> list[Entry]:
@@ -94,19 +87,16 @@ def _with_program(entry: Entry, folder: Path) -> Entry:
 
 def project_name(folder: Path) -> str:
     """The `name` in devices.yaml, or its first manifest's project label, or else the folder's. Raises UserError."""
-    file, files = folder / DEVICES, files_of(folder)
-    try:
-        for root in documents_in(files[DEVICES].read_text(TEXT_BYTES))[:1] if files.uses(DEVICES) else ():
-            if given := _child(root, "name") or _child(root, "metadata", "labels", NAMES.label_project):
+    files = files_of(folder)
+    with findings.tolerated():
+        for root in files[DEVICES].read_documents(TEXT_BYTES)[:1] if files.uses(DEVICES) else ():
+            label = fields.child(root, "metadata", "labels", NAMES.label_project)
+            if given := fields.child(root, "name") or label:
                 if not is_dns_label(name := fields.text(given, "name")):
                     raise error_at(
                         given, f'{reprlib.repr(name)} is not a name: use lowercase letters, digits and "-"'
                     )
                 return name
-    except OSError as error:
-        findings.report(UserError(str(error.strerror), file=file))
-    except TextError as error:
-        findings.report(UserError(str(error.message), file=file, line=error.line or 1))
     return name_for(folder)
 
 
@@ -128,7 +118,7 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
     given = fields.mapping(root, file.name, load("project.yaml")["fields"])
     with findings.tolerated():
         _check_program(given, files_of(file.parent))
-    if "devices" not in given or _is_empty_mapping(given["devices"]):
+    if "devices" not in given:
         return []
     home = {"nodeName": fields.text(given["node"], "node")} if "node" in given else {}
     devices = fields.mapping(given["devices"], "devices")
@@ -141,10 +131,6 @@ def _short_form(root: yaml.Node, file: Path) -> list[Entry]:
         with findings.tolerated():
             entries.append(Entry(_device(name, node, home), f"{file}:{node.start_mark.line + 1}"))
     return entries
-
-
-def _is_empty_mapping(node: yaml.Node) -> bool:
-    return isinstance(node, yaml.MappingNode) and not node.value
 
 
 def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
@@ -161,7 +147,7 @@ def _device(name: str, node: yaml.Node, home: Obj) -> Obj:
     if "driver" not in known and not faulty:
         raise error_at(node, f"the Device {name} needs a driver, such as {{driver: switch}}")
     kind = resource_of("Device")
-    spec = ({} if "nodeSelector" in known else home) | yaml_io.value_of(node, _as_typed)
+    spec = ({} if "nodeSelector" in known else home) | fields.value(node, _as_typed)
     spec = {key: value for key, value in spec.items() if key not in faulty}
     device = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": name}, "spec": spec}
     _check_settings(device, node)
@@ -178,7 +164,7 @@ def _check_field(device: str, key: str, value: yaml.Node) -> None:
     if key in ("driver", "nodeName") and not isinstance(yaml_io.value_of(value), str):
         raise error_at(value, f"{key} must be text; put it in quotes")
     with findings.on_trial():
-        if key in ("pins", "config", "i2c", "calibration") and yaml_io.value_of(value) != {}:
+        if key in ("pins", "config", "i2c", "calibration"):
             fields.mapping(value, key)
         for reading, correction in value.value if key == "calibration" else ():
             fields.mapping(
@@ -199,37 +185,25 @@ def _check_program(given: dict[str, yaml.Node], project: ProjectFiles) -> None:
 
 
 def _as_typed(key: str, node: yaml.ScalarNode) -> Any:
-    """YAML 1.1 would read `pin: 010` as GPIO 8, and `unit: N` as false."""
-    if _TEXT_KEYS.fullmatch(key):
-        return unicodedata.normalize("NFC", node.value)
-    return (
-        int(node.value) if not node.style and _ZERO_PADDED.fullmatch(node.value) else yaml_io.value_of(node)
-    )
+    """YAML 1.1 would read `unit: N` as false."""
+    return unicodedata.normalize("NFC", node.value) if _TEXT_KEYS.fullmatch(key) else fields.scalar(key, node)
 
 
 def _check_settings(device: Obj, spec: yaml.Node) -> None:
     for key, problem in device_settings._problems_of(spec_of(device)):
-        findings.report(error_at(_child(spec, "config", key) or spec, f"{name_of(device)}: {problem}"))
+        findings.report(error_at(fields.child(spec, "config", key) or spec, f"{name_of(device)}: {problem}"))
 
 
 def _check_manifests(entries: list[Entry], documents: list[yaml.Node]) -> None:
     specs = {}
     for document in documents:
-        items = _child(document, "items")
+        items = fields.child(document, "items")
         for node in items.value if isinstance(items, yaml.SequenceNode) else [document]:
-            kind, name = _child(node, "kind"), _child(node, "metadata", "name")
+            kind, name = fields.child(node, "kind"), fields.child(node, "metadata", "name")
             if kind and name and kind.value == "Device":
-                specs[str(name.value)] = _child(node, "spec")
+                specs[str(name.value)] = fields.child(node, "spec")
     for entry in entries:
         _check_settings(entry.device, specs.get(name_of(entry.device)) or documents[0])
-
-
-def _child(node: yaml.Node, *path: str) -> yaml.Node | None:
-    """The value at a path of keys, if there is one."""
-    if not path:
-        return node
-    pairs = node.value if isinstance(node, yaml.MappingNode) else ()
-    return next((_child(value, *path[1:]) for key, value in pairs if key.value == path[0]), None)
 
 
 def _any_devices(file: Path) -> list[Entry]:

@@ -15,8 +15,10 @@ import yaml
 
 from kube32.contract.data import load
 from kube32.formats import user_files
-from kube32.formats.user_files import UserFile, members_of
-from kube32.formats.yaml_io import scalars
+from kube32.formats.text_files import TextError
+from kube32.formats.user_files import UserFile
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
 from kube32.model.names import is_dns_subdomain
 from kube32.sdk.languages import LANGUAGES
 
@@ -124,8 +126,8 @@ class ProjectFiles:
         """The Python files that devices.yaml names as drivers."""
         file = self[DEVICES]
         if file.documents is None:
-            return re.findall(r"""\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", file.text)
-        drivers = [members_of(node).get("driver") for node in file.nodes()]
+            return re.findall(r"""\bdriver["']?:\s*["']?([^\n"',{}]*\.py)\b""", file.yaml_text)
+        drivers = [fields.child(node, "driver") for node in file.nodes()]
         names = [str(node.value) for node in drivers if isinstance(node, yaml.ScalarNode)]
         return [name for name in reversed(names) if name.endswith(".py")]
 
@@ -153,21 +155,22 @@ def _schemas() -> dict[str, Any]:
 
 
 def _setting(name: str, node: yaml.Node, place: str) -> Setting:
-    """Text is taken as it is written, so `007` keeps its zeros."""
+    try:
+        return Setting(node, place, _simple_value(name, node))
+    except TextError as error:
+        return Setting(node, place, problem=error.message)
+
+
+def _simple_value(name: str, node: yaml.Node) -> Any:
+    """That of a text, a boolean or an enumeration, or None for another type. Raises TextError."""
     schema = _schemas()[name]
-    is_scalar = isinstance(node, yaml.ScalarNode) and node.tag.startswith(scalars.PREFIX)
     if "enum" in schema:
-        value = node.value if is_scalar and node.value in schema["enum"] else None
-        problem = f"must be {' or '.join(schema['enum'])}"
-    elif schema.get("type") == "boolean":
-        resolved = scalars.resolve(node.value) if is_scalar and node.tag == scalars.BOOL else None
-        value = resolved if isinstance(resolved, bool) else None
-        problem = "must be true or false"
-    elif schema.get("type") == "string":
-        value = node.value if is_scalar and node.value else None
-        problem = "is empty; quote text that starts with #" if is_scalar else "must be text; put it in quotes"
-        if value and name in ("node", "programNode") and not is_dns_subdomain(value):
-            value, problem = None, "must be the name of a node, such as shed"
-    else:
-        return Setting(node, place)
-    return Setting(node, place, value, f"{name} {problem}" if value is None else "")
+        return fields.choice(node, name, schema["enum"])
+    if schema.get("type") == "boolean":
+        return fields.flag(node, name, False)
+    if schema.get("type") != "string":
+        return None
+    text = fields.text(node, name)
+    if name in ("node", "programNode") and not is_dns_subdomain(text):
+        raise error_at(node, f"{name} must be the name of a node, such as shed")
+    return text

@@ -25,7 +25,7 @@ def notes(files: ProjectFiles, used: set[Path]) -> list[str]:
 
 
 def _cause(files: ProjectFiles, file: Path) -> str:
-    text = file_at(file).text if file.suffix in (".yaml", ".yml") else ""
+    text = file_at(file).yaml_text if file.suffix in (".yaml", ".yml") else ""
     if _DEPLOYABLE.search(text) and not _APPLIED_SEPARATELY.search(text):
         return "apply other manifests with kubectl, and other rules with kube32-cli rules apply"
     if files.language:

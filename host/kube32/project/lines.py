@@ -7,8 +7,8 @@ from pathlib import Path
 import yaml
 
 from kube32.formats.user_files import file_at
+from kube32.formats.yaml_io import fields
 from kube32.model.objects import Obj, name_of
-from kube32.project.device_file import _child
 
 _PATH_PART = re.compile(r"\[([^]]*)\]|([^.[]+)")
 
@@ -48,12 +48,12 @@ def _members(node: yaml.Node | None) -> dict[str, tuple[int, yaml.Node]]:
 
 
 def _objects_in(root: yaml.Node) -> Iterator[tuple[tuple[str, str], yaml.Node]]:
-    devices = _child(root, "devices")
+    devices = fields.child(root, "devices")
     for key, spec in devices.value if isinstance(devices, yaml.MappingNode) else ():
         as_field = (yaml.ScalarNode("", "spec", key.start_mark), spec)
         yield ("Device", str(key.value)), yaml.MappingNode("", [as_field], key.start_mark)
-    items = [item for _, item in _members(_child(root, "items")).values()]
+    items = [item for _, item in _members(fields.child(root, "items")).values()]
     for node in (root, *items):
-        kind, name = _child(node, "kind"), _child(node, "metadata", "name")
+        kind, name = fields.child(node, "kind"), fields.child(node, "metadata", "name")
         if kind and name:
             yield (str(kind.value), str(name.value)), node

@@ -6,9 +6,8 @@ The API server validates the rest.
 from pathlib import Path
 from typing import Any
 
-from kube32.console.errors import UserError
+from kube32.console.errors import UserError, about_file
 from kube32.formats import yaml_io
-from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.model.objects import Obj
 
@@ -31,14 +30,10 @@ _EXPECTED: dict[type, str] = {
 
 def read(file: Path) -> list[Obj]:
     """Returns the objects, with a List replaced by its items, or [] if there is no file. Raises UserError."""
-    try:
-        documents = yaml_io.load_all(file_at(file).read_text(yaml_io.FILE_BYTES))
-    except FileNotFoundError:
-        return []
-    except OSError as error:
-        raise UserError(str(error.strerror), file=file) from None
-    except TextError as error:
-        raise UserError(f"{yaml_io.not_yaml(error)}", file=file) from None
+    with about_file(file):
+        if not file.exists():
+            return []
+        documents = yaml_io.load_all(file_at(file).read_yaml(yaml_io.FILE_BYTES))
     objects = [obj for document in documents for obj in _items(document)]
     for number, obj in enumerate(objects, 1):
         where = f"{file}: object {number}"

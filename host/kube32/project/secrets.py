@@ -15,7 +15,8 @@ from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
-from kube32.formats.yaml_io.nodes import compose_all
+from kube32.formats.yaml_io import fields
+from kube32.formats.yaml_io.nodes import error_at
 from kube32.formats.yaml_io.scalars import PREFIX
 from kube32.model.needs import config_names
 from kube32.model.objects import Obj, annotation, name_of, spec_of
@@ -38,35 +39,28 @@ _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]{0,252}")
 
 def read(file: Path) -> dict[str, str]:
     """The values as typed. Raises UserError."""
+    text = file_at(file).read_yaml(_FILE_BYTES)
     try:
-        text = file_at(file).read_text(_FILE_BYTES)
-    except OSError as error:
-        raise UserError(str(error.strerror), file=file) from None
-    except TextError:
-        raise UserError(f"it must be UTF-8 text of at most {_FILE_BYTES} bytes", file=file) from None
-    try:
-        documents = compose_all(text)
+        documents = fields.documents(text, file)
     except TextError as error:
-        raise UserError(
-            "invalid YAML; write NAME: 'VALUE' on each line", file=file, line=error.line or 1
-        ) from None
+        problem = "invalid YAML; write NAME: 'VALUE' on each line"  # the parser's message may quote the file
+        raise TextError(problem, error.line, file) from None
     if not all(isinstance(document, yaml.MappingNode) for document in documents):
         raise UserError("write NAME: 'VALUE' on each line", file=file)
     pairs = [pair for document in documents for pair in document.value]
-    return values_of(pairs, text, file)
+    return values_of(pairs, text)
 
 
-def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, str]:
+def values_of(pairs: list[tuple[Any, Any]], text: str) -> dict[str, str]:
     """The entries of a mapping in the `text` of a file. Raises UserError."""
     values: dict[str, str] = {}
     for key, value in pairs:
-        place = f"{file}:{key.start_mark.line + 1}"
         if not isinstance(key, yaml.ScalarNode) or not _NAME.fullmatch(key.value):
-            raise UserError(f'{place}: a name has letters, digits and "_", and does not start with a digit')
+            raise error_at(key, 'a name has letters, digits and "_", and does not start with a digit')
         if key.value in values:
-            raise UserError(f"{place}: this name is already defined")
+            raise error_at(key, "this name is already defined")
         if isinstance(value, yaml.CollectionNode) and not value.flow_style:
-            raise UserError(f"{place}: values cannot be nested; write NAME: 'VALUE' on each line")
+            raise error_at(key, "values cannot be nested; write NAME: 'VALUE' on each line")
         is_text = isinstance(value, yaml.ScalarNode) and value.tag.startswith(PREFIX)
         has_mark = text.startswith(("&", "!"), value.start_mark.index)  # YAML would drop the first word
         if (
@@ -75,7 +69,7 @@ def values_of(pairs: list[tuple[Any, Any]], text: str, file: Path) -> dict[str, 
             or not (value.value or getattr(value, "style", None))
             or "\0" in value.value
         ):
-            raise UserError(f"{place}: the value must be text; put it in single quotes")
+            raise error_at(key, "the value must be text; put it in single quotes")
         values[key.value] = value.value
     return values
 

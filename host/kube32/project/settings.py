@@ -30,7 +30,7 @@ def apply(wanted: Wanted, folder: Path) -> None:
     files = files_of(folder)
     places = {name: setting.place for name, setting in files.settings.items()}
     own = zone_beside(folder / RULES) if "timezone" in places else None
-    of_rules = zone_in(wanted.rules_text)
+    of_rules = zone_in(file_at(wanted.rules)) if wanted.rules else None
     are_valid = not any(isinstance(zone, StandIn) for zone in (own, of_rules))
     if own and of_rules and are_valid and own.key != of_rules.key:
         problem = f"the time zone is {own}, but {RULES} has {of_rules}; remove one"

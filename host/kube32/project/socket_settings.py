@@ -58,7 +58,9 @@ def read(folder: Path) -> SocketSettings:
         listen,
         parsed(files, "httpPort", _http_port),
         parsed(files, "sockets", partial(_count, len(listen or ()), largest.node_sockets)),
-        parsed(files, "tlsSessions", lambda node: _whole(node, "tlsSessions", 0, largest.node_tls_sessions)),
+        parsed(
+            files, "tlsSessions", lambda node: fields.whole(node, "tlsSessions", 0, largest.node_tls_sessions)
+        ),
         {name: files.settings[name].place for name in FIELDS if name in files.settings},
         is_of_folder=True,
     )
@@ -72,15 +74,8 @@ def is_group_address(host: str) -> bool:
         return False
 
 
-def _whole(node: yaml.Node, name: str, least: int, most: int) -> int:
-    text = node.value if isinstance(node, yaml.ScalarNode) else ""
-    if not (re.fullmatch("[0-9]{1,9}", text) and least <= int(text) <= most):
-        raise error_at(node, f"{name} must be a whole number from {least} to {most}")
-    return int(text)
-
-
 def _count(port_count: int, most: int, node: yaml.Node) -> int:
-    count = _whole(node, "sockets", 0, most)
+    count = fields.whole(node, "sockets", 0, most)
     if port_count and count <= port_count:
         problem = (
             f"sockets must be at least {port_count + 1}: each port of listen takes one, and so does each peer"
@@ -90,23 +85,16 @@ def _count(port_count: int, most: int, node: yaml.Node) -> int:
 
 
 def _http_port(node: yaml.Node) -> int:
-    text = node.value if isinstance(node, yaml.ScalarNode) else ""
-    if text == "none":
+    if node.value == "none":
         return 0
-    if not (re.fullmatch("[0-9]{1,5}", text) and 0 < int(text) <= LAST_PORT):
+    if not isinstance(port := fields.number_in(node), int) or not 0 < port <= LAST_PORT:
         raise error_at(node, f"httpPort must be a port from 1 to {LAST_PORT}, or none")
-    return int(text)
+    return port
 
 
 def _entries(node: yaml.Node, name: str, example: str, parse: Callable[[yaml.Node], T]) -> tuple[T, ...]:
-    """A single value stands for a list of one."""
-    if isinstance(node, yaml.MappingNode) or fields.is_null(node):
-        raise error_at(node, f"{name} must be a list, such as {example}")
-    items = node.value if isinstance(node, yaml.SequenceNode) else [node]
-    if len(items) > _MOST_ENTRIES:
-        raise error_at(node, f"{name} can have at most {_MOST_ENTRIES} entries")
     found = []
-    for item in items:
+    for item in fields.items(node, name, _MOST_ENTRIES, example):
         with findings.tolerated():
             found.append(parse(item))
     return tuple(dict.fromkeys(found))
@@ -135,7 +123,7 @@ def _host_ports(node: yaml.Node) -> tuple[HostPort, ...]:
 
 def _host_port(node: yaml.Node) -> HostPort:
     text = str(node.value) if isinstance(node, yaml.ScalarNode) else ""
-    found = _PORT.fullmatch(text)
+    found = _PORT.fullmatch(str(fields.number_in(node) or text))
     if not (found and 0 < int(found[1]) <= LAST_PORT):
         entry = reprlib.repr(text) if text else "an entry"
         raise error_at(

@@ -6,9 +6,7 @@ from typing import TypeVar
 import yaml
 
 from kube32.console import findings
-from kube32.console.errors import UserError
-from kube32.formats.text_files import TextError
-from kube32.project.files import DEVICES, ProjectFiles
+from kube32.project.files import ProjectFiles
 
 T = TypeVar("T")
 
@@ -16,9 +14,6 @@ T = TypeVar("T")
 def parsed(files: ProjectFiles, name: str, parse: Callable[[yaml.Node], T]) -> T | None:
     """None if the setting is absent or invalid. `parse` raises TextError, which is reported with its line."""
     if (setting := files.settings.get(name)) and not setting.problem:
-        try:
-            with findings.within(files.folder / DEVICES):
-                return parse(setting.node)
-        except TextError as error:
-            findings.report(UserError(str(error.message), file=files.folder / DEVICES, line=error.line or 1))
+        with findings.tolerated():
+            return parse(setting.node)
     return None

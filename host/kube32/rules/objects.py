@@ -82,13 +82,8 @@ def name_in(path: Path, text: str | None = None) -> str:
 
 
 def read_file(path: Path) -> str:
-    """Raises RulesError."""
-    try:
-        return file_at(path).read_text(FILE_BYTES)
-    except TextError as error:
-        raise _located(path, error) from None
-    except OSError as error:
-        raise RulesError(str(error.strerror), file=path) from None
+    """Raises UserError."""
+    return file_at(path).read_yaml(FILE_BYTES)
 
 
 def _located(path: Path, error: TextError) -> RulesError:

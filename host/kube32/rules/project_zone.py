@@ -1,6 +1,5 @@
 """Finds the time zone in a project's files. Nothing here fails on a faulty one: its reader reports that."""
 
-from contextlib import suppress
 from pathlib import Path
 from zoneinfo import ZoneInfo
 
@@ -8,8 +7,7 @@ import yaml
 
 from kube32.console import findings
 from kube32.formats.text_files import TextError
-from kube32.formats.user_files import file_at, members_of
-from kube32.formats.yaml_io.nodes import compose_all
+from kube32.formats.user_files import UserFile, file_at
 from kube32.rules import reader
 
 
@@ -17,13 +15,9 @@ class StandIn(ZoneInfo):
     """Takes the place of an invalid zone."""
 
 
-def zone_in(text: str) -> ZoneInfo | None:
-    """The top-level `timezone` of a YAML text."""
-    with suppress(TextError):
-        for root in compose_all(text)[:1]:
-            if node := members_of(root).get("timezone"):
-                return _zone_of(node)
-    return None
+def zone_in(file: UserFile) -> ZoneInfo | None:
+    """The top-level `timezone` of a YAML file."""
+    return _zone_of(file.fields["timezone"]) if "timezone" in file.fields else None
 
 
 def _zone_of(node: yaml.Node) -> ZoneInfo | None:
@@ -37,6 +31,6 @@ def _zone_of(node: yaml.Node) -> ZoneInfo | None:
 def zone_beside(rules: Path) -> ZoneInfo | None:
     """That of the devices.yaml in the folder of a rules file."""
     file = file_at(rules.parent / "devices.yaml")
-    if file.documents is None and "timezone" in file.text and findings.is_collecting():
+    if file.documents is None and "timezone" in file.yaml_text and findings.is_collecting():
         return StandIn("UTC")
-    return _zone_of(file.fields["timezone"]) if "timezone" in file.fields else None
+    return zone_in(file)

@@ -69,7 +69,7 @@ class Expect:
 
 
 def read_click(node: yaml.Node, _: Path) -> tuple[str, Click]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     target = fields.text(node, "click")
     return target, Click("", int(target)) if re.fullmatch("[0-9]{1,2}", target) else Click(target)
 
@@ -83,7 +83,7 @@ def _is_command(words: list[str]) -> bool:
 
 
 def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     written = fields.text(node, "device")
     try:
         words = commands.split(written)
@@ -95,7 +95,7 @@ def read_operate(node: yaml.Node, _: Path) -> tuple[str, Operate]:
 
 
 def read_expect(node: yaml.Node) -> Expect:
-    """Raises YamlError."""
+    """Raises TextError."""
     if not (found := _CONDITION.fullmatch(fields.text(node, "reading"))):
         raise error_at(node, "reading must be a comparison, such as air.temperature_c > 28 or fan.on == true")
     expect = Expect(*found.groups())

@@ -38,7 +38,7 @@ class ExpectedCall:
 
 
 def read(node: yaml.Node) -> tuple[str, ExpectedCall]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     known = ("url", "method", "contains", "headers")
     given = {"url": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "mock", known)
     url = world._outside_url(node, given)

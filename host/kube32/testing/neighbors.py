@@ -27,14 +27,10 @@ class Neighbor:
 
 
 def read(node: yaml.Node, file: Path) -> tuple[Neighbor, ...]:
-    """Raises YamlError."""
-    if not isinstance(node, yaml.SequenceNode):
-        raise error_at(node, "projects must be a list of folders, such as [../thermostat]")
-    if len(node.value) > _MOST_PROJECTS:
-        raise error_at(node, f"a test can add at most {_MOST_PROJECTS} projects")
+    """Raises TextError."""
     found = []
     taken = {file.parent.resolve()}
-    for item in node.value:
+    for item in fields.sequence(node, "projects", _MOST_PROJECTS, "[../thermostat]"):
         is_short = isinstance(item, yaml.ScalarNode)
         given = {"folder": item} if is_short else fields.mapping(item, "a project", ("folder", "hardware"))
         if "folder" not in given:

@@ -31,7 +31,7 @@ class Exchange:
 
 
 def read_uart(node: yaml.Node, _: Path) -> Exchange:
-    """Raises YamlError."""
+    """Raises TextError."""
     given = fields.mapping(node, "uart", ("port", "replies", "send", "every", "format"))
     last = HARDWARE_LIMITS.uart_ports - 1
     port = fields.whole(given["port"], "port", 1, last) if "port" in given else 1
@@ -55,7 +55,7 @@ def read_uart(node: yaml.Node, _: Path) -> Exchange:
 
 
 def read_i2c(node: yaml.Node, _: Path) -> Exchange:
-    """Raises YamlError."""
+    """Raises TextError."""
     given = fields.mapping(node, "i2c", ("address", "replies", "format"))
     if not given.keys() >= {"address", "replies"}:
         raise error_at(
@@ -71,7 +71,7 @@ def read_i2c(node: yaml.Node, _: Path) -> Exchange:
 
 
 def read_spi(node: yaml.Node, _: Path) -> Exchange:
-    """Raises YamlError."""
+    """Raises TextError."""
     given = fields.mapping(node, "spi", ("cs", "replies", "format"))
     if not given.keys() >= {"cs", "replies"}:
         raise error_at(node, 'spi needs cs and replies, such as {cs: 10, replies: {"d0": "60"}}')

@@ -2,7 +2,7 @@
 
 import re
 import reprlib
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Collection
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
@@ -12,9 +12,9 @@ import yaml
 
 from kube32.client.board import RemoteBoard
 from kube32.console import findings
-from kube32.console.errors import UserError
-from kube32.formats import yaml_io
+from kube32.console.errors import UserError, about_file
 from kube32.formats.duration import _duration_us
+from kube32.formats.spelling import quoted, suggestion
 from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 from kube32.formats.yaml_io import fields
@@ -160,20 +160,16 @@ class Plan:
 
 def read(file: Path, hardware: str = "cardputer") -> Plan:
     """`hardware` is the default of that field. Raises UserError with the file and line of the first problem."""
-    try:
-        text = file_at(file).read_text(_FILE_BYTES)
-        root = yaml_io.compose(text)
-        if root is None:
-            raise TextError("the file is empty; it needs a list named steps", 1)
-        return _plan(root, text, file, hardware)
-    except FileNotFoundError:
+    with about_file(file):
+        is_missing = not file.exists()
+    if is_missing:
         raise UserError(
             f"{file} does not exist. Create it with a list of steps, such as: steps: [sleep: 1s, power-cut]"
-        ) from None
-    except OSError as error:
-        raise UserError(str(error.strerror), file=file) from None
-    except TextError as error:
-        raise UserError(str(error.message), file=file, line=error.line or 1) from None
+        )
+    text = file_at(file).read_yaml(_FILE_BYTES)
+    if (root := fields.only(fields.documents(text, file))) is None:
+        raise TextError("the file is empty; it needs a list named steps", 1, file)
+    return _plan(root, text, file, hardware)
 
 
 def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
@@ -187,13 +183,13 @@ def _plan(root: yaml.Node, text: str, file: Path, hardware: str) -> Plan:
         _steps(given["steps"], "steps", file),
         fields.flag(given.get("strict"), "strict", True),
         fields.flag(given.get("worker"), "worker", False),
-        _own_secrets(given["secrets"], text, file) if "secrets" in given else {},
-        _unmocked(given["unmocked"]) if "unmocked" in given else FAIL,
+        _own_secrets(given["secrets"], text) if "secrets" in given else {},
+        fields.choice(given["unmocked"], "unmocked", (FAIL, CALL)) if "unmocked" in given else FAIL,
         testing_neighbors.read(given["projects"], file) if "projects" in given else (),
     )
 
 
-def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str] | None:
+def _own_secrets(node: yaml.Node, text: str) -> dict[str, str] | None:
     if isinstance(node, yaml.ScalarNode) and node.value == project_secrets.FILE:
         return None
     if not isinstance(node, yaml.MappingNode):
@@ -201,13 +197,7 @@ def _own_secrets(node: yaml.Node, text: str, file: Path) -> dict[str, str] | Non
             node,
             f"secrets must be a mapping such as {{TOKEN: 'a'}}, or {project_secrets.FILE} for the real ones",
         )
-    return project_secrets.values_of(node.value, text, file)
-
-
-def _unmocked(node: yaml.Node) -> str:
-    if (choice := fields.text(node, "unmocked")) not in (FAIL, CALL):
-        raise error_at(node, f"unmocked must be {FAIL} or {CALL}")
-    return choice
+    return project_secrets.values_of(node.value, text)
 
 
 def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
@@ -240,11 +230,18 @@ def _steps(node: yaml.Node, section: str, file: Path) -> list[Step]:
     return [step for _, step in steps]
 
 
+def _entries(node: yaml.Node, what: str, known: Collection[str] | None = None) -> dict[str, yaml.Node]:
+    """Those of a mapping without which a step would do nothing."""
+    if not (found := fields.mapping(node, what, known)):
+        raise error_at(node, f"{what} must be a non-empty mapping")
+    return found
+
+
 def _step(node: yaml.Node, file: Path) -> Step:
     if isinstance(node, yaml.ScalarNode):
         kind, value = fields.text(node, "a step"), None
     else:
-        (kind, value), *others = fields.mapping(node, "a step").items()
+        (kind, value), *others = _entries(node, "a step").items()
         if others and kind in (*_READERS, *_DISRUPTIONS):
             name, extra = others[0]
             advice = f'indent it below {kind}, or start a new step with "- "'
@@ -256,8 +253,8 @@ def _step(node: yaml.Node, file: Path) -> Step:
             raise error_at(value, f"{kind} takes no value")
         return Step(place, Disruption(kind))
     if kind not in _READERS:
-        known = ", ".join((*_READERS, *_DISRUPTIONS))
-        raise error_at(node, f"unknown step {reprlib.repr(kind)}; the steps are {known}")
+        known = (*_READERS, *_DISRUPTIONS)
+        raise error_at(node, f"unknown step {quoted(kind)}; {suggestion(kind, known, 'steps')}")
     if value is None:
         raise error_at(node, f"{kind} needs a value; quote text that starts with #")
     try:
@@ -313,7 +310,7 @@ def _press(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 
 def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
-    levels = {pin: fields.text(level, "a level") for pin, level in fields.mapping(node, "pin").items()}
+    levels = {pin: fields.text(level, "a level") for pin, level in _entries(node, "pin").items()}
     if not all(
         re.fullmatch("[0-9]{1,2}", pin) and to in (*actions.LEVELS, "open") for pin, to in levels.items()
     ):
@@ -328,8 +325,8 @@ def _pin(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 def _set(node: yaml.Node, folder: Path) -> tuple[str, Action]:
     targets = {
-        target: {name: fields.text(value, name) for name, value in fields.mapping(values, target).items()}
-        for target, values in fields.mapping(node, "set").items()
+        target: {name: fields.text(value, name) for name, value in _entries(values, target).items()}
+        for target, values in _entries(node, "set").items()
     }
     may_have_text = any(folder.glob("*.py"))  # only a running Python driver tells the units of its readings
     for target, values in () if may_have_text else targets.items():
@@ -358,7 +355,7 @@ def _unplug(node: yaml.Node, _: Path) -> tuple[str, Action]:
 
 def _wait(node: yaml.Node, _: Path) -> tuple[str, Action]:
     known = ("text", "pin", "led", "strip", "spi", "log", "reading", "mock", "peer", "exception", "exit")
-    (kind, value), *others = fields.mapping(node, "wait", known).items()
+    (kind, value), *others = _entries(node, "wait", known).items()
     if others:
         raise error_at(others[0][1], "wait takes one condition; use a step for each")
     if kind == "mock":
@@ -391,9 +388,7 @@ def _pulse(node: yaml.Node, _: Path) -> tuple[str, Action]:
     count = fields.whole(given["count"], "count", 1, 100_000) if "count" in given else 1
     width_s = _pulse_seconds(given["width"], "width") if "width" in given else 0.005
     period_s = _pulse_seconds(given["every"], "every") if "every" in given else 0.1
-    level = fields.text(given["level"], "level") if "level" in given else "low"
-    if level not in ("low", "high"):
-        raise error_at(given["level"], "level must be low or high")
+    level = fields.choice(given["level"], "level", ("low", "high")) if "level" in given else "low"
     if width_s >= period_s:
         raise error_at(node, '"width" must be shorter than "every"')
     train = partial(

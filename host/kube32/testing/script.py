@@ -11,15 +11,12 @@ _SHOWN_BYTES = 200
 
 
 def is_text(given: Mapping[str, yaml.Node]) -> bool:
-    """Whether the field `format` of a step selects text instead of hex. Raises YamlError."""
-    form = fields.text(given["format"], "format") if "format" in given else "hex"
-    if form not in ("hex", "text"):
-        raise error_at(given["format"], "format must be hex or text")
-    return form == "text"
+    """Whether the field `format` of a step selects text instead of hex. Raises TextError."""
+    return "format" in given and fields.choice(given["format"], "format", ("hex", "text")) == "text"
 
 
 def read_bytes(node: yaml.Node, given: Mapping[str, yaml.Node]) -> bytes:
-    """`given` has the fields of the step. Raises YamlError."""
+    """`given` has the fields of the step. Raises TextError."""
     as_text = is_text(given)
     if not isinstance(node, yaml.ScalarNode):
         raise error_at(node, f"expected bytes as {'text' if as_text else 'hex'}")
@@ -30,7 +27,7 @@ def read_bytes(node: yaml.Node, given: Mapping[str, yaml.Node]) -> bytes:
 
 
 def read_replies(given: Mapping[str, yaml.Node], request_bytes: int = 0) -> dict[bytes, bytes]:
-    """The field `replies`. With `request_bytes`, a request has from one byte up to so many. Raises YamlError."""
+    """The field `replies`. With `request_bytes`, a request has from one byte up to so many. Raises TextError."""
     node = given["replies"]
     if not isinstance(node, yaml.MappingNode):
         raise error_at(node, "replies must map each request to its reply")

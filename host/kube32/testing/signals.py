@@ -1,4 +1,4 @@
-"""The steps `signal` and `encoder`, which send timed edges. Each reader raises YamlError."""
+"""The steps `signal` and `encoder`, which send timed edges. Each reader raises TextError."""
 
 import yaml
 
@@ -21,9 +21,7 @@ def read_signal(node: yaml.Node) -> tuple[Exchange, float]:
         )
     pin = _pin(given["pin"], "pin")
     trigger = _pin(given["trigger"], "trigger") if "trigger" in given else "-"
-    level = fields.text(given["level"], "level") if "level" in given else "low"
-    if level not in ("low", "high"):
-        raise error_at(given["level"], "level must be low or high")
+    level = fields.choice(given["level"], "level", ("low", "high")) if "level" in given else "low"
     repeat = fields.whole(given["repeat"], "repeat", 1, 100) if "repeat" in given else 1
     durations = _nec(given["nec"]) if "nec" in given else _durations(given["durations"])
     if repeat > 1 and len(durations) % 2:

@@ -75,7 +75,7 @@ PeerUse = PeerSend | PeerReset | PeerWait
 
 
 def read_peer(node: yaml.Node, _: Path) -> tuple[str, PeerScript | PeerSend | PeerReset]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     given = fields.mapping(node, "peer", ("address", *_SCRIPT_FIELDS, *_SINGLE_FIELDS, "format"))
     target = _target(node, given)
     _check_combination(given, target)
@@ -95,7 +95,7 @@ def read_peer(node: yaml.Node, _: Path) -> tuple[str, PeerScript | PeerSend | Pe
 
 
 def read_wait(node: yaml.Node) -> tuple[str, PeerWait]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     known = ("address", "received", "format")
     given = {"address": node} if isinstance(node, yaml.ScalarNode) else fields.mapping(node, "peer", known)
     target = _target(node, given)
@@ -104,7 +104,7 @@ def read_wait(node: yaml.Node) -> tuple[str, PeerWait]:
 
 
 def read_send(node: yaml.Node, _: Path) -> tuple[str, Send]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     given = fields.mapping(node, "send", ("port", "data", "expect", "close", "format"))
     port = _port(node, given)
     is_udp = port.endswith("/udp")

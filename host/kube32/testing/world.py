@@ -46,7 +46,7 @@ class Mock:
 
 
 def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     written = fields.text(node, "clock")
     if written == "unset":
         return written, Clock(None, None)
@@ -64,7 +64,7 @@ def read_clock(node: yaml.Node, _: Path) -> tuple[str, Clock]:
 
 
 def method_of(given: Mapping[str, yaml.Node], default: str) -> str:
-    """The field `method` of a step. Raises YamlError."""
+    """The field `method` of a step. Raises TextError."""
     if "method" not in given:
         return default
     if (method := fields.text(given["method"], "method").upper()) not in METHODS:
@@ -94,7 +94,7 @@ def _outside_url(node: yaml.Node, given: Mapping[str, yaml.Node]) -> str:
 
 
 def read_mock(node: yaml.Node, folder: Path) -> tuple[str, Mock]:
-    """The step's summary and action. Raises YamlError."""
+    """The step's summary and action. Raises TextError."""
     given = fields.mapping(node, "mock", ("url", "method", "status", "body", "file"))
     url = _outside_url(node, given)
     if "body" in given and "file" in given:

@@ -37,9 +37,9 @@ def test_a_wrong_board_is_refused_with_its_line(file: Path, tmp_path: Path) -> N
 
 def test_what_is_no_text_is_named(tmp_path: Path) -> None:
     (tmp_path / "b.yaml").write_bytes(b"\xff\xfe\x00")
-    for path in (tmp_path / "b.yaml", tmp_path / "none.yaml"):
-        with pytest.raises(UserError, match=rf"{path}: cannot be read: "):
-            catalog.read(path)
+    for name, cause in (("b.yaml", ":1: invalid UTF-16"), ("none.yaml", ": No such file")):
+        with pytest.raises(UserError, match=f"{name}{cause}"):
+            catalog.read(tmp_path / name)
 
 
 def test_an_unknown_board_is_answered_with_those_that_there_are() -> None:
@@ -117,5 +117,5 @@ def test_the_simulator_reads_the_same_boards(tmp_path, monkeypatch):
     monkeypatch.delenv("KUBE32_BOARDS")
     assert simulated.room("attic", folder) == capacity
     attic(tmp_path, "nam: a")
-    with pytest.raises(UserError, match=r'attic\.yaml:7: unknown field "nam"'):
+    with pytest.raises(UserError, match=r"attic\.yaml:7: unknown field 'nam'"):
         simulated.room("attic", folder)

@@ -16,7 +16,7 @@ def test_only_boards_with_the_partition_and_no_card_slot_have_it():
     ]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize(
     ("row", "is_usable"),
     [

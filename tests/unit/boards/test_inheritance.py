@@ -122,7 +122,7 @@ def test_a_conflict_with_an_inherited_field_names_both_files(write):
 
 def test_a_board_names_its_partition_table(write, tmp_path):
     table = partitions.FILE.read_text() + "spare, data, fat, , 8M\n"
-    (tmp_path / "big.csv").write_text(table, encoding="utf-16")
+    (tmp_path / "big.csv").write_text(table, encoding="utf-8-sig")
     attic = write(attic="extends: big", big="extends: n16r8\npartitions: big.csv")
     assert project.files(attic, with_sources=False)["partitions.csv"] == table.encode()
     assert "8192 KiB  spare" in run(tmp_path, "partitions", "--board", "attic").stdout

@@ -208,7 +208,7 @@ def test_what_is_rendered_is_read_back_and_kubectl_reads_it_too(tmp_path: Path, 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_files_saved_on_windows_are_read_and_edited(tmp_path, encoding):
-    (tmp_path / "token").write_text("secret\r\n", encoding)
+    (tmp_path / "token").write_text("secret\r\n", "utf-8-sig")
     path = write(tmp_path / "config", users=user(tokenFile="token"))
     path.write_text(path.read_text() + "preferences:\n---\n", encoding, newline="\r\n")
     assert load_kubeconfig(path).token == "secret"

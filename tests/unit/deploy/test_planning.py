@@ -113,7 +113,7 @@ def test_a_mistake_is_named_with_its_place(project, main, message):
     assert message in str(error.value)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_file_from_windows_compiles_to_the_same(project, encoding):
     folder = project(text := "if 1:\n    print('''ä\nb''')\n")
     expected = template_of(folder)

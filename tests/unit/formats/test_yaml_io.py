@@ -62,7 +62,7 @@ def test_scalars_resolve_as_in_kubectl(tmp_path):
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_keys_aliases_and_tags_in_a_windows_file_read_as_in_kubectl(tmp_path, encoding):
     data = f"---\n{HEAD}{STRUCTURES}---\n".replace("\n", "\r\n").encode(encoding)
-    assert yaml_io.load(decode(data)) == kubectl_reads(data, tmp_path)
+    assert yaml_io.load(yaml_io.decode(data)) == kubectl_reads(data, tmp_path)
 
 
 def test_written_strings_stay_strings_for_every_reader(tmp_path):
@@ -111,19 +111,27 @@ REJECTED = {
 
 @pytest.mark.parametrize("message", REJECTED)
 def test_bad_input_gets_one_line(message):
-    with pytest.raises(yaml_io.YamlError) as error:
+    with pytest.raises(TextError) as error:
         yaml_io.load(REJECTED[message])
     assert str(error.value).startswith(message) and "\n" not in str(error.value)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be", "utf-32-le", "utf-32-be"])
-def test_the_bom_selects_the_encoding(encoding):
-    assert decode("\ufeffKüche".encode(encoding)) == "Küche"
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
+def test_the_bom_selects_the_encoding_of_yaml(encoding):
+    assert yaml_io.decode("\ufeffKüche".encode(encoding)) == "Küche"
 
 
-def test_other_encodings_are_not_guessed():
+@pytest.mark.parametrize("decoder", [decode, yaml_io.decode])
+@pytest.mark.parametrize("mark", [b"", b"\xef\xbb\xbf"])
+def test_other_encodings_are_not_guessed(decoder, mark):
     with pytest.raises(TextError, match="line 2: invalid UTF-8; save the file as UTF-8"):
-        decode("a\nKüche".encode("cp1252"))
+        decoder(mark + "a\nü".encode("cp1252"))
+
+
+@pytest.mark.parametrize("encoding", ["utf-32", "utf-16-le"])
+def test_yaml_in_another_unicode_encoding_gets_the_remedy(encoding):
+    with pytest.raises(TextError, match=r"line 1: .*; save the file as UTF-8"):
+        yaml_io.load(yaml_io.decode("a: b".encode(encoding)))
 
 
 def test_an_endless_file_is_read_only_up_to_the_limit():

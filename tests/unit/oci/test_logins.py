@@ -72,7 +72,7 @@ def test_both_find_the_same_entry(config, auths, image, expected):
     assert login_in(secret(content), reference) == docker_login(reference) == expected
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_file_from_windows_is_read(config, encoding):
     config({"auths": {"r.example": ENTRY}}, encoding)
     assert docker_login(APP) == LOGIN

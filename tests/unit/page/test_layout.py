@@ -51,8 +51,8 @@ def plotted(page):
 @pytest.mark.parametrize(
     ("layout", "problem"),
     [
-        ("[doser]", "layout must be a non-empty mapping"),
-        ("{doser: Pump}", "the layout of doser must be a non-empty mapping"),
+        ("[doser]", "layout must be a mapping"),
+        ("{doser: Pump}", "the layout of doser must be a mapping"),
         ("{doser: {lable: Pump}}", "unknown field 'lable'"),
         ("{doser: {confirm: maybe}}", "confirm must be true or false"),
         ('{doser: {label: "a\\nb"}}', "label must be one line"),

@@ -114,7 +114,7 @@ def test_a_broken_manifest_is_named_with_its_place(tmp_path: Path) -> None:
 
 def test_a_manifest_that_is_no_yaml_is_told_with_its_line(tmp_path: Path) -> None:
     (tmp_path / "pod.yaml").write_text("kind: Pod\nmetadata: {name: [}\n")
-    with pytest.raises(UserError, match=r"pod.yaml: not YAML \(line 2\): [^\n<]*'}'$"):
+    with pytest.raises(UserError, match=r"pod.yaml:2: [^\n<]*'}'$"):
         _ = Project(tmp_path).manifests
 
 

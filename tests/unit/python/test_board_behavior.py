@@ -414,9 +414,8 @@ def test_a_module_that_does_not_compile_fails_only_when_it_is_imported(read):
         read("if __name__ == '__main__':\n    import rotation", "", rotation="del 1")
 
 
-def test_latin_1_is_accepted_only_in_comments(tmp_path):
-    (tmp_path / "main.py").write_bytes(b"print(1)  # 20 \xb0C\r\n")
-    assert start(folder.read(tmp_path, "app", PodFlags())).log == ["1"]
-    (tmp_path / "main.py").write_bytes(b"print('20 \xb0C')\n")
-    with pytest.raises(UserError, match=r"main\.py:1: invalid UTF-8"):
+@pytest.mark.parametrize("line", [b"print(1)  # 20 \xb0C", b"print('20 \xb0C')"])
+def test_latin_1_is_refused_with_its_line(tmp_path, line):
+    (tmp_path / "main.py").write_bytes(b"print(0)\r\n" + line)
+    with pytest.raises(UserError, match=r"main\.py:2: invalid UTF-8; save the file as UTF-8"):
         folder.read(tmp_path, "app", PodFlags())

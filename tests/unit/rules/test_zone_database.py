@@ -7,7 +7,7 @@ from importlib import resources
 
 import pytest
 
-from kube32.rules.project_zone import zone_in
+from kube32.rules.zone_database import newest_zone
 
 
 @pytest.fixture
@@ -35,9 +35,9 @@ def system(tmp_path):
 )
 def test_the_newer_rules_apply(system, file, text, hours):
     (system / file).write_text(text)
-    zone = copy.deepcopy(zone_in("timezone: Europe/Berlin"))
+    zone = copy.deepcopy(newest_zone("Europe/Berlin"))
     assert (zone.key, datetime(2027, 1, 1, tzinfo=zone).utcoffset()) == (
         "Europe/Berlin",
         timedelta(hours=hours),
     )
-    assert zone_in("timezone: Europe/Local").key == "Europe/Local"
+    assert newest_zone("Europe/Local").key == "Europe/Local"

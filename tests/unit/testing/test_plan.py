@@ -22,14 +22,14 @@ def read(folder, text):
 @pytest.mark.parametrize(
     ("step", "line", "cause"),
     [
-        ("reqest: /", 3, "unknown step 'reqest'; the steps are request, "),
+        ("reqest: /", 3, "unknown step 'reqest'; did you mean 'request'?"),
         ("reboot", 3, "unknown step 'reboot'"),
         ("request:\n      path: /\n      expect: hi", 5, "unknown field 'expect' in request"),
         ("request: /\n    contains: hi", 4, "unexpected field 'contains': indent it below request"),
         ("request: {path: /, path: /a}", 3, "duplicate field 'path'"),
-        ("request: {contains: Hello, world}", 3, "unknown field 'world'"),
+        ("request: {contains: Hello, world}", 3, "unexpected 'world'; inside braces, quote"),
         ("request: /../../secrets", 3, 'path must start with "/"'),
-        ("request: {status: ok}", 3, "status must be a number from 200 to 599"),
+        ("request: {status: ok}", 3, "status must be a whole number from 200 to 599"),
         ("request: {eventually: 5}", 3, "eventually must be true or false"),
         ("request: {headers: {Authorization: x}}", 3, "only the headers Content-Type and"),
         ("migrate: desk", 3, "migrate takes no value"),

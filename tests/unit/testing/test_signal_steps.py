@@ -50,7 +50,7 @@ async def test_an_nec_frame(tmp_path, address, frame):
     [
         ("spi: {cs: 5}", "spi needs cs and replies"),
         ("signal: {pin: 4}", "either durations or nec"),
-        ("signal: {pin: 4, durations: [5ms]}", "each duration in microseconds must be a number"),
+        ("signal: {pin: 4, durations: [5ms]}", "each duration in microseconds must be a whole number"),
         ("signal: {pin: 4, durations: [5], repeat: 2}", "must end with a pause"),
         (f"signal: {{pin: 4, durations: {[1000] * 500}}}", "use two steps"),
         ("signal: {pin: 4, nec: [1, 256]}", "nec must be an address"),

@@ -98,7 +98,7 @@ def _check_twice(call: Call, data: bytes, is_json: bool) -> None:
 def _twice(data: bytes) -> list[str]:
     found: list[str] = []
     try:
-        _collect(yaml_io.compose(text_files.decode(data)), found)
+        _collect(yaml_io.compose(yaml_io.decode(data)), found)
     except text_files.TextError:
         return found
     return found

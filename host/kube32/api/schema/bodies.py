@@ -74,7 +74,7 @@ def _parse_yaml(data: bytes, limit: int) -> Any:
     if len(data) > limit:
         raise ValueError(f"yaml: the body has {len(data)} bytes, but the limit is {limit}; send JSON")
     try:
-        return yaml_io.load(text_files.decode(data), aliases=False)
+        return yaml_io.load(yaml_io.decode(data), aliases=False)
     except text_files.TextError as error:
         raise ValueError(f"yaml: {error}") from None
 

@@ -3,13 +3,15 @@
 PyYAML's own composer recurses without a limit, and its C version can overflow the stack.
 """
 
+import io
 from collections.abc import Iterator
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
 import yaml
 
-from kube32.formats.text_files import TextError
+from kube32.formats.text_files import REMEDY, TextError
 from kube32.formats.yaml_io import scalars
 
 FILE_BYTES = 16 << 20
@@ -20,13 +22,36 @@ SEQ, MAP = f"{scalars.PREFIX}seq", f"{scalars.PREFIX}map"
 LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
-class YamlError(TextError):
-    """Text is not YAML, or exceeds a limit."""
+def line_of(place: Any) -> int:
+    """The line of a node or event, from 1."""
+    return int(place.start_mark.line) + 1
 
 
-def error_at(place: Any, problem: str) -> YamlError:
-    """Returns an error with the line of a node or event."""
-    return YamlError(problem, place.start_mark.line + 1)
+def error_at(place: Any, problem: str) -> TextError:
+    """Returns an error with the line of a node or event, and with its file if `compose_all` was given one."""
+    file = place.start_mark.name
+    return TextError(problem, line_of(place), file if isinstance(file, Path) else None)
+
+
+class _Decoder(yaml.reader.Reader):
+    def check_printable(self, data: str) -> None:
+        """Leaves control characters to the parser, because a JSON text may have some of them."""
+
+
+def decode(data: bytes) -> str:
+    """Returns the text as PyYAML decodes it: UTF-8, or UTF-16 with a BOM. Raises TextError."""
+    try:
+        text: str = _Decoder(data).prefix(len(data) + 1)
+    except yaml.reader.ReaderError as error:
+        line = data.count(b"\n", 0, error.position) + 1
+        raise TextError(f"invalid {error.encoding.upper()}; {REMEDY}", line) from None
+    return text.removesuffix("\0").lstrip("\ufeff")
+
+
+class _Source(io.StringIO):
+    """The parser copies `name` into the mark of each event."""
+
+    name: Any = None
 
 
 @dataclass(slots=True)
@@ -40,8 +65,10 @@ class _Tree:
 
 
 class _Composer:
-    def __init__(self, text: str, aliases: bool) -> None:
-        self._events: Iterator[Any] = yaml.parse(text, LOADER)
+    def __init__(self, text: str, aliases: bool, file: Path | None) -> None:
+        source = _Source(text, newline="")
+        source.name = file
+        self._events: Iterator[Any] = yaml.parse(source, LOADER)
         self._aliases = aliases
         self._anchors: dict[str, _Tree] = {}
         self._nodes = self._expanded = 0
@@ -80,7 +107,7 @@ class _Composer:
 
     def _alias(self, event: Any, depth: int) -> _Tree:
         if not self._aliases:
-            raise YamlError("aliases are not supported")
+            raise TextError("aliases are not supported")
         tree = self._anchors.get(event.anchor)
         if tree is None:
             raise error_at(event, "undefined or recursive alias; quote a value that starts with *")
@@ -104,22 +131,23 @@ def _scalar(event: Any) -> yaml.ScalarNode:
     return yaml.ScalarNode(tag, event.value, event.start_mark, style=event.style)
 
 
-def compose_all(text: str, *, aliases: bool = True) -> list[yaml.Node]:
-    """Returns the documents that are not empty. Raises YamlError."""
+def compose_all(text: str, *, aliases: bool = True, file: Path | None = None) -> list[yaml.Node]:
+    """Returns the documents that are not empty. Raises TextError."""
     try:
-        return [node for node in _Composer(text, aliases).documents() if node.tag != scalars.NULL]
+        return [node for node in _Composer(text, aliases, file).documents() if node.tag != scalars.NULL]
     except yaml.MarkedYAMLError as error:
         raise _syntax_error(text, error) from None
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, text.find(chr(error.character))) + 1
-        raise YamlError(f"found the control character U+{error.character:04X}", line) from None
+        remedy = "" if error.character else f"; {REMEDY}"  # other encodings have NUL bytes
+        raise TextError(f"found the control character U+{error.character:04X}{remedy}", line) from None
 
 
-def _syntax_error(text: str, error: yaml.MarkedYAMLError) -> YamlError:
+def _syntax_error(text: str, error: yaml.MarkedYAMLError) -> TextError:
     """Adds the offending character to the parser's message, and names the invisible ones."""
     mark, problem = error.problem_mark, str(error.problem).replace("in this context", "here")
     if mark is None:
-        return YamlError(problem)
+        return TextError(problem)
     found = text[mark.index : mark.index + 1]
     if found == "\t":
         problem = "found a tab; indent with spaces"
@@ -129,11 +157,11 @@ def _syntax_error(text: str, error: yaml.MarkedYAMLError) -> YamlError:
         problem = problem.replace("character that", f"character {found!r} that")
     if (at := text.rfind("\xa0", 0, mark.index)) >= 0 and (above := text.count("\n", at, mark.index)) <= 1:
         problem += f"; line {mark.line + 1 - above} has a no-break space"
-    return YamlError(problem, mark.line + 1)
+    return TextError(problem, mark.line + 1)
 
 
 def compose(text: str, *, aliases: bool = True) -> yaml.Node | None:
-    """Returns the only document, or None if there is none. Raises YamlError."""
+    """Returns the only document, or None if there is none. Raises TextError."""
     documents = compose_all(text, aliases=aliases)
     if len(documents) > 1:
         raise error_at(documents[1], "expected one document, found a second")

@@ -15,14 +15,14 @@ from kube32.formats.yaml_io.nodes import MAP, SEQ, compose, compose_all, error_a
 from kube32.formats.yaml_io.scalars import BOOL, FLOAT, INT, MERGE, NULL, PREFIX, STR, Scalar, resolve
 
 Convert = Callable[[str, yaml.ScalarNode], Any]
-"""Overrides how the non-null scalars of mappings are read. It gets the key and the node."""
+"""Overrides how the non-null scalars of collections are read. It gets the key, or "" in a list, and the node."""
 
 _TYPES: dict[str, tuple[type, ...]] = {NULL: (type(None),), BOOL: (bool,), INT: (int,), FLOAT: (float, int)}
 _STRINGS = (STR, MERGE, f"{PREFIX}timestamp")
 
 
 def load(text: str, *, aliases: bool = True, convert: Convert | None = None) -> Any:
-    """Returns the only document, or None. Raises YamlError."""
+    """Returns the only document, or None. Raises TextError."""
     if found := _json(text):
         return found
     node = compose(text, aliases=aliases)
@@ -30,7 +30,7 @@ def load(text: str, *, aliases: bool = True, convert: Convert | None = None) -> 
 
 
 def load_all(text: str) -> list[Any]:
-    """Returns the documents that are not empty. Raises YamlError."""
+    """Returns the documents that are not empty. Raises TextError."""
     return [found] if (found := _json(text)) else [value_of(node) for node in compose_all(text)]
 
 
@@ -52,11 +52,11 @@ def _json(text: str) -> Any:
 
 
 def value_of(node: yaml.Node, convert: Convert | None = None) -> Any:
-    """Returns the value of a node. Raises YamlError."""
+    """Returns the value of a node. Raises TextError."""
     if isinstance(node, yaml.MappingNode) and node.tag == MAP:
         return _mapping(node, convert)
     if isinstance(node, yaml.SequenceNode) and node.tag == SEQ:
-        return [value_of(item, convert) for item in node.value]
+        return [_entry("", item, convert) for item in node.value]
     value = _scalar(node)
     if isinstance(value, float) and value.is_integer() and abs(value) < 2**63:
         return int(Decimal(repr(value)))  # Go writes 1.0 as 1, so it is valid in an integer field
@@ -71,11 +71,16 @@ def _mapping(node: yaml.MappingNode, convert: Convert | None) -> dict[str, Any]:
                 if not isinstance(source, yaml.MappingNode):
                     raise error_at(key, "the merge key << needs a mapping or a list of mappings")
                 found.update(_mapping(source, convert))
-        elif convert and isinstance(value, yaml.ScalarNode) and value.tag != NULL:
-            found[_key(key)] = convert(_key(key), value)
         else:
-            found[_key(key)] = value_of(value, convert)
+            name = _key(key)
+            found[name] = _entry(name, value, convert)
     return found
+
+
+def _entry(key: str, node: yaml.Node, convert: Convert | None) -> Any:
+    if convert and isinstance(node, yaml.ScalarNode) and node.tag != NULL:
+        return convert(key, node)
+    return value_of(node, convert)
 
 
 def _key(node: yaml.Node) -> str:

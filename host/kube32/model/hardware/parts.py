@@ -11,6 +11,7 @@ REGISTERS = 256
 _TABLES = ("registers", "pca9548a", "bme688", "miniscale", "mfrc522")
 _MODELS = (*_TABLES, *(part["model"] for part in PARTS.values()))
 _ON_PINS = tuple(part["model"] for part in PARTS.values() if "pin" in part)
+PART_FIELDS = ("model", "address", "channel", "pin", "registers", "values")
 _NAME = re.compile(r"[A-Za-z0-9_-]{1,32}")
 _NAME_RULE = "must be 1 to 32 letters, digits, _ or -"
 _OPTION = re.compile(r"([a-z0-9]+)(?::(0x[0-9a-fA-F]{2}|0|[1-9][0-9]?))?(?:@([0-7]))?")

@@ -13,7 +13,7 @@ from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
 from kube32.console.errors import UserError
 from kube32.contract.hardware import ARROW_CODES, HARDWARE_LIMITS, KEY_CODES, KEYBOARD, MODIFIER_BITS, PARTS
-from kube32.model.hardware.parts import from_option, normalized
+from kube32.model.hardware.parts import PART_FIELDS, from_option, normalized
 from kube32.model.objects import Obj
 from kube32.operations.board import signals
 
@@ -141,18 +141,17 @@ async def plug(remote: RemoteBoard, part: str) -> None:
 
 def read_part(file: Path) -> dict[str, Obj]:
     """The part that a file defines, by its name."""
-    from kube32.formats import yaml_io
-    from kube32.formats.text_files import TextError, read_text
+    from kube32.formats.user_files import file_at
+    from kube32.formats.yaml_io import fields
 
+    if (root := fields.only(file_at(file).read_documents(_PART_FILE_BYTES))) is None:
+        raise UserError("the file is empty; it needs a field named model", file=file, line=1)
+    fields.mapping(root, file.name, PART_FIELDS)
+    given = fields.value(root)
+    built_in = next((part for part in PARTS.values() if part["model"] == given.get("model")), {})
     try:
-        fields = yaml_io.load(read_text(file, _PART_FILE_BYTES))
-        built_in = [
-            p for p in PARTS.values() if isinstance(fields, dict) and p["model"] == fields.get("model")
-        ]
-        return {file.stem: normalized(file.stem, built_in[0] | fields if built_in else fields)}
-    except OSError as error:
-        raise UserError(str(error.strerror), file=file) from None
-    except (ValueError, TextError, yaml_io.YamlError) as error:
+        return {file.stem: normalized(file.stem, built_in | given)}
+    except ValueError as error:
         raise UserError(str(error), file=file) from None
 
 

@@ -12,7 +12,6 @@ import yaml
 
 from kube32.console import findings
 from kube32.contract.data import load
-from kube32.formats import yaml_io
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.model.objects import Obj
@@ -99,8 +98,8 @@ def read(files: ProjectFiles) -> Layout:
 
 
 def _layout(file: Path, entries: yaml.Node) -> Layout:
-    layout, is_empty = Layout(), isinstance(entries, yaml.MappingNode) and not entries.value
-    for key, node in () if is_empty else fields.mapping(entries, _FIELD).items():
+    layout = Layout()
+    for key, node in fields.mapping(entries, _FIELD).items():
         with findings.tolerated():
             layout.settings[key] = _settings(key, node)
             layout.places[key] = f"{file}:{node.start_mark.line + 1}"
@@ -124,10 +123,9 @@ def _settings(key: str, node: yaml.Node) -> Obj:
 
 
 def _confirm(node: yaml.Node) -> bool | str:
-    value = yaml_io.value_of(node)
-    if isinstance(value, bool):
+    if (value := fields.boolean_in(node)) is not None:
         return value
-    if value != _ALWAYS:
+    if node.value != _ALWAYS:
         raise error_at(node, f'confirm must be true or false, or {_ALWAYS} to ask before "off" too')
     return _ALWAYS
 

@@ -9,7 +9,6 @@ import yaml
 
 from kube32.console.errors import UserError
 from kube32.contract.data import load
-from kube32.formats import yaml_io
 from kube32.formats.yaml_io import fields
 from kube32.formats.yaml_io.nodes import error_at
 from kube32.page.format import MAX_PASSWORD_BYTES, MAX_SERIES, MIN_PASSWORD_BYTES, PASSWORD_VARIABLE
@@ -52,10 +51,11 @@ def read(files: ProjectFiles) -> PageSettings | None:
 
 def _settings(node: yaml.Node, place: str) -> PageSettings | None:
     if not isinstance(node, yaml.MappingNode):
-        value = yaml_io.value_of(node)
-        if value != "public" and not isinstance(value, bool):
+        if node.value == "public":
+            return PageSettings(place, is_public=True)
+        if (is_wanted := fields.boolean_in(node)) is None:
             raise error_at(node, "page must be true, false, public, or a mapping such as {port: 30080}")
-        return PageSettings(place, is_public=value == "public") if value else None
+        return PageSettings(place) if is_wanted else None
     known = load("project.yaml")["fields"][_FIELD]["anyOf"][-1]["properties"]
     given = fields.mapping(node, _FIELD, known)
     settings = PageSettings(place, fields.flag(given.get("public"), "public", False))
@@ -71,11 +71,7 @@ def _settings(node: yaml.Node, place: str) -> PageSettings | None:
 
 
 def _history(node: yaml.Node) -> list[str]:
-    if not isinstance(node, yaml.SequenceNode):
-        raise error_at(node, "history must be a list, such as [air.temperature_c, heater]")
-    if len(node.value) > MAX_SERIES:
-        raise error_at(node, f"history has {len(node.value)} entries, and the limit is {MAX_SERIES}")
-    for entry in node.value:
+    for entry in fields.sequence(node, "history", MAX_SERIES, "[air.temperature_c, heater]"):
         if not _SERIES.fullmatch(fields.text(entry, "an entry of history")):
             raise error_at(entry, f"{reprlib.repr(entry.value)} is neither DEVICE nor DEVICE.READING")
     return [entry.value for entry in node.value]

@@ -41,7 +41,7 @@ def read(folder: Path) -> Settings:
         findings.report(UserError(problem))
     if setting := files.settings.get("defaults"):
         check_defaults(f"{setting.place}: defaults", str(setting.node.value))
-    zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES].text if files.uses(RULES) else "")
+    zone = parsed(files, "timezone", reader._zone) or zone_in(files[RULES])
     data = parsed(files, "files", partial(_files, folder))
     is_unread = files.has_unread_settings or ("files" in files.settings and data is None)
     return Settings(
@@ -66,10 +66,8 @@ def check_defaults(subject: str, value: str) -> None:
 
 
 def _files(folder: Path, node: yaml.Node) -> dict[str, bytes]:
-    if not isinstance(node, yaml.SequenceNode):
-        raise error_at(node, "files must be a list, such as [settings.json, www]")
     found: dict[str, bytes] = {}
-    for item in node.value:
+    for item in fields.sequence(node, "files", example="[settings.json, www]"):
         written = fields.text(item, "a data file")
         try:
             for file in _expanded(folder, written):

@@ -4,9 +4,7 @@ Nothing here fails on a faulty file, so that it still counts as the project's. W
 """
 
 import ast
-import io
 import re
-import tokenize
 import warnings
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -14,7 +12,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kube32.console.errors import UserError
-from kube32.formats.text_files import TextError
 from kube32.formats.user_files import file_at
 
 _SOURCE_BYTES = 2 << 20  # a font or an image takes four characters for each byte
@@ -159,12 +156,8 @@ def _read(file: Path) -> Source:
     source = Source(file)
     try:
         source.text = _NATIVE.sub("", re.sub(r"\r\n?", "\n", file_at(file).read_text(_SOURCE_BYTES)))
-    except OSError as error:
-        source.read_error = UserError(str(error.strerror), file=file)
-    except TextError as error:
-        if (text := _with_only_comments_damaged(file)) is None:
-            source.read_error = UserError(str(error.message), file=file, line=error.line or 1)
-        source.text = _NATIVE.sub("", text or file_at(file).text)
+    except UserError as error:
+        source.read_error = error
     try:
         source.tree = _parenthesized(source.text)
     except SyntaxError as error:
@@ -176,19 +169,6 @@ def _read(file: Path) -> Source:
             with suppress(SyntaxError):
                 source.tree.body += _parsed(f"{start} _" if start.startswith("from") else start).body
     return source
-
-
-def _with_only_comments_damaged(file: Path) -> str | None:
-    """The text of a file whose invalid UTF-8 is all in comments, which MicroPython skips. Otherwise None."""
-    data = file_at(file).start(_SOURCE_BYTES + 1)
-    if len(data) > _SOURCE_BYTES or b"\0" in data:
-        return None
-    text = re.sub(r"\r\n?", "\n", data.decode("utf-8-sig", "replace"))
-    with suppress(tokenize.TokenError, SyntaxError):
-        tokens = tokenize.generate_tokens(io.StringIO(text).readline)
-        if not any("\ufffd" in token.string for token in tokens if token.type != tokenize.COMMENT):
-            return text
-    return None
 
 
 def _parenthesized(text: str) -> ast.Module:

@@ -1,1 +1,1 @@
-# :1: a board file must be a map of fields
+# :1: the file is empty

@@ -1,4 +1,4 @@
-# :4: chip is set twice
+# :4: duplicate field 'chip' in a board file
 name: A board
 chip: host
 chip: qemu

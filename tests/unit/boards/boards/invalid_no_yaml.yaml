@@ -1,4 +1,4 @@
-# :4: invalid YAML: mapping values are not allowed here
+# :4: mapping values are not allowed here
 name: A board
 chip: host
 profile: sim: large

@@ -90,7 +90,7 @@ def test_an_archive_is_flashed_from_a_url(run, usb, archive):
     ("line", "encoding"),
     [
         ("{digest} *./kube32-devkit.zip\r\n", "utf-8-sig"),
-        ("SHA256 (kube32-devkit.zip) = {upper}\n", "utf-16"),
+        ("SHA256 (kube32-devkit.zip) = {upper}\n", "utf-8"),
         ("{digest}  the name before the download.zip", "utf-8"),
     ],
 )

@@ -35,7 +35,7 @@ def names(output):
     return [line.split()[1] for line in output.splitlines() if line.startswith("   0x")]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "latin-1"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "latin-1"])
 def test_an_event_is_decoded_with_demangled_names(run, release, tmp_path, encoding):
     (tmp_path / "log").write_text(f"\xff\0\nThe firmware crashed: {release.crash}\n", encoding=encoding)
     ended = run("decode", tmp_path / "log", "--from", release.archive)

@@ -66,7 +66,7 @@ def test_a_damaged_image_is_no_update(firmware, message):
 
 
 def test_a_syntax_error_in_the_listing(run, usb, firmware):
-    (firmware / "flash.json").write_text('{\n"parts": [,]}', encoding="utf-16")
+    (firmware / "flash.json").write_text('{\n"parts": [,]}', encoding="utf-8-sig")
     assert "flash.json:2: invalid JSON" in refused(run, usb, "flash", "devkit", "--from", firmware)
 
 

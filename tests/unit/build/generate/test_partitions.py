@@ -60,7 +60,7 @@ def test_the_command_shows_the_layout_and_what_is_free(tmp_path: Path) -> None:
     assert done.exit_code == 0
     assert "0x6a0000      1024 KiB  journal   data, 0x40" in done.output
     wrong = CliRunner().invoke(app, ["partitions", str(tmp_path / "none.csv")])
-    assert wrong.exit_code == 2 and "none.csv: cannot be read" in wrong.output
+    assert wrong.exit_code == 2 and "none.csv: No such file" in wrong.output
 
 
 LAYOUT = """\
@@ -78,7 +78,7 @@ def saved(tmp_path, text, encoding="utf-8"):
     return tmp_path / "p.csv"
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize(
     ("line", "expected"),
     [

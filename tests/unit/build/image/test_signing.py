@@ -73,7 +73,7 @@ def test_an_unusable_key_is_refused_before_the_build(tmp_path, build_dir):
     key, curve = tmp_path / "key.pem", ec.generate_private_key(ec.SECP256R1())
     assert "is not a file" in run("build", "devkit", "--signing-key", key, code=2)
     for content, cause in (
-        (pem_of(curve).decode().encode("utf-16"), "is in UTF-16"),
+        (pem_of(curve).decode().encode("utf-16"), "saved as UTF-8"),
         (b"", "is not a private key in PEM format"),
         (pem_of(curve)[:-60], "is not a private key in PEM format"),
         (pem_of(curve), "is not an RSA-3072 key"),

@@ -1,0 +1,29 @@
+"""Quotes a user's word in a message, and suggests the known word that was probably meant."""
+
+import difflib
+import reprlib
+from collections.abc import Collection
+
+_SHORT = reprlib.Repr()
+_SHORT.maxstring = 70
+
+
+def quoted(word: str) -> str:
+    """A user's word for a message: shortened, and with control characters escaped."""
+    return _SHORT.repr(word)
+
+
+def nearest(word: str, known: Collection[str]) -> str | None:
+    """The known word that the user has probably meant."""
+    by_lower = {each.lower(): each for each in known}
+    typed = word.lower()[:100]
+    found = difflib.get_close_matches(typed, by_lower, 1) or [
+        each for each in by_lower if len(typed) > 2 and (each.startswith(typed) or each.endswith(f"/{typed}"))
+    ]
+    return by_lower[found[0]] if found else None
+
+
+def suggestion(word: str, known: Collection[str], plural: str) -> str:
+    """The end of a message about an unknown word: the nearest known one, or else all of them."""
+    meant = nearest(word, known)
+    return f"did you mean {quoted(meant)}?" if meant else f"the {plural} are {', '.join(known)}"
