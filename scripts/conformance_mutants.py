@@ -16,7 +16,7 @@ from measure.search import Search, reaching
 from measure.sites import Site
 from measure.trials import Trials
 
-from kube32.cli.conformance import until_signal
+from kube32.cli.reported_runs import until_signal
 from kube32.conformance.scenario import all_scenarios
 from kube32.console.errors import UserError
 from measure import build, record, sandbox

@@ -79,7 +79,7 @@ def conformance(
         request = Request(board, source, sha256, take, wait_s, ignore_psram, path, mac, junit, chosen.known())
         has_default_report = context.get_parameter_source("junit") == click.core.ParameterSource.DEFAULT
         report = None if list_only and has_default_report else junit
-        code = verb._judge(
-            verb._options(**options, _has_cable=True), report, list_only, BoardRun(request).run
+        code = verb.judge(
+            verb.options_of(**options, _has_cable=True), report, list_only, BoardRun(request).run
         )
     raise SystemExit(code)

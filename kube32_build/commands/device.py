@@ -1,16 +1,14 @@
-"""The verbs of kube32-build for boards at this computer: flash, monitor, provision, kubeconfig, journal, doctor.
+"""The commands for boards at this computer: flash, monitor, provision, kubeconfig, journal and doctor.
 
-What they need beyond the rest (esptool, pyserial) is loaded when one of them runs.
+They import esptool and pyserial only when they run.
 """
 
 import json
-import os
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import asdict, replace
 from functools import wraps
-from getpass import getpass
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +22,8 @@ from kube32.system import shell
 from kube32_build.commands import chosen, signing
 from kube32_build.device import decoding, firmware, port_names
 from kube32_build.device.errors import Exit
-from kube32_build.device.firmware import Firmware
+from kube32_build.device.firmware import check_has_flash, given_image
+from kube32_build.device.settings import PLAIN_PORT, wifi_password
 from kube32_build.generate import project
 from kube32_build.image import images
 from kube32_build.image.parts import FLASH_JSON
@@ -46,7 +45,6 @@ sha256_option = click.option(
     metavar="DIGEST",
     help="Checksum of the image archive (default: from the SHA256SUMS beside it).",
 )
-PLAIN_PORT = 6480
 control_plane_option = click.option(
     "--control-plane", is_flag=True, help="Make the board the control plane of a new cluster. Needs PSRAM."
 )
@@ -100,18 +98,10 @@ def with_port(verb: Callable[..., None]) -> Callable[..., None]:
         with needing_extra():
             from kube32_build.device.identity import select
 
-            _has_flash(options.get("board"))
+            check_has_flash(options.get("board"))
             verb(port=select(path, mac), **options)
 
     return chooses
-
-
-def _has_flash(board: Board | None) -> None:
-    """Raises UserError for a board that is a process of this computer: no port leads to it."""
-    if board is not None and not board.is_esp:
-        raise UserError(
-            f"{board.id} has no flash; build its program with kube32-build build --board {board.id}",
-        )
 
 
 @contextmanager
@@ -234,15 +224,6 @@ def monitor(
         watch.talk(port, show, explain)
     else:
         watch.listen(port, show, explain, seconds)
-
-
-def given_image(source: str | Path | None, sha256: str, say: Callable[[str], None]) -> Firmware | None:
-    """The firmware that --from names; None without that option. Raises UserError."""
-    if source == "":
-        raise UserError("--from is empty: give an image archive or directory")
-    if firmware.is_archive(source, sha256):
-        say(f"Reading and verifying {source}...")
-    return None if source is None else firmware.load(source, sha256)
 
 
 def last_build(board: Board, key: SigningKey | None = None) -> Path:
@@ -423,19 +404,6 @@ def _piped_invitation() -> str:
     if len(text) > _INVITATION_CHARS:
         raise UserError(f"standard input is too long for an invitation: over {_INVITATION_CHARS} characters")
     return text
-
-
-def wifi_password(network: str) -> str:
-    """The password from KUBE32_WIFI_PASSWORD, else as the user types it. Raises UserError."""
-    if (known := os.environ.get("KUBE32_WIFI_PASSWORD")) is not None:
-        return known
-    try:
-        # From the terminal, also when standard input is something else.
-        return getpass(f"Wi-Fi password for {network} (empty for an open network): ")
-    except EOFError:
-        raise UserError(
-            "a Wi-Fi password is required; set KUBE32_WIFI_PASSWORD, or run this in a terminal"
-        ) from None
 
 
 @click.group()

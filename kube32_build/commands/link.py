@@ -62,7 +62,7 @@ def link() -> None:
 @_with_selection
 def start(path: str, mac: str, allow: Sequence[str], server: str, foreground: bool) -> None:
     """Start the links, such as after a restart of this computer."""
-    from kube32_build.link import _process, control
+    from kube32_build.link import control, process
     from kube32_build.link import records as link_records
 
     allowed = tuple(one for one in allow if one != "none")
@@ -77,7 +77,7 @@ def start(path: str, mac: str, allow: Sequence[str], server: str, foreground: bo
     for record in records:
         record.save()
         if foreground:
-            _process.run(record.folder, is_foreground=True)
+            process.run(record.folder, is_foreground=True)
             return
         control.start(record)
     for record in records:

@@ -66,9 +66,9 @@ def report(kubeconfig: Path | None, context: str, port: Any, found: dict[str, An
     pod's migration to the board and back. It omits passwords, tokens, addresses and names.
     """
     from kube32.client.cluster import Target
-    from kube32_build.device.report import _fill
+    from kube32_build.device.report import fill
 
-    _fill(
+    fill(
         found, port, Target(kubeconfig, context, ""), lambda text: print(f"warning: {text}", file=sys.stderr)
     )
 

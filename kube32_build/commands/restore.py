@@ -9,8 +9,9 @@ import click
 from kube32.backup.model import BackupError
 from kube32.backup.options import Choices, restore_options
 from kube32.console.errors import UserError
-from kube32_build.commands.device import kubeconfig_option, wifi_password, with_port
+from kube32_build.commands.device import kubeconfig_option, with_port
 from kube32_build.device.errors import Exit
+from kube32_build.device.settings import wifi_password
 
 
 @click.command()

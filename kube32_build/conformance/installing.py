@@ -8,11 +8,10 @@ from pathlib import Path
 from kube32.boards.catalog import Board
 from kube32.console.errors import UserError
 from kube32.system import files
-from kube32_build.commands.device import given_image
 from kube32_build.compile import esp
 from kube32_build.conformance import cable, ownership
 from kube32_build.device import firmware, flashing, identity, matching, port_names, provisioning, stored_data
-from kube32_build.device.firmware import Firmware
+from kube32_build.device.firmware import Firmware, given_image
 from kube32_build.device.loader import connected
 from kube32_build.device.ports import Port
 from kube32_build.link import control, lookup

@@ -9,14 +9,13 @@ from kube32.conformance import suite
 from kube32.conformance.errors import CannotRun, Skipped
 from kube32.conformance.runner import Result
 from kube32.console.errors import UserError
-from kube32_build.commands.device import _has_flash
 from kube32_build.conformance import cable, cluster, installing, workspace
 from kube32_build.conformance.cluster import blocking
 from kube32_build.conformance.installing import Request
 from kube32_build.conformance.logbook import Logbook
 from kube32_build.conformance.ownership import NODE_NAME
 from kube32_build.device import decoding, identity
-from kube32_build.device.firmware import Firmware
+from kube32_build.device.firmware import Firmware, check_has_flash
 from kube32_build.device.ports import Port
 from kube32_build.device.screen import Terminal
 from kube32_build.link import control, records
@@ -47,7 +46,7 @@ class BoardRun:
     def _check(self, options: suite.Options) -> None:
         """Finds wrong options before the board is touched."""
         board = self._request.board
-        _has_flash(board)
+        check_has_flash(board)
         suite._selection(options)
         if options.node not in ("", NODE_NAME):
             raise CannotRun(f'--node "{options.node}": the board is the node {NODE_NAME}')

@@ -1,6 +1,6 @@
 """A firmware as it is written to a board: its parts, checked against the partitions that they bring."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -155,3 +155,20 @@ def _fault(part: Part, size: int, partitions: list[Partition]) -> str:
             if part.offset + size > one.end:
                 return f"its {size} bytes exceed the partition {one.name} by {part.offset + size - one.end} bytes"
     return ""
+
+
+def check_has_flash(board: Board | None) -> None:
+    """Raises UserError for a board that is a process of this computer: no port leads to it."""
+    if board is not None and not board.is_esp:
+        raise UserError(
+            f"{board.id} has no flash; build its program with kube32-build build --board {board.id}",
+        )
+
+
+def given_image(source: str | Path | None, sha256: str, say: Callable[[str], None]) -> Firmware | None:
+    """The firmware that --from names; None without that option. Raises UserError."""
+    if source == "":
+        raise UserError("--from is empty: give an image archive or directory")
+    if is_archive(source, sha256):
+        say(f"Reading and verifying {source}...")
+    return None if source is None else load(source, sha256)

@@ -16,7 +16,6 @@ from kube32.client.kubeconfig import KubeconfigError
 from kube32.console.errors import UserError
 from kube32.contract import paths
 from kube32.model.objects import Obj, is_true, labels_of, name_of
-from kube32_build.commands.report import _about_computer
 from kube32_build.device import monitor
 from kube32_build.device.diagnosis import Diagnosis, is_safe_boot
 from kube32_build.device.ports import Port
@@ -46,13 +45,6 @@ _START_S = 60
 _FAILURES = (UserError, KubeconfigError, ApiError, OSError)
 
 
-def collect(port: Port, target: Target, warn: Callable[[str], None]) -> dict[str, Any]:
-    """Raises UserError if the board does not answer. `warn` gets the cluster's errors, which may contain names."""
-    report = _about_computer()
-    _fill(report, port, target, warn)
-    return report
-
-
 def _read_board(port: Port, report: dict[str, Any]) -> dict[str, str]:
     """Returns the board's STATUS. Raises UserError."""
     diagnosis = Diagnosis()
@@ -74,8 +66,11 @@ def _read_board(port: Port, report: dict[str, Any]) -> dict[str, str]:
     return status
 
 
-def _fill(report: dict[str, Any], port: Port, target: Target, warn: Callable[[str], None]) -> None:
-    """As `collect`. What has been learned stays in `report` after a failure."""
+def fill(report: dict[str, Any], port: Port, target: Target, warn: Callable[[str], None]) -> None:
+    """Adds to `report`, which keeps what was learned before a failure.
+
+    Raises UserError if the board does not answer. `warn` gets the cluster's errors, which may contain names.
+    """
     status = _read_board(port, report)
     if not (node := status.get("node")):
         warn("the board has not joined a cluster, so the report has no migration times")

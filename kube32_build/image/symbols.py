@@ -13,7 +13,6 @@ from pathlib import Path
 from kube32.console.errors import UserError
 from kube32.formats.text_files import TextError, read_text
 from kube32_build.causes import cause_of
-from kube32_build.measure import stacks
 
 FILE = "symbols.json"
 _MAX_BYTES = 32 << 20
@@ -79,10 +78,21 @@ def _demangled(symbol: str) -> str:
         return symbol
     import demangle
 
-    function = stacks.coroutine(symbol) or symbol
+    function = coroutine(symbol) or symbol
     try:
         return demangle.signature(
             re.sub(r"[.$](constprop|isra|part|destroy|actor)\b.*", "", function)
         ).qualified_name
     except demangle.DemanglingError:
         return symbol
+
+
+# A coroutine's body in GCC's names: behind the name of the function that others call. Some assemblers take no dots.
+# GCC 16 closes the frame's name with an E.
+_BODY = re.compile(r".*\d(_Z.+)[.$]FrameE?[.$]actor")
+
+
+def coroutine(key: str) -> str | None:
+    """The mangled name of the function that is called for a coroutine's body; None if the symbol is no such body."""
+    found = _BODY.fullmatch(key)
+    return found[1] if found else None

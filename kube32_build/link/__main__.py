@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from kube32.console.errors import UserError
-from kube32_build.link._process import run
+from kube32_build.link.process import run
 
 if __name__ == "__main__":
     try:

@@ -22,6 +22,7 @@ from kube32.console.errors import UserError
 from kube32_build.generate import firmware, partitions
 from kube32_build.image import images
 from kube32_build.image import padding as image_padding
+from kube32_build.image import symbols as image_symbols
 from kube32_build.measure import stacks
 
 LARGEST = 25
@@ -250,7 +251,7 @@ def _stacks(board: Board, built: Path, tasks: Path) -> dict[str, Stack]:
 
 def _with_names(symbols: Sequence[Symbol]) -> Iterator[Symbol]:
     """The symbols by the names that people know, where c++filt is installed."""
-    bodies = [stacks.coroutine(one.name) for one in symbols]
+    bodies = [image_symbols.coroutine(one.name) for one in symbols]
     names = [body or one.name for body, one in zip(bodies, symbols, strict=True)]
     if shutil.which("c++filt"):
         done = subprocess.run(

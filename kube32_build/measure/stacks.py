@@ -11,11 +11,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from kube32_build.image.symbols import coroutine
+
 _NODE = re.compile(r'^node: \{ title: "([^"]+)" label: "([^"]*)"')
 _EDGE = re.compile(r'^edge: \{ sourcename: "([^"]+)" targetname: "([^"]+)"')
-# A coroutine's body in GCC's names: behind the name of the function that others call. Some assemblers take no dots.
-# GCC 16 closes the frame's name with an E.
-_BODY = re.compile(r".*\d(_Z.+)[.$]FrameE?[.$]actor")
 _FRAME = re.compile(r"\\n(\d+) bytes \((\w+)")
 
 
@@ -51,12 +50,6 @@ def functions(objects: Path) -> dict[str, Function]:
             found[caller].calls.add(called)
     _join_coroutines(found)
     return found
-
-
-def coroutine(key: str) -> str | None:
-    """The mangled name of the function that is called for a coroutine's body; None if the symbol is no such body."""
-    found = _BODY.fullmatch(key)
-    return found[1] if found else None
 
 
 def _join_coroutines(found: dict[str, Function]) -> None:

@@ -8,12 +8,13 @@ from pathlib import Path
 
 from kube32.boards.catalog import Board
 from kube32.console.errors import UserError
-from kube32_build.commands.device import given_image, wifi_password
 from kube32_build.compile import esp
 from kube32_build.device import firmware, flashing, identity, matching, provisioning, stored_data
 from kube32_build.device.errors import Exit
+from kube32_build.device.firmware import given_image
 from kube32_build.device.loader import Facts, Loader, connected
 from kube32_build.device.ports import Port
+from kube32_build.device.settings import wifi_password
 from kube32_build.generate import partitions
 from kube32_build.image.signing import SigningKey
 from kube32_build.setup import _source, questions

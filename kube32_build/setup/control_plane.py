@@ -9,9 +9,9 @@ from kube32.boards.catalog import Board
 from kube32.boards.components import CONTROL_PLANE
 from kube32.console.errors import UserError
 from kube32.formats.firmware_image import is_older
-from kube32_build.commands.device import PLAIN_PORT
 from kube32_build.device import kubeconfig, provisioning
 from kube32_build.device.errors import Exit
+from kube32_build.device.settings import PLAIN_PORT
 from kube32_build.setup.board import BoardSetup, has_pods
 
 

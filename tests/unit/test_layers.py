@@ -1,4 +1,4 @@
-"""The rooms know only whom the architecture lets them know (docs/internals/architecture.md)."""
+"""Each package imports only what the architecture allows (docs/internals/architecture.md)."""
 
 import ast
 import graphlib
@@ -8,69 +8,70 @@ from pathlib import Path
 
 import pytest
 
+from kube32.cli.command import app
+
 ROOT = Path(__file__).resolve().parents[2]
 HOST = ROOT / "host" / "kube32"
 KAIRON = ROOT / "host" / "kairon"
-MAY_KNOW = {
-    "system": set(),
-    "contract": set(),
-    "formats": {"contract"},
-    "egress": {"contract", "formats"},
-    "store": {"contract", "formats"},
-    "api": {"egress", "contract", "formats", "store"},
-    "client": {"contract", "formats"},
-    "backup": {"contract", "formats", "store", "client"},
-    "oci": {"contract", "formats", "client"},
-    "controllers": {"egress", "contract", "formats", "client", "oci"},
-    "bridge": {"contract", "formats", "client", "oci", "controllers"},
-    "hardware": {"contract", "formats"},
-    "wasm": {"contract", "formats", "hardware"},
-    "kubelet": {"contract", "formats", "hardware", "client", "wasm"},
-    "proxy": {"egress", "contract", "formats", "client"},
-    "mqtt": {"contract", "formats", "store", "api", "client"},
-    "sim": {
-        "mqtt",
-        "backup",
-        "egress",
-        "contract",
-        "formats",
-        "hardware",
-        "store",
-        "api",
-        "client",
-        "controllers",
-        "kubelet",
-        "wasm",
-        "proxy",
-    },
-    "rules": {"contract", "formats"},
-    "sdk": {"contract", "formats"},
-    "python": {"contract", "formats", "sdk", "wasm"},
-    "_page": {"contract", "formats", "client"},
-    "ui": {"contract", "formats", "client", "_page"},
-    "conformance": {"contract", "formats", "client", "python", "rules", "sdk"},
-    "cli": {
-        "_page",
-        "api",
-        "controllers",
-        "mqtt",
-        "backup",
-        "conformance",
-        "contract",
-        "formats",
-        "store",
-        "client",
-        "wasm",
-        "python",
-        "rules",
-        "sdk",
-        "ui",
-        "oci",
-        "bridge",
-    },
-}
+BUILD = ROOT / "kube32_build"
 
-KAIRON_MAY_KNOW = {
+# From the bottom. Each may import those before it, and every other package may import all of them.
+SHARED = ("caches", "system", "contract", "console", "formats", "net", "model", "boards")
+CLUSTER = {
+    "store": "",
+    "egress": "",
+    "client": "",
+    "hardware": "",
+    "wasm": "hardware",
+    "api": "egress store",
+    "backup": "client store",
+    "oci": "client",
+    "controllers": "client egress oci",
+    "bridge": "client controllers oci",
+    "kubelet": "client hardware wasm",
+    "proxy": "client egress",
+    "mqtt": "api client store",
+    "sim": "api backup client controllers egress hardware kubelet mqtt proxy store wasm",
+}
+_LANGUAGES = "page python rules sdk wasm"
+TOOLS = {
+    "sdk": "",
+    "rules": "",
+    "python": "sdk wasm",
+    "page": "client",
+    "ui": "client page",
+    "conformance": "client python rules sdk",
+    "project": _LANGUAGES,
+    "operations": f"project {_LANGUAGES} backup client mqtt oci store",
+    "deploy": f"operations project {_LANGUAGES} api client controllers",
+    "testing": f"deploy operations project {_LANGUAGES} client conformance",
+    "check": f"testing deploy operations project {_LANGUAGES} api",
+    "cli": f"check testing deploy operations project {_LANGUAGES} backup bridge client conformance ui",
+}
+MAY_IMPORT = {name: set(SHARED[:at]) for at, name in enumerate(SHARED)} | {
+    name: {*SHARED, *others.split()} for name, others in (CLUSTER | TOOLS).items()
+}
+BELOW_THE_COMMANDS = ("check", "testing", "deploy", "operations", "project")
+
+# The parts of kube32_build from the top, each with the packages of kube32 that it may import besides the shared ones.
+# A part imports only those in the lines below its own. `device` and `link` share a serial port, and import each other.
+BUILD_LAYERS = (
+    {"main": "client"},
+    {"commands": "backup cli client operations"},
+    {"conformance": "conformance", "installer": "", "qemu": ""},
+    {"setup": "client operations sim"},
+    {"device": "backup client", "link": "sim"},
+    {"packaging": "python sdk", "rigs": "api"},
+    {"guest": "", "measure": ""},
+    {"compile": "sdk"},
+    {"image": ""},
+    {"generate": "api sdk"},
+    {"debian": "", "downloads": "sdk", "folders": ""},
+    {"system_packages": ""},
+    {"causes": "", "probes": "", "steps": ""},
+)
+
+KAIRON_MAY_IMPORT = {
     "kinds": set(),
     "controller": {"kinds"},
     "node": {"kinds", "peer"},
@@ -83,93 +84,156 @@ KAIRON_MAY_KNOW = {
 }
 
 
+def module_name(path):
+    parts = path.relative_to(ROOT).with_suffix("").parts
+    return ".".join(parts).removeprefix("host.").removesuffix(".__init__")
+
+
 @cache
-def imports(path: Path) -> set[tuple[str, int]]:
-    """Every imported module name of a file, imports inside functions too, with its line."""
+def sources():
+    """The file of each module."""
+    return {module_name(path): path for top in (HOST, KAIRON, BUILD) for path in sorted(top.rglob("*.py"))}
+
+
+def statements(node):
+    """Also those inside functions. It skips expressions, which are most of a tree."""
+    for field in ("body", "orelse", "finalbody", "handlers", "cases"):
+        for child in getattr(node, field, ()):
+            yield child
+            yield from statements(child)
+
+
+def parsed(path):
+    return ast.parse(path.read_text(encoding="utf-8"))
+
+
+@cache
+def imports(path):
+    """Every module that a file imports, with its line."""
     found = set()
-    for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+    for node in statements(parsed(path)):
         if isinstance(node, ast.Import):
             found |= {(alias.name, node.lineno) for alias in node.names}
         elif isinstance(node, ast.ImportFrom):
-            assert node.level == 0, f"{path}:{node.lineno}: relative imports hide who knows whom"
-            module = node.module or ""
-            # `from kube32.api import tables` imports kube32.api.tables.
-            room = re.fullmatch(r"(kube32|kairon)\.[a-z]+", module) is not None
-            found |= {(f"{module}.{a.name}" if room else module, node.lineno) for a in node.names}
+            assert node.level == 0, f"{path}:{node.lineno}: write an absolute import"
+            members = (f"{node.module}.{alias.name}" for alias in node.names)
+            found |= {(member if member in sources() else node.module, node.lineno) for member in members}
     return found
 
 
-def test_every_room_stands_in_the_rule() -> None:
-    rooms = {p.name for p in HOST.iterdir() if p.is_dir() and p.name != "__pycache__"}
-    assert rooms == set(MAY_KNOW)
+def modules_of(package):
+    return {name: path for name, path in sources().items() if f"{name}.".startswith(f"{package}.")}
 
 
-@pytest.mark.parametrize("room", sorted(MAY_KNOW))
-def test_a_room_knows_only_the_rooms_below_it(room: str) -> None:
-    faults = []
-    files = sorted((HOST / room).rglob("*.py"))
-    assert files
-    for path in files:
+def parts_of(package):
+    """The folders and modules directly in a package."""
+    return {name.split(".")[1] for name in modules_of(package) if name != package}
+
+
+def own_imports(package):
+    """The place, the top package and the part of each import of our own code."""
+    for path in modules_of(package).values():
         for module, line in imports(path):
-            parts = module.split(".")
-            if parts[0] == "kube32_build":
-                faults.append(f"{path}:{line}: {module}")
-            if (
-                parts[0] == "kube32"
-                and len(parts) > 1
-                and parts[1] != room
-                and parts[1] not in {"system", *MAY_KNOW[room]}
-            ):
-                faults.append(f"{path}:{line}: {room} knows {module}")
+            if module in sources() and "." in module:
+                yield f"{path}:{line}: {module}", *module.split(".")[:2]
+
+
+def reached_from(package):
+    """Every module that a package can import, directly or not, with the module that imports it."""
+    importers = dict.fromkeys(modules_of(package), package)
+    pending = list(importers)
+    while pending:
+        name = pending.pop()
+        for module in {name.rpartition(".")[0] or name, *(module for module, _ in imports(sources()[name]))}:
+            if module not in importers:
+                importers[module] = name
+                pending += [module] if module in sources() else []
+    return importers
+
+
+def test_every_package_has_its_place_in_one_order():
+    assert parts_of("kube32") == set(MAY_IMPORT)
+    assert parts_of("kairon") - {"start"} <= set(KAIRON_MAY_IMPORT)
+    assert parts_of("kube32_build") == {part for layer in BUILD_LAYERS for part in layer}
+    order = list(MAY_IMPORT)
+    assert all(allowed <= set(order[: order.index(name)]) for name, allowed in MAY_IMPORT.items())
+
+
+@pytest.mark.parametrize("package", MAY_IMPORT)
+def test_a_package_imports_only_those_below_it(package):
+    allowed = {("kube32", name) for name in (package, *MAY_IMPORT[package])}
+    faults = [place for place, *part in own_imports(f"kube32.{package}") if tuple(part) not in allowed]
     assert not faults, "\n".join(faults)
 
 
-@pytest.mark.parametrize("room", sorted(KAIRON_MAY_KNOW))
-def test_a_room_of_kairon_knows_the_client_and_nothing_else_of_kube32(room: str) -> None:
-    faults = []
-    for path in sorted((KAIRON / room).rglob("*.py")):
-        for module, line in imports(path):
-            parts = module.split(".")
-            own = parts[0] == "kairon" and parts[1] not in {room, *KAIRON_MAY_KNOW[room]}
-            # The runtime could be of any other make, and serve any other cluster.
-            others = parts[0] == "kube32" and (parts[1] not in ("client", room) or room == "runtime")
-            if (own or others) and module != "kube32.system.disk":
-                faults.append(f"{path}:{line}: {room} knows {module}")
+@pytest.mark.parametrize("package", KAIRON_MAY_IMPORT)
+def test_kairon_imports_only_the_client_and_the_system_package_of_kube32(package):
+    allowed = {("kairon", name) for name in (package, *KAIRON_MAY_IMPORT[package])} | {("kube32", "system")}
+    if package != "runtime":  # it could serve any other cluster
+        allowed.add(("kube32", "client"))
+    if package == "ui":
+        allowed.add(("kube32", "ui"))
+    faults = [place for place, *part in own_imports(f"kairon.{package}") if tuple(part) not in allowed]
     assert not faults, "\n".join(faults)
 
 
-def test_every_room_of_kairon_stands_in_the_rule() -> None:
-    rooms = {p.name for p in KAIRON.iterdir() if p.is_dir() and p.name != "__pycache__"}
-    assert rooms <= set(KAIRON_MAY_KNOW)
+def test_a_part_of_kube32_build_imports_only_those_below_it():
+    faults, below = [], set()
+    for layer in reversed(BUILD_LAYERS):
+        for name, packages in layer.items():
+            own = layer if "device" in layer else [name]
+            allowed = {("kube32_build", part) for part in (*own, *below)}
+            allowed |= {("kube32", package) for package in (*SHARED, *packages.split())}
+            faults += [
+                place for place, *part in own_imports(f"kube32_build.{name}") if tuple(part) not in allowed
+            ]
+        below.update(layer)
+    assert not faults, "\n".join(faults)
 
 
-def test_kube32_build_knows_the_contract_its_bindings_and_the_formats_alone() -> None:
-    """Except for the files that talk to a cluster or read its stored data."""
-    for path in (ROOT / "kube32_build").rglob("*.py"):
-        allowed = ["system", "contract", "sdk", "formats", *(["cli"] if path.name == "updating.py" else [])]
-        if path.name == "release.py":
-            allowed += ["python"]  # the wheel includes its runtime
-        if path.name == "kubernetes.py":
-            allowed += ["api"]  # its PKI
-        if path.name in (
-            "admission_data.py",
-            "api_tables.py",
-            "documents.py",
-        ):  # they embed its schemas and documents
-            allowed += ["api"]
-        if path.match("device/kubeconfig.py") or path.match("device/report*.py"):
-            allowed += ["cli", "client"]
-        if path.match("device/restor*.py") or path.match("device/stored_data.py"):
-            allowed += ["backup", "client"]
-        if path.match("link/_records.py"):
-            allowed += ["sim"]  # links are recorded beside its clusters
-        if path.match("_conformance/*.py"):
-            allowed += ["cli", "conformance"]
-        if path.match("setup/cluster.py"):
-            allowed += ["cli", "client", "sim"]
-        for module, line in imports(path):
-            if module.startswith("kube32."):
-                assert module.split(".")[1] in allowed, f"{path}:{line}: {module}"
+def test_each_command_has_a_module_of_its_name():
+    modules = {name: command.callback.__module__ for name, command in app.commands.items()}
+    assert modules == {name: f"kube32.cli.{name}" for name in app.commands}
+
+
+@pytest.mark.parametrize("package", BELOW_THE_COMMANDS)
+def test_nothing_below_the_commands_imports_click(package):
+    importer = reached_from(f"kube32.{package}").get("click")
+    assert not importer, f"{importer} imports click"
+
+
+def test_reading_a_project_needs_no_cluster_and_no_network():
+    """Only the build of the Python runtime downloads something, and a release has the runtime built."""
+    reached = reached_from("kube32.project")
+    assert not {
+        module: by for module, by in reached.items() if module.startswith(("kube32.client", "aiohttp"))
+    }
+    network = re.compile(r"(asyncio|http\.client|requests|socket|ssl|urllib\.request|kube32\.sdk\.https)\b")
+    own = {module for path in modules_of("kube32.project").values() for module, _ in imports(path)}
+    assert not list(filter(network.match, own))
+
+
+def test_reading_a_project_prints_nothing():
+    faults = [
+        f"{path}:{node.lineno}"
+        for path in modules_of("kube32.project").values()
+        for node in ast.walk(parsed(path))
+        if (isinstance(node, ast.Call) and getattr(node.func, "id", "") == "print")
+        or (isinstance(node, ast.Attribute) and ast.unparse(node) in ("sys.stdout", "sys.stderr"))
+    ]
+    assert not faults, "\n".join(faults)
+
+
+def test_a_module_with_an_underscore_is_private_to_its_package():
+    faults = [
+        f"{path}:{line}: {module}"
+        for name, path in sources().items()
+        for module, line in imports(path)
+        if module in sources()
+        and "._" in module
+        and not f"{name}.".startswith(module.rpartition("._")[0] + ".")
+    ]
+    assert not faults, "\n".join(faults)
 
 
 PLATFORM_CODE = re.compile(
@@ -182,7 +246,8 @@ PLATFORM_CODE = re.compile(
 MAY_HAVE_PLATFORM_CODE = (
     *(f"host/kube32/sim/{name}.py" for name in ("boards", "console", "firmware_control_plane", "qemu")),
     "host/kube32/wasm/alarm.py",
-    *(f"kube32_build/{name}.py" for name in ("build", "esp", "image", "pio", "pypi_tools")),
+    *(f"kube32_build/compile/{name}.py" for name in ("build", "esp", "pio", "pypi_tools")),
+    "kube32_build/packaging/container.py",
     *(f"kube32_build/{name}.py" for name in ("device/doctor", "device/ports", "qemu/emulator")),
 )
 
@@ -203,7 +268,7 @@ def test_only_the_system_package_has_platform_code() -> None:
     assert set(found) == set(MAY_HAVE_PLATFORM_CODE), "remove the files that no longer need the exception"
 
 
-# Inside a room, from the top: who stands in a line may know whom the lines below name, and nobody beside or above him.
+# Inside a package, from the top. A part imports only those in the lines below its own.
 API = """
     plain_door
     server
@@ -262,28 +327,11 @@ def part_of(path: Path, room: str) -> str:
     return path.relative_to(HOST / room).parts[0].removesuffix(".py")
 
 
-def test_the_simulator_has_no_import_cycle() -> None:
-    graph = {
-        path.stem: {module.split(".")[2] for module, _ in imports(path) if module.startswith("kube32.sim.")}
-        for path in (HOST / "sim").glob("*.py")
-    }
-    order = list(graphlib.TopologicalSorter(graph).static_order())  # raises CycleError
-    assert order.index("spawn") < order.index("command")
-
-
-def test_the_cli_has_no_import_cycle() -> None:
-    graph = {}
-    for path in (HOST / "cli").rglob("*.py"):
-        found = re.findall(
-            r"from (kube32\.cli\S*) import (\([^)]*|[^#\n]*)", path.read_text(encoding="utf-8")
-        )
-        members = {
-            f"{module}.{name}" for module, names in found for name in re.findall(r"\b(?<!as )\w+", names)
-        }
-        name = ".".join(path.relative_to(HOST.parent).with_suffix("").parts)
-        graph[name] = members | {module for module, _ in found}
-    order = list(graphlib.TopologicalSorter(graph).static_order())  # raises CycleError
-    assert order.index("kube32.deploy.planning") < order.index("kube32.deploy.workflow")
+@pytest.mark.parametrize("package", ["sim", "cli", *BELOW_THE_COMMANDS])
+def test_a_package_has_no_import_cycle(package):
+    modules = modules_of(f"kube32.{package}")
+    graph = {name: {module for module, _ in imports(path)} & modules.keys() for name, path in modules.items()}
+    assert set(graphlib.TopologicalSorter(graph).static_order()) == set(modules)  # raises CycleError
 
 
 def test_no_import_of_the_api_is_for_type_checkers_only() -> None:

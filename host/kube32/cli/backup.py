@@ -5,7 +5,6 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import UTC, datetime
-from http import HTTPStatus
 from pathlib import Path
 
 import click
@@ -16,7 +15,7 @@ from kube32.cli.options import PATH, InOrder, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
-from kube32.contract import BACKUP_PATH, CONSTANTS
+from kube32.contract import CONSTANTS
 from kube32.system import shell
 
 _file = click.argument("file", metavar="FILE")
@@ -49,35 +48,17 @@ def create(context: click.Context, file: str) -> None:
     FILE (- for stdout) is readable only by its owner, and replaces an existing file only once it is complete.
     It is not encrypted: whoever has it controls the cluster.
     """
-    import asyncio
 
     from kube32.backup import download, plan
-    from kube32.client import saved_states
-    from kube32.client.api import ApiError
-    from kube32.model.state_records import StateRecord
-    from kube32.operations.sinks import check, is_stdout, opened
+    from kube32.operations import backups
+    from kube32.operations.sinks import check, is_stdout
 
     async def verb(cluster: Cluster) -> int:
-        async def read_states(node: str) -> list[StateRecord] | None:
-            try:
-                return await saved_states.read(cluster.client, node)
-            except (ApiError, OSError) as error:
-                if isinstance(error, ApiError) and error.is_not_found:  # outside the version window
-                    return None
-                raise BackupError(f"the saved state of node {node} cannot be read: {error}") from None
-
         check(file)
         if is_stdout(file) and sys.stdout.isatty():
             raise UserError("a backup is binary and contains secrets: redirect stdout, or give a file name")
-        async with asyncio.timeout(download.SILENCE_S):
-            response = await cluster.client.raw("POST", BACKUP_PATH, timeout_s=None)
-        async with response:
-            if response.status == HTTPStatus.NOT_FOUND:
-                raise UserError("this control plane is too old to make backups: update it", 1)
-            await cluster.client.check(response)
-            with _refusals("; no backup was written"):
-                async with opened(file) as output:
-                    saved = await download.save(response.chunks(), cluster.server, output, read_states)
+        with _refusals("; no backup was written"):
+            saved = await backups.save(cluster, file)
         _print_warnings(download.omissions(saved))
         line = f"{file}: saved cluster {saved.source.name} with {plan.summary(saved)}"
         print(line, file=sys.stderr if is_stdout(file) else sys.stdout)

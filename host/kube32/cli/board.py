@@ -4,21 +4,18 @@ import asyncio
 import functools
 import re
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import aclosing, suppress
+from contextlib import aclosing
 from pathlib import Path
 from typing import Any
 
 import click
 
 from kube32.cli.options import PATH, InOrder, output_option, pairs, wants_json
-from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard, part_screens
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
 from kube32.formats.duration import _duration_us
-from kube32.model.names import is_dns_label
-from kube32.model.objects import Obj, node_of, status_of
 from kube32.operations.board import actions
 from kube32.operations.board.state import summary
 from kube32.operations.names import plain_name
@@ -157,23 +154,19 @@ def set_values(context: click.Context, target: str, values: Sequence[str]) -> No
 
 def _on_target(context: click.Context, target: str, action: Callable[..., Awaitable[None]]) -> None:
     """The action gets the Device of this name in `devices`, if the board has one."""
+    from kube32.operations.board.simulation import device_named
 
     async def verb(cluster: Cluster) -> int:
         node = plain_name("Node", context.meta["node"])
         await action(
-            cluster, RemoteBoard(cluster.client, node), target, devices=await _named(cluster, node, target)
+            cluster,
+            RemoteBoard(cluster.client, node),
+            target,
+            devices=await device_named(cluster, node, target),
         )
         return 0
 
     run_in_cluster(context.obj, verb)
-
-
-async def _named(cluster: Cluster, node: str, name: str) -> dict[str, Obj]:
-    with suppress(ApiError):
-        device = await cluster.client.get("Device", name, cluster.namespace) if is_dns_label(name) else {}
-        if node in (node_of(device), status_of(device).get("nodeName")):
-            return {name: device}
-    return {}
 
 
 @board.command()

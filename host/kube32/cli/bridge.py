@@ -5,10 +5,8 @@ import ipaddress
 import logging
 import re
 import signal
-import socket
 from contextlib import suppress
 from pathlib import Path
-from urllib.parse import urlsplit
 
 import click
 from click.core import ParameterSource
@@ -19,6 +17,7 @@ from kube32.client.kubeconfig import load_kubeconfig
 from kube32.console.errors import UserError
 from kube32.contract import LIMITS
 from kube32.model.names import is_dns_label
+from kube32.net.hosts import address_toward
 from kube32.system.loop import on_signal
 
 _FOR_MANIFESTS = ("name", "to", "print_manifests", "allow_namespace")
@@ -63,13 +62,6 @@ def _node_label(value: str) -> tuple[str, str]:
     if key in (names.SITE, names.PEER):
         raise click.BadParameter(f"the bridge sets the label {key} itself")
     return key, content
-
-
-def _address_toward(server: str) -> str:
-    family, *_, target = socket.getaddrinfo(urlsplit(server).hostname, 443, type=socket.SOCK_DGRAM)[0]
-    with socket.socket(family, socket.SOCK_DGRAM) as probe:
-        probe.connect(target)  # selects a route and sends nothing
-        return str(probe.getsockname()[0])
 
 
 @click.command()
@@ -204,7 +196,7 @@ def bridge(
             )
 
         try:
-            own = address or _address_toward(server)
+            own = address or address_toward(server)
             options = Options(
                 name,
                 own,

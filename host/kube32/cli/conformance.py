@@ -1,22 +1,16 @@
 """The verb `conformance`: its options, signals, report file and exit code."""
 
 import asyncio
-import signal
-import sys
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from kube32.cli.conformance_options import OPTION_SECTIONS, shared_options
+from kube32.cli.reported_runs import until_signal, write_report
 from kube32.console.errors import UserError
 from kube32.console.option_sections import OptionSections
-from kube32.system.disk import write_atomic
-from kube32.system.loop import on_signal
-from kube32.system.processes import HANGUP
 
 if TYPE_CHECKING:
     from kube32.conformance.runner import Result
@@ -56,7 +50,7 @@ def conformance(
     a node was lost.
     """
     target = context.obj
-    options = _options(
+    options = options_of(
         kubeconfig=target.kubeconfig,
         context=target.context,
         against=against,
@@ -79,16 +73,16 @@ def conformance(
 
     if target.namespace:
         raise UserError("the conformance suite creates its own namespaces: omit --namespace")
-    raise SystemExit(_judge(options, junit, list_only, suite.run))
+    raise SystemExit(judge(options, junit, list_only, suite.run))
 
 
-def _options(timeout: int, **options: Any) -> "Options":
+def options_of(timeout: int, **options: Any) -> "Options":
     from kube32.conformance.suite import Options
 
     return Options(timeout_s=timeout, **options)
 
 
-def _judge(
+def judge(
     options: "Options",
     junit: Path | None,
     list_only: bool,
@@ -119,36 +113,3 @@ def _judge(
     finally:
         write_report(junit, report.junit(results, error))
     return int(any(result.problems for result in results))
-
-
-def write_report(junit: Path | None, content: bytes) -> None:
-    """Writes the file of --junit, if one is given. Raises UserError."""
-    if junit is None:
-        return
-    if junit.exists() and not junit.is_file():
-        raise UserError(f"--junit {junit}: not a regular file")
-    try:
-        write_atomic(junit, content, mode=0o644, durable=False)
-    except OSError as error:
-        raise UserError(f"--junit {junit}: {error.strerror}") from None
-
-
-async def until_signal(work: Awaitable[None]) -> int:
-    """Cancels `work` at a signal, so that it cleans up. Returns the signal's number, or 0."""
-    task, received = asyncio.ensure_future(work), 0
-
-    def interrupt(number: int) -> None:
-        nonlocal received
-        if received and number != signal.SIGINT:  # supervisors signal both the process and its group
-            return
-        received = number
-        task.cancel()
-        with suppress(OSError):  # the terminal may be gone
-            print("\nInterrupted: cleaning up. Press Ctrl-C again to skip that.", file=sys.stderr)
-
-    for number in (signal.SIGINT, signal.SIGTERM, HANGUP):
-        if number != HANGUP or signal.getsignal(number) != signal.SIG_IGN:  # as under nohup
-            on_signal(number, partial(interrupt, number))
-    with suppress(asyncio.CancelledError):
-        await task
-    return received

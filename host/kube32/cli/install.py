@@ -5,8 +5,6 @@ from pathlib import Path
 import click
 
 from kube32.cli.options import PATH
-from kube32.console.errors import UserError
-from kube32.contract import paths
 
 _INDEX = "https://micropython.org/pi/v2"
 
@@ -25,44 +23,13 @@ def install(packages: tuple[str, ...], project: Path, index: str, force: bool) -
     local path such as ./driver. The first three may end with @VERSION. Dependencies are also installed,
     except for modules that are built in.
     """
-    raise SystemExit(_install(packages, project, index, force=force))
+    from kube32.operations import packages as installing
 
-
-def _install(packages: tuple[str, ...], project: Path, index: str, *, force: bool) -> int:
-    from kube32.python.analysis import package_gaps
-    from kube32.python.source import packages as source_packages
-
-    if not project.is_dir():
-        raise UserError("no such folder", file=project)
-    built_in = {path.stem for path in (paths.FIRMWARE / "modules" / "python" / "lib").iterdir()}
-    download = source_packages.Download(index)
-    try:
-        for package in packages:
-            is_versioned = "/" not in package or package.startswith(("github:", "gitlab:", "codeberg:"))
-            name, _, version = package.partition("@") if is_versioned else (package, "", "")
-            download.add(name, version, Path())
-        wanted = {
-            path: data
-            for path, data in download.files.items()
-            if path.partition("/")[0].removesuffix(".py") not in built_in
-        }
-        source_packages.write(wanted, project / "lib", replaces=force)
-    except OSError as error:
-        raise UserError(f"{error.filename or project}: {error.strerror}", 1) from None
-    for path in sorted(download.files):
+    installed = installing.install(packages, project, index, force=force)
+    for path in installed.files:
+        is_written = path in installed.written
         print(
-            f"{project / 'lib' / path} installed"
-            if path in wanted
-            else f"{path} skipped: the module is built in"
+            f"{project / 'lib' / path} installed" if is_written else f"{path} skipped: the module is built in"
         )
-    for path, data in sorted(download.files.items()):
-        if path.endswith(".py"):
-            is_installed = path in wanted
-            gaps = (
-                package_gaps.of_installed(project, path)
-                if is_installed
-                else package_gaps.of_skipped(path, data)
-            )
-            for gap in gaps:
-                click.echo(f"warning: {gap}", err=True)
-    return 0
+    for gap in installed.gaps:
+        click.echo(f"warning: {gap}", err=True)

@@ -9,7 +9,7 @@ from kube32.cli.options import output_option, pairs, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
 from kube32.console.output import print_json
-from kube32.model.objects import Obj, name_of, status_of
+from kube32.model.objects import Obj
 from kube32.operations.names import plain_name
 
 _EXPLAIN_AFTER_S = 1.0
@@ -94,7 +94,7 @@ async def _move(cluster: Cluster, pod: str, target: Obj, *, quiet: bool) -> Obj:
 
     async def explain_wait() -> None:
         await asyncio.sleep(_EXPLAIN_AFTER_S)
-        if progress.phase == "Pending" and await _may_be_board(cluster, target):
+        if progress.phase == "Pending" and await moving.may_be_board(cluster, target):
             progress.explain()
 
     explaining = asyncio.create_task(explain_wait())
@@ -102,20 +102,6 @@ async def _move(cluster: Cluster, pod: str, target: Obj, *, quiet: bool) -> Obj:
         return await moving.move(cluster, pod, target, progress)
     finally:
         explaining.cancel()
-
-
-async def _may_be_board(cluster: Cluster, target: Obj) -> bool:
-    from kube32.client.api import ApiError
-
-    try:
-        nodes = (await cluster.client.list("Node")).items
-    except (ApiError, OSError):
-        return False
-    return any(
-        status_of(node).get("nodeInfo", {}).get("architecture") == "xtensa"
-        for node in nodes
-        if target.get("nodeName") in (None, name_of(node))
-    )
 
 
 class _Progress:

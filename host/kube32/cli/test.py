@@ -6,11 +6,10 @@ from pathlib import Path
 
 import click
 
-from kube32.cli.conformance import until_signal, write_report
 from kube32.cli.options import PATH
+from kube32.cli.reported_runs import until_signal, write_report
 from kube32.console.errors import UserError
 from kube32.formats.user_files import read_once
-from kube32.project.source import Project
 
 
 @click.command("test")
@@ -51,13 +50,11 @@ def run_test(
     build or a step fails, a pod crashes or raises an exception, or the firmware differs from the simulator,
     and with 2 if the test could not run.
     """
-    from dataclasses import replace
 
     from kube32.conformance import report
     from kube32.conformance.runner import Result
-    from kube32.operations.source_lines import SourceLines
-    from kube32.project.build import build_stripped
-    from kube32.testing import plan, run
+    from kube32.testing import run
+    from kube32.testing.preparing import prepare
 
     results: list[Result] = []
 
@@ -68,33 +65,7 @@ def run_test(
             raise UserError("test creates its own cluster: omit --kubeconfig, --context and --namespace")
         if board and control_plane:
             raise UserError("give either --board or --control-plane")
-        project, chosen = Project(folder), board or control_plane
-        steps = plan.read(folder / plan.FILE, plan.default_board(project))
-        steps = replace(steps, timeout_s=timeout or steps.timeout_s)
-        hardware = (
-            _hardware_of(chosen, "--board" if board else "--control-plane") if chosen else steps.hardware
-        )
-        neighbors = [
-            replace(
-                each,
-                hardware=_hardware_of(each.hardware or plan.default_board(Project(each.folder)), each.place),
-            )
-            for each in steps.neighbors
-        ]
-        steps = replace(steps, neighbors=tuple(neighbors))
-        lines, output = SourceLines(), folder / "build" / "test"
-        try:
-            for each in (project, *(Project(neighbor.folder) for neighbor in neighbors)):
-                if not (each.has_only_devices or each.is_python):
-                    lines.add(*build_stripped(each))
-            for side in run.SIDES:
-                for stale in (output / side).glob("*.png"):
-                    stale.unlink()
-        except OSError as error:
-            raise UserError(f"{error.filename}: {error.strerror}") from None
-        work = run.Run(steps, folder, output, lines, results).everywhere(
-            chosen, hardware, bool(control_plane)
-        )
+        work = prepare(folder, board, control_plane, timeout, results)
         return asyncio.run(until_signal(work))
 
     error = "the run was interrupted"
@@ -113,13 +84,3 @@ def run_test(
         write_report(junit, report.junit(results, error, "kube32-test"))
     print(run.summary(results))
     raise SystemExit(int(any(result.problems for result in results)))
-
-
-def _hardware_of(board: str, option: str) -> str:
-    """The simulator's --hardware for a board: its name, or "" if it has no pins. Raises UserError."""
-    from kube32.boards import catalog
-
-    try:
-        return board if catalog.board(board, catalog.user_folder()).hardware else ""
-    except UserError as error:
-        raise UserError(f"{option}: {error}") from None

@@ -2,8 +2,8 @@
 
 import sys
 
-from kube32.client._exceptions import last_exceptions
 from kube32.client.cluster import Cluster
+from kube32.client.exceptions import last_exceptions
 from kube32.console.output import print_json
 from kube32.contract import NAMES, text
 from kube32.deploy import files, homing, inventory, stale_rules

@@ -10,8 +10,8 @@ from urllib.parse import quote
 import orjson
 
 from kube32.client import rules
-from kube32.client._exceptions import last_exceptions
 from kube32.client.api import ApiClient, ApiError
+from kube32.client.exceptions import last_exceptions
 from kube32.contract import NAMES
 from kube32.model.objects import (
     Obj,

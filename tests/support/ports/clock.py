@@ -20,7 +20,7 @@ from contextlib import nullcontext
 from pathlib import Path
 from types import SimpleNamespace
 
-from kube32_build.link import _line, _process
+from kube32_build.link import _line, process
 
 _STEP_S = 0.0001  # each wait takes this long at least, so that a busy loop reaches its deadline
 _select = select.select
@@ -129,7 +129,7 @@ class Clock:
         patch(os, "fsync", lambda descriptor: None)
 
     def _start_link(self, command, **_):
-        task = self.spawn(lambda: _process.run(Path(command[-1])))
+        task = self.spawn(lambda: process.run(Path(command[-1])))
         return SimpleNamespace(poll=lambda: 1 if task.is_done else None, kill=int, wait=int)
 
 

@@ -8,15 +8,18 @@ import json
 import re
 import secrets
 from collections.abc import Mapping
+from contextlib import suppress
 
 from kube32.client import simulated_parts
+from kube32.client.api import ApiError
 from kube32.client.board import RemoteBoard
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
 from kube32.contract.hardware import PARTS
-from kube32.model.objects import Obj, name_of, spec_of
+from kube32.model.names import is_dns_label
+from kube32.model.objects import Obj, name_of, node_of, spec_of, status_of
 from kube32.operations.board import actions
 from kube32.operations.board.inputs import BOOLEANS, _uncalibrated, set_target
 
@@ -97,3 +100,12 @@ async def _tell(cluster: Cluster, board: RemoteBoard, name: str, change: bool | 
     if _DONE not in lines:
         cause = lines[-1] if lines else "see its log"
         raise UserError(f"{name}: {'deploy it again first' if '_simulate' in cause else ascii(cause)}", 1)
+
+
+async def device_named(cluster: Cluster, node: str, name: str) -> dict[str, Obj]:
+    """The Device of this name, by its name, if it is on the node."""
+    with suppress(ApiError):
+        device = await cluster.client.get("Device", name, cluster.namespace) if is_dns_label(name) else {}
+        if node in (node_of(device), status_of(device).get("nodeName")):
+            return {name: device}
+    return {}

@@ -155,3 +155,16 @@ def _ctrl_c() -> Iterator[asyncio.Event]:
         yield pressed
     finally:
         loop.forget_signal(signal.SIGINT)
+
+
+async def may_be_board(cluster: Cluster, target: Obj) -> bool:
+    """Whether the target of a move can be a board."""
+    try:
+        nodes = (await cluster.client.list("Node")).items
+    except (ApiError, OSError):
+        return False
+    return any(
+        status_of(node).get("nodeInfo", {}).get("architecture") == "xtensa"
+        for node in nodes
+        if target.get("nodeName") in (None, name_of(node))
+    )

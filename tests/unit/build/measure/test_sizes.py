@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
+from kube32_build.image import symbols
 from kube32_build.main import app
-from kube32_build.measure import stacks
 from tests.unit.build.device import images
 from tests.unit.build.sized_program import built as built
 
@@ -58,7 +58,7 @@ def test_a_later_build_is_compared_with_an_earlier_one(built: Path, tmp_path: Pa
 
 @pytest.mark.parametrize("suffix", ["$Frame$actor", ".Frame.actor", "$FrameE$actor"])
 def test_a_coroutine_is_recognized_by_the_names_of_gcc_13_and_16(suffix):
-    assert stacks.coroutine(f"f.cpp:_Z4workPZ4workvE13_Z4work{suffix}") == "_Z4work"
+    assert symbols.coroutine(f"f.cpp:_Z4workPZ4workvE13_Z4work{suffix}") == "_Z4work"
 
 
 def test_a_stack_that_may_not_do_is_a_fault(built: Path, tmp_path: Path) -> None:
