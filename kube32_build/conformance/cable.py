@@ -10,8 +10,7 @@ from kube32.contract import text
 from kube32_build.device import identity, provisioning
 from kube32_build.device.diagnosis import Diagnosis
 from kube32_build.device.errors import Exit
-from kube32_build.device.loader import _has_lines
-from kube32_build.device.ports import Port, open_port
+from kube32_build.device.ports import Port, has_lines, open_port
 
 _POLL_S = 0.2
 _RELEASE = ("ROLE:worker", "API:", "TOKEN:", "LINK:", "NAME:")
@@ -51,7 +50,7 @@ def started(port: Port, status: Facts, patience_s: float) -> Facts:
 
 def has_reset_line(port: Port) -> bool:
     with closing(identity.with_port(port, open_port)) as device:
-        return _has_lines(device)
+        return has_lines(device)
 
 
 def reset(port: Port, patience_s: float) -> bool:

@@ -12,6 +12,7 @@ from dataclasses import replace
 from typing import Self, TypeVar
 
 import serial
+from esp_pylib.serial_reset import hard_reset, uses_hardware_flow_control
 
 from kube32.console.errors import UserError
 from kube32.formats.link_frames import LINK_LIMITS
@@ -20,7 +21,7 @@ from kube32_build.device.console import Answer, Console, _close, describe
 from kube32_build.device.diagnosis import Diagnosis
 from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone, mac_of, shown_mac
-from kube32_build.device.ports import Port, open_port
+from kube32_build.device.ports import Port, has_lines, open_port
 from kube32_build.link import control, lookup
 
 RETURN_S = 5.0
@@ -227,11 +228,10 @@ def _pulse_reset(meant: Port, found: Port) -> None:
         raise refusal
     device = open_port(found)
     try:
-        device.rts = True
-        time.sleep(2 * _POLL_S)
-        with suppress(OSError):  # the chip's own USB port may be gone by now
-            device.rts = False
-    except OSError:
-        raise refusal from None
+        if not has_lines(device):
+            raise refusal
+        has_flow_control = uses_hardware_flow_control((found.vendor, found.product))
+        with suppress(OSError):  # the chip's own USB port may be gone before the pulse ends
+            hard_reset(device, 2 * _POLL_S, flow_control=has_flow_control)
     finally:
         _close(device)

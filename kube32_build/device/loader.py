@@ -24,7 +24,7 @@ from kube32.console.errors import UserError
 from kube32_build.device import identity, port_names
 from kube32_build.device.errors import Exit
 from kube32_build.device.port_names import PortGone
-from kube32_build.device.ports import _FAILURES, ESPRESSIF, Port, open_port
+from kube32_build.device.ports import _FAILURES, ESPRESSIF, Port, has_lines, open_port
 from kube32_build.link.control import borrowed
 
 SECTOR = 0x1000
@@ -213,7 +213,7 @@ class Loader:
         """Lets the chip start from its flash, by the reset that its port needs."""
         with suppress(*_LOST):
             # The chip's own USB keeps it in its loader after a reset by the lines.
-            by_lines = self._port.vendor != ESPRESSIF and _has_lines(self._esp._port)
+            by_lines = self._port.vendor != ESPRESSIF and has_lines(self._esp._port)
             cmds.reset_chip(self._esp, "hard-reset" if by_lines else "watchdog-reset")
 
     def close(self) -> None:
@@ -300,15 +300,6 @@ def _has_vanished(port: Port) -> bool:
 def _digest(data: bytes) -> str:
     """As the chip tells it of its flash."""
     return md5(data, usedforsecurity=False).hexdigest()
-
-
-def _has_lines(device: Any) -> bool:
-    """Whether a port can reset the board by its control lines."""
-    try:
-        device.rts = device.rts
-    except OSError:
-        return False
-    return not str(device.port).startswith("socket:")
 
 
 def _pace(esp: Any, block: int) -> None:

@@ -4,6 +4,7 @@ import errno
 import os
 import stat
 import sys
+import time
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -11,6 +12,7 @@ from typing import cast
 
 import serial
 from serial.tools import list_ports
+from serial.tools.list_ports_common import ListPortInfo
 from serial.urlhandler import protocol_socket
 
 from kube32.console.errors import UserError
@@ -25,6 +27,11 @@ ESPRESSIF, WCH, SILICON_LABS = 0x303A, 0x1A86, 0x10C4
 _BRIDGES = {ESPRESSIF: "USB Serial/JTAG", WCH: "a CH340 bridge", SILICON_LABS: "a CP210x bridge"}
 # WCH's newer bridges, by product ID. They keep up at full speed, except with Apple's driver.
 _NEWER_WCH = {0x55D2: "CH342", 0x55D3: "CH343", 0x55D4: "CH9102"}
+# On a Mac, a bridge keeps Apple's name beside the one that its vendor's driver adds.
+_APPLE_NAMES = ("cu.usbmodem", "cu.usbserial")
+_VENDOR_NAMES = ("cu.wchusbserial", "cu.SLAB_USBtoUART")
+_LISTING_ATTEMPTS = 5
+_LISTING_PAUSE_S = 0.05
 CONSOLE_BAUD = 115200
 _WRITE_TIMEOUT_S = 1.0
 _DRIVER = "install the driver of the board's USB bridge (WCH or Silicon Labs), "
@@ -72,9 +79,30 @@ class Port:
         return _BRIDGES.get(self.vendor or 0, self.description or "a serial port")
 
 
+def _listing() -> list[ListPortInfo]:
+    """On Linux, pyserial fails if a device leaves while it reads sysfs."""
+    for _ in range(_LISTING_ATTEMPTS):
+        try:
+            return list(list_ports.comports())
+        except (TypeError, OSError) as error:
+            cause = str(error)
+        time.sleep(_LISTING_PAUSE_S)
+    raise PortGone(f"the serial ports cannot be listed: {cause}")
+
+
+def _without_apple_twins(listed: list[ListPortInfo]) -> list[ListPortInfo]:
+    """Apple's driver damages long writes to some bridges, so the vendor's port is the one to use."""
+    sockets = {one.location for one in listed if Path(one.device).name.startswith(_VENDOR_NAMES)} - {None}
+    return [
+        one
+        for one in listed
+        if one.location not in sockets or not Path(one.device).name.startswith(_APPLE_NAMES)
+    ]
+
+
 def all_ports() -> list[Port]:
-    """Every serial port that this computer lists."""
-    listed = sorted(list_ports.comports(), key=lambda one: str(one.device))
+    """Every serial port that this computer lists, under one name. Raises PortGone."""
+    listed = sorted(_without_apple_twins(_listing()), key=lambda one: str(one.device))
     serials = [one.serial_number for one in listed if one.serial_number]
     return [
         Port(
@@ -212,6 +240,15 @@ def open_port(port: Port, baud: int = CONSOLE_BAUD) -> serial.Serial:
     except OSError:
         pass  # a port without control lines
     return made
+
+
+def has_lines(device: serial.Serial) -> bool:
+    """Whether a port can reset the board by its control lines."""
+    try:
+        device.rts = device.rts
+    except OSError:
+        return False
+    return not str(device.port).startswith("socket:")
 
 
 def _may_pass(port: Port, error: Exception) -> bool:

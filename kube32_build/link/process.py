@@ -94,10 +94,17 @@ class _Process:
             log.info(problem)
         self._problem = problem
 
+    async def _places(self, record: Record) -> list[Port]:
+        try:
+            return await asyncio.to_thread(places, record)
+        except Exception as error:  # the system's listing must not end the link
+            log.info("%s", error)
+            return []
+
     async def _use_a_port(self) -> None:
         """Returns when there is none, or it is lost, wanted by a command, or another device's."""
         record = self._record()
-        port = self._search.choose(record, await asyncio.to_thread(places, record))
+        port = self._search.choose(record, await self._places(record))
         if port is None:
             if not self._search.lent and not self._search.has_failures:
                 self._report(self._search.problem(record))
@@ -245,7 +252,7 @@ class _Process:
                 return "elsewhere"
             if not search.is_lent(port):  # else its borrower may be about to end
                 record = self._record()
-                eligible = search.eligible(record, await asyncio.to_thread(places, record))
+                eligible = search.eligible(record, await self._places(record))
                 if real not in [real_path(one.path) for one in eligible]:
                     return "elsewhere"
                 search.want(port)

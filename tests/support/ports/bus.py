@@ -37,6 +37,8 @@ class Adapter:
     prefix: str = "ttyUSB"
     longest_write: float = math.inf
     """A longer write loses a byte."""
+    rts_waits_for_dtr: bool = False
+    """As with Windows' usbser.sys, the device sees a change of RTS only when DTR is next written."""
 
 
 OWN_USB = Adapter(0x303A, 0x1001, "{mac}", "ttyACM")
@@ -67,6 +69,8 @@ class Cable:
         self.to_host = self.to_device = lambda data: data
         self.path = ""
         """Its name under /dev, while it is connected and until another takes it."""
+        self.other_name = ""
+        """A further name in the listing, which a second driver has given the same bridge."""
         self.opens = 0
         self.is_open = False
         self.returns_at = math.inf
@@ -165,7 +169,9 @@ class Cable:
             self._open()
         elif kind == driver.BAUD:
             (self._baud,) = driver.WORD.unpack(data)
-        elif kind == driver.LINES:
+        elif kind == driver.RTS and self.adapter.rts_waits_for_dtr:
+            pass
+        elif kind in (driver.LINES, driver.RTS):
             (bits,) = driver.WORD.unpack(data)
             self.device.set_lines(bool(bits & termios.TIOCM_DTR), bool(bits & termios.TIOCM_RTS))
         else:
@@ -185,11 +191,11 @@ class Cable:
     def _transmit(self, baud, data):
         if self.is_open:
             self._unsent += self._at_rates(self.to_host(data), baud, self._baud)
-        elif self.adapter is OWN_USB:  # a bridge discards it
+        elif self.adapter.vendor == OWN_USB.vendor:  # a bridge discards it
             self._unread = (self._unread + data)[:_ECHOED_BYTES]
 
     def _at_rates(self, data, sent_baud, read_baud):
-        is_intact = self.adapter is OWN_USB or sent_baud == read_baud
+        is_intact = self.adapter.vendor == OWN_USB.vendor or sent_baud == read_baud
         return data if is_intact else misread(data, sent_baud, read_baud)
 
 
@@ -204,11 +210,21 @@ class Bus:
         self.cables = []
         self.retired = []
         self.lock = threading.RLock()
+        self.failing_listings = 0
+        """So many of this process's next listings fail, as pyserial's does if a device leaves while it reads sysfs."""
         self._has_locations = has_locations
         (folder / "by-path").mkdir(parents=True)
         self.relist()
         listed = driver.install(folder, monkeypatch.setattr)
         monkeypatch.setattr("esp_pylib.serial_ports._comports", listed)
+
+        def listed_or_failing():
+            if self.failing_listings:
+                self.failing_listings -= 1
+                raise TypeError("int() can't convert non-string with explicit base")
+            return listed()
+
+        monkeypatch.setattr("serial.tools.list_ports.comports", listed_or_failing)
         monkeypatch.setenv("KUBE32_TEST_PORTS", str(folder))
         monkeypatch.setenv("PYTHONPATH", str(Path(driver.__file__).parent), prepend=os.pathsep)
 
@@ -233,7 +249,7 @@ class Bus:
     def relist(self):
         rows = [
             {
-                "device": cable.path,
+                "device": name,
                 "vid": cable.adapter.vendor,
                 "pid": cable.adapter.product,
                 "serial_number": self._serial(cable),
@@ -242,7 +258,8 @@ class Bus:
                 "description": "n/a",
             }
             for cable in self.cables
-            if cable.is_connected
+            for name in (cable.path, cable.other_name)
+            if cable.is_connected and name
         ]
         new = self.folder / "listing.new"
         new.write_text(json.dumps(rows))

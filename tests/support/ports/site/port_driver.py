@@ -14,7 +14,7 @@ import serial
 from serial.tools import list_ports
 
 HEADER = struct.Struct("<cI")
-OPEN, LINES, BAUD, DATA = b"O", b"L", b"B", b"D"
+OPEN, LINES, RTS, BAUD, DATA = b"O", b"L", b"R", b"B", b"D"
 WORD = struct.Struct("I")
 LISTING = "listing.json"
 _BOTH = termios.TIOCM_DTR | termios.TIOCM_RTS
@@ -84,7 +84,8 @@ def _ioctl(descriptor, request, *arguments):
         (bits,) = WORD.unpack(arguments[0])
         changed = {termios.TIOCMBIS: port.lines | bits, termios.TIOCMBIC: port.lines & ~bits}
         port.lines = changed.get(request, bits)
-        port.record(LINES, WORD.pack(port.lines))
+        is_only_rts = request != termios.TIOCMSET and bits == termios.TIOCM_RTS
+        port.record(RTS if is_only_rts else LINES, WORD.pack(port.lines))
     return WORD.pack(port.lines)
 
 
