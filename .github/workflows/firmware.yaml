@@ -43,7 +43,7 @@ jobs:
           .venv/bin/kube32-build size "$BOARD"
           .venv/bin/kube32-build image "$BOARD" -o "kube32-$BOARD"
           zip -r "kube32-$BOARD.zip" "kube32-$BOARD"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: kube32-${{ matrix.board }}
           path: kube32-${{ matrix.board }}.zip
@@ -82,7 +82,7 @@ jobs:
         with:
           python-version: "3.11"
       - run: make venv
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: kube32-devkit
       # A step that times out fails, which the job tolerates. A job that times out is cancelled, and would block a release.
@@ -113,7 +113,7 @@ jobs:
           kube32-build provision --control-plane --wifi home --name devkit --port socket://127.0.0.1:5555
           kube32-cli conformance --quick --timeout 300 --junit conformance-chip.xml
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: conformance-chip
           path: |

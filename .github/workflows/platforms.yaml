@@ -22,7 +22,7 @@ jobs:
       - run: |
           make venv
           .venv/bin/python -c "import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path('wheel'))"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: journey-wheel
           path: wheel
@@ -51,7 +51,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: journey-wheel
           path: wheel

@@ -28,7 +28,7 @@ jobs:
           make venv
           .venv/bin/kube32-build build --target k32node-portable
           cp build/native/k32node-portable k32node-linux-x86_64
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: kube32-k32node
           path: k32node-linux-x86_64
@@ -50,7 +50,7 @@ jobs:
         env:
           KUBE32_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
         run: .venv/bin/python -c 'import pathlib, kube32_build.packaging.release as r; r.make_wheel(pathlib.Path("dist"))'
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           pattern: kube32-*
           path: dist
@@ -67,14 +67,14 @@ jobs:
           ../.venv/bin/kube32-build installer -o ../installer-page kube32-*.zip
           (cd .. && zip -qr dist/installer-page.zip installer-page)
           sha256sum installer-page.zip >>SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: dist
           if-no-files-found: error
       - name: Add the manual to the site
         run: make docs SITE=installer-page/manual
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: installer-page
 
@@ -85,7 +85,7 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: release
       - name: Attach the files to the release
@@ -111,4 +111,4 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
