@@ -1,21 +1,32 @@
 """What every build step uses: its error, a lock on its folder, and a way to run a tool."""
 
 import subprocess
+import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
 from kube32.console.errors import UserError
 
+_SILENT_WAIT_S = 1
+
 
 @contextmanager
 def alone(folder: Path) -> Iterator[None]:
     """Waits until no other process works in this folder."""
-    from filelock import FileLock  # slow to import, and most commands take no lock
+    from filelock import FileLock, Timeout  # slow to import, and most commands take no lock
 
     folder.mkdir(parents=True, exist_ok=True)
-    with FileLock(folder / "lock"):
+    lock = FileLock(folder / "lock")
+    try:
+        lock.acquire(timeout=_SILENT_WAIT_S)
+    except Timeout:
+        print(f"Waiting for another command that works in {folder}...", file=sys.stderr, flush=True)
+        lock.acquire()
+    try:
         yield
+    finally:
+        lock.release()
 
 
 def run(

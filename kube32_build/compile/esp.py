@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Mapping
+from contextlib import nullcontext
 from pathlib import Path
 
 from kube32.boards.catalog import Board
@@ -47,7 +48,7 @@ def build(
     """
     board = signing.board_for(board, key)
     folder = place or project.default_folder(board)
-    with alone(folder.parent):
+    with alone(folder.parent / f"{folder.name}-lock"):
         if key is None and any(key_digest(one.read_bytes()) for one in images.built_programs(board, folder)):
             BUILD.warn(
                 f"the last build of {board.id} was signed; without --signing-key "
@@ -88,10 +89,14 @@ def _compile(board: Board, folder: Path) -> None:
     uses_platformio = not idf_command(environment)
     if uses_platformio:
         environment["PLATFORMIO_CORE_DIR"] = str(_core_dir(environment))
+        environment["PLATFORMIO_SETTING_FORCE_VERBOSE"] = "false"  # this platform fails in a verbose build
         if not _has_platform(environment):
             _warn_of_low_space(_core_dir(environment))
     print(f"Building {folder} with {' '.join(command[:-1])}", file=sys.stderr, flush=True)
-    done = subprocess.run(command, cwd=folder, env=environment, stdout=sys.stderr, check=False)
+    # A first build also installs what the builds of all boards share.
+    installs = uses_platformio and not pio.has_environment(_core_dir(environment), IDF_VERSION)
+    with alone(folder.parent) if installs else nullcontext():
+        done = subprocess.run(command, cwd=folder, env=environment, stdout=sys.stderr, check=False)
     if done.returncode == 0:
         return
     tool = "PlatformIO" if uses_platformio else "ESP-IDF"

@@ -76,6 +76,7 @@ def install(python: Python) -> list[str]:
         wanted = f"platformio=={metadata.version('platformio')}"
     except metadata.PackageNotFoundError:
         wanted = "platformio"
+    wanted += " intelhex"  # the platform's copy of esptool imports it
     place = paths.build_dir() / "toolchain" / f"platformio-python{_dotted(python.version)}"
     venv, record = place / "venv", place / "installed"
     program = venv / _VENV_PYTHON
@@ -87,7 +88,17 @@ def install(python: Python) -> list[str]:
             )
             record.unlink(missing_ok=True)
             run([*python.command, "-m", "venv", "--clear", str(venv)])
-            run([str(program), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", wanted])
+            run(
+                [
+                    str(program),
+                    "-m",
+                    "pip",
+                    "install",
+                    "--quiet",
+                    "--disable-pip-version-check",
+                    *wanted.split(),
+                ]
+            )
             record.write_text(wanted, encoding="utf-8")
     return [str(program), "-m", "platformio"]
 
@@ -107,6 +118,11 @@ def discard_incomplete_environment(core_dir: Path, idf_version: str) -> bool:
         return False
     record.unlink()
     return True
+
+
+def has_environment(core_dir: Path, idf_version: str) -> bool:
+    """Whether PlatformIO has created ESP-IDF's Python environment, which follows its downloads."""
+    return _environment_record(core_dir, idf_version).is_file()
 
 
 def _environment_record(core_dir: Path, idf_version: str) -> Path:
@@ -133,7 +149,13 @@ def _python_commands() -> Iterator[tuple[str, ...]]:
     for name, *arguments in (*commands, ("python3",), ("python",)):
         for folder in dict.fromkeys(os.get_exec_path()):  # a pyenv shim that fails may hide a working one
             if folder and (found := shutil.which(name, path=folder)):
-                yield found, *arguments
+                yield _real_python(found), *arguments
+
+
+def _real_python(program: str) -> str:
+    """Some Pythons cannot create an environment through a link. A version manager's link must keep its name."""
+    target = Path(program).resolve()
+    return str(target) if target.name.startswith("python") else program
 
 
 def _output(*command: str) -> str:

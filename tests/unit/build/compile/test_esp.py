@@ -4,11 +4,13 @@ import json
 import os
 import shutil
 import sys
+import threading
 
 import pytest
 from kube32_build.compile import esp
 from kube32_build.device import doctor
 from kube32_build.generate import project
+from tests.support.waiting import poll
 from tests.unit.build.device import images
 
 from kube32.boards import catalog
@@ -43,6 +45,35 @@ def test_a_build_is_needed_only_after_a_change(sources, tmp_path, monkeypatch):
     (sources / "node/new.cpp").touch()
     esp.build(catalog.board("devkit"), folder, if_needed=True)
     assert len(built) == 2
+
+
+def test_a_build_waits_only_for_one_of_the_same_board_and_says_so(sources, tmp_path, monkeypatch, capsys):
+    has_started, may_end = threading.Event(), threading.Event()
+
+    def compile_slowly(board, place):
+        if not has_started.is_set():
+            has_started.set()
+            may_end.wait(60)
+        images.write(place / "build")
+
+    def started(name):
+        thread = threading.Thread(target=esp.build, args=(catalog.board(name), tmp_path / "boards" / name))
+        thread.start()
+        return thread
+
+    monkeypatch.setattr(esp, "_compile", compile_slowly)
+    monkeypatch.setattr(esp.images, "make", lambda *_: None)
+    threads = [started("devkit")]
+    try:
+        assert has_started.wait(60)
+        threads += [started("cardputer"), started("devkit")]
+        threads[1].join(20)
+        assert not threads[1].is_alive()
+        poll("the second build reports its wait", lambda: "Waiting for another" in capsys.readouterr().err)
+    finally:
+        may_end.set()
+        for thread in threads:
+            thread.join()
 
 
 @pytest.mark.parametrize("variable", ["KUBE32_BUILD_DIR", "PLATFORMIO_CORE_DIR"])

@@ -97,6 +97,20 @@ def test_an_older_python_gets_its_own_platformio_once(computer, run, tmp_path, m
     ]
 
 
+def test_the_older_python_is_called_by_its_real_path_and_gets_what_esptool_needs(computer, run, tmp_path):
+    computer.add("python-real", PYTHON.format(version="3.12"))
+    (tmp_path / "bin/python3.12").symlink_to("python-real")
+    assert run("build", "devkit").code == 0
+    creation, installation, _ = computer.calls()
+    assert creation.startswith("python-real -m venv") and installation.endswith(" intelhex")
+
+
+def test_a_build_is_never_verbose(computer, run):
+    computer.add("pio", PIO.format(version="3.13") + 'echo "$PLATFORMIO_SETTING_FORCE_VERBOSE" >>"$CALLS"')
+    assert run("build", "devkit").code == 0
+    assert computer.calls() == ["pio run", "false"]
+
+
 def test_a_platformio_with_an_older_python_is_used_as_it_is(computer, run):
     computer.add("pio", PIO.format(version="3.13"))
     assert run("build", "devkit").code == 0
