@@ -5,12 +5,14 @@ import time
 from collections import deque
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING
 
 from kube32.contract import ABI, text
 from kube32.contract.hardware import HARDWARE_LIMITS, SETTINGS
 from kube32.hardware.errors import NODEV, TIMEOUT
 from kube32.hardware.focus import Focus
+from kube32.hardware.history import PinHistory
 from kube32.hardware.parts import Parts
 from kube32.hardware.peers import Peer
 from kube32.hardware.pulses import PulseCounter, PulseTrain
@@ -45,6 +47,14 @@ class Pin:
     strip: Strip | None = None
     spi_peer: SpiPeer | None = None
     queues: list[EdgeQueue] = field(default_factory=list)
+    on_timeout: Callable[[int], None] | None = None
+
+    @property
+    def duty(self) -> int | None:
+        """What the chip drives, with a high level as the full duty. None for an input."""
+        if self.pwm:
+            return self.pwm[1]
+        return self.latch * int(HARDWARE_LIMITS.pwm_max_duty) if self.mode == "output" else None
 
     @property
     def level(self) -> bool | None:
@@ -60,11 +70,14 @@ class Pin:
     def advance(self, now_us: int) -> None:
         """Applies a timeout that has passed, and the edges of the pulse train, each with its exact time."""
         if self.timeout and now_us >= self.timeout[0]:
-            self.latch, self.timeout = self.timeout[1], None
+            due_us, self.latch = self.timeout
+            self.timeout = None
             if self.pwm:
                 self.mode, self.pwm = "output", None
             if self.strip:
                 self.strip.turn_off()
+            if self.on_timeout:
+                self.on_timeout(due_us)
         for queue in self.queues:
             queue.advance(now_us)
         while self.step(now_us):
@@ -160,7 +173,27 @@ class Board:
         self.warnings: set[str] = set()
         self.change = 1
         self.listeners: set[Callable[[], object]] = set()  # each is called once, at the next change
+        self._history: PinHistory | None = None
         self._reset(self.pins)
+
+    def keep_history(self, history: PinHistory) -> None:
+        """Records each later change of an output."""
+
+        def record(number: int, at_us: int) -> None:
+            history.record(at_us, number, self.pins[number].duty)
+
+        self._history = history
+        for number, pin in self.pins.items():
+            pin.on_timeout = partial(record, number)
+
+    def _record(self, number: int) -> None:
+        """Time limits that have passed come first, so that a history that a kill ends has no gap."""
+        if self._history:
+            now_us = self.now_us
+            for pin in self.pins.values():
+                if pin.timeout:
+                    pin.advance(now_us)
+            self._history.record(now_us, number, self.pins[number].duty)
 
     def note_change(self) -> None:
         """Wakes those who wait for a change."""
@@ -205,8 +238,16 @@ class Board:
         if pin.spi_peer and mode != pin.mode:
             pin.spi_peer.heard = b""
         pin.mode, pin.pwm, pin.reads = mode, None, 0
+        self._record(number)
         self.end_interrupts(number)
         self.check_contention(number)
+
+    def set_pwm(self, number: int, hz: int, duty: int) -> None:
+        """Also ends the pin's interrupts."""
+        self.pins[number].advance(self.now_us)
+        self.pins[number].pwm = hz, duty
+        self._record(number)
+        self.end_interrupts(number)
 
     def end_interrupts(self, number: int) -> None:
         """Ends the counting, debouncing or recording of a pin's edges. A pin has only one of them."""
@@ -220,6 +261,7 @@ class Board:
         pin.advance(now_us)
         falls = pin.mode == "output" and pin.latch and not level
         pin.latch = level
+        self._record(number)
         if not falls:
             return
         if pin.spi_peer:
@@ -263,6 +305,7 @@ class Board:
 
     def _reset(self, numbers: Collection[int]) -> None:
         for number in self.pins.keys() & numbers:
+            self.pins[number].advance(self.now_us)
             self.pins[number].timeout = None
             self.set_mode(
                 number, "pull-up" if number in self.layout.pulled_up + self.layout.input else "input"

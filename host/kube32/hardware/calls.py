@@ -224,9 +224,7 @@ class Calls:
         # Outputs of the same frequency share a timer.
         if len(others) >= HARDWARE_LIMITS.pwm_outputs or len({hz, *others}) > HARDWARE_LIMITS.pwm_timers:
             return BUSY
-        self._board.pins[pin].advance(self._board.now_us)
-        self._board.pins[pin].pwm = hz, duty
-        self._board.end_interrupts(pin)
+        self._board.set_pwm(pin, hz, duty)
         return self._pin_changed(pin)
 
     def _k32_gpio_timeout(self, pin: int, level: int, ms: int) -> int:

@@ -1,10 +1,12 @@
 """What a simulated node offers to pods, from the options of the command line."""
 
+import os
 from pathlib import Path
 
 from kube32.api.admission import names
 from kube32.console.errors import UserError
 from kube32.contract import NAMES, Limits, limits_for
+from kube32.hardware import history
 from kube32.kubelet.node.status import NodeOptions
 from kube32.sim.options import Seat, SimOptions, pairs, quantity
 
@@ -25,6 +27,8 @@ def offers_of(options: SimOptions) -> list[Offer]:
         add_board(offers[0][1], options.node)
         if board := offers[0][1].hardware:
             board.flash_storage_bytes = options.node.flash_storage_bytes or 0
+            if file := os.environ.get(history.VARIABLE):
+                board.keep_history(history.PinHistory(Path(file), offers[0][0].name, board.now_us))
         if options.profile == "laptop":  # any other profile is the user's choice of limits
             use_real_limits(offers[0][1], is_worker=options.worker)
     return offers

@@ -30,6 +30,7 @@ DESCRIPTIONS = {
     "KUBE32_POD_CLOCK": "Internal: a file in which `kube32-cli test` stores the offset of the pods' clock, in ms.",
     "KUBE32_SLOT": "Internal: passes the active OTA slot to a `k32node` child process.",
     "KUBE32_CHIP": "For tests: a file through which `k32node` models a chip's crashes, hangs, Wi-Fi and pins.",
+    "KUBE32_PIN_HISTORY": "For tests: a file to which simulated boards append each change of an output pin.",
     "KUBE32_POWER_CUT": "For tests: `k32node` dies in the flash operation with this number, counted from SIGUSR1.",
     "KUBE32_TRIAL_MS": "For tests: `k32node`'s OTA verification period and deadline, such as `1500 12000`.",
     "KUBE32_WIFI_PASSWORD": "Wi-Fi password for provisioning a board. Replaces the prompt.",

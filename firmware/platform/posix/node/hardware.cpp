@@ -76,6 +76,9 @@ Error SimulatedHardware::start(async::Loop &loop, CommandLine &line, Machine &ma
     }
     models_ = hardware::models::SimulatedBoard::make(loop, *wired);
     models_->wires.probes = probes;
+    if (Error error = models_->wires.history.open(line.options.name)) {
+        return error;
+    }
     {
         const heap::OffBoard of_the_model;
         if (const Error error = models_->parts.add_listed(line.i2c_parts)) {

@@ -181,18 +181,19 @@ void Wires::set_mode(uint32_t pin, PinMode mode) {
 
 void Wires::update_probe(uint32_t pin) {
     const Pin &state = pins[pin];
-    if (probes == nullptr) {
-        return;
+    std::optional<uint32_t> duty = state.duty;
+    if (!duty && state.mode == PinMode::output) {
+        duty = state.latch ? pwm_max_duty : 0;
     }
-    if (state.duty) {
-        (*probes)[pin] = *state.duty == 0 ? '0' : *state.duty == pwm_max_duty ? '1' : 'p';
-    } else {
-        (*probes)[pin] = state.mode != PinMode::output ? '\0' : state.latch ? '1' : '0';
+    history.record(pin, duty);
+    if (probes != nullptr) {
+        (*probes)[pin] = !duty ? '\0' : *duty == 0 ? '0' : *duty == pwm_max_duty ? '1' : 'p';
     }
 }
 
 // The rest of the model belongs to the node's thread, which repeats the level before it next uses the pin.
 void Wires::force(uint32_t pin, bool level) {
+    history.force(pin, level);
     if (probes != nullptr && (*probes)[pin] != 0) {
         (*probes)[pin] = level ? '1' : '0';
     }

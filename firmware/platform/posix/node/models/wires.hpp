@@ -3,6 +3,8 @@
 // Every model here follows its part's data sheet, and records a warning where the part would misbehave.
 #pragma once
 
+#include "pin_history.hpp"
+
 #include "kube32/hardware/seam.hpp"
 #include "kube32/hardware/signal_seam.hpp"
 #include "kube32/hardware/simulation.hpp"
@@ -96,6 +98,7 @@ class Wires final : public Pins, public Thermometer, public EdgeInputs {
     KeysModel *keys = nullptr;
     Parts *parts = nullptr;
     Probes *probes = nullptr; // an entry changes only when its pin is set
+    PinHistory history;
     std::set<std::string> warnings;
 
   private:
