@@ -6,8 +6,8 @@ from functools import cache
 
 import wasmtime
 
+from kube32.client import turning_off
 from kube32.client.devices import RemoteDevice
-from kube32.deploy import outputs
 from kube32.hardware.peers import Peer
 from tests.devices import drivers
 from tests.unit.hardware.rig import ENGINE, Running
@@ -147,5 +147,4 @@ def remote_for(device, monkeypatch):
 
 
 async def turn_off(device, monkeypatch):
-    remote_for(device, monkeypatch)
-    return await outputs.turn_off(None, {"metadata": {"name": "a"}, "spec": {"image": "own"}})
+    return (await turning_off.turn_off(remote_for(device, monkeypatch))).problems

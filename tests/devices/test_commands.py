@@ -110,7 +110,7 @@ async def test_a_removal_turns_further_switches_off(monkeypatch):
         driver.action("set", pump=bool, lock=bool, other=bool)(values.update)
     """)
     (warning,) = await turn_off(device, monkeypatch)
-    assert warning.startswith("device/a: other stays on")
+    assert warning.startswith("other may still be on: the driver does not declare it")
     assert device.request("GET /")["readings"] == {"pump": False, "lock": True, "other": True}
 
 

@@ -1,5 +1,6 @@
 """The built-in drivers of Devices, from devices.yaml."""
 
+from functools import cache
 from hashlib import sha256
 from importlib.resources import files
 from typing import Any
@@ -52,6 +53,8 @@ RETRY_FIRST_S: int = _DATA["retry_first_s"]
 RETRY_MAX_S: int = _DATA["retry_max_s"]
 BUILT_IN_DIGITS: int = _DATA["built_in_digits"]
 UNLABELED_DIGESTS: tuple[str, ...] = tuple(_DATA["unlabeled_digests"])
+OUTDATED_CONDITION: str = _DATA["outdated_condition"]
+REMOVAL: dict[str, Any] = _DATA["removal"]
 REPORTS: dict[str, int] = _DATA["reports"]
 CALIBRATION: dict[str, int] = _DATA["calibration"]
 NO_READING: str = _DATA["no_reading"]
@@ -75,6 +78,7 @@ def readings_of(name: str, config: dict[str, Any]) -> dict[str, str]:
     }
 
 
+@cache
 def driver_digest(name: str) -> str:
     """The SHA-256 of a built-in driver's module, as in a Module's status."""
     return sha256(driver_module(name)).hexdigest()

@@ -381,6 +381,19 @@ unlabeled_digests: [
   "45ce06b56a8", "8c21293bb9a", "d223db6ba2d", "0d6c8bc5b57", "e9bab3a5d78", "33769b3045d", "63812a8ed7b",
   "0162fbf4323", "167007819b5", "e1636859085", "ddf3525ab44", "68632421622", "c8c2b5a672b"]
 
+# The condition of a Device whose built-in driver runs another module than its next pod would.
+outdated_condition: DriverOutdated
+
+# Before the pod of a user's driver is deleted with its Device or leaves its node, its outputs are turned off.
+removal:
+  block: {action: block, rule: its removal}
+  switched: [switch, valve, light, fan]  # the entities that `set` turns off with false
+  doors: [door, garage, gate]            # the classes of covers whose `stop` may be the pulse that also starts them
+  resting: [open, closed, stopped]       # the states of a cover that does not move
+  retry_ms: 1000
+  failing_ms: 3000        # how long an "off" that the driver cannot carry out is repeated
+  unresponsive_ms: 30000  # the same without a response; longer than it takes to declare the node lost
+
 # The control plane reads a driver's report (GET /) for the Device's health and for /metrics/devices.
 reports:
   check_ms: 60000     # between health checks, while the events on the Device's topic show no change

@@ -199,6 +199,7 @@ events:
   FailedCreate:     {type: Warning, message: "Error creating: {cause}"}
   SuccessfulCreate: {message: "Created pod: {pod}"}
   DeviceUnhealthy:  {reason: Unhealthy, type: Warning, message: "{cause}"}
+  OutputMayBeOn:    {type: Warning, message: "{problems}"}
   RulesRestarted:   {type: Warning, message: "Pod {pod} was deleted, and is replaced. To stop its rules, use kube32-cli rules delete"}
   DeviceHealthy:    {reason: Healthy, message: "The driver has a reading again"}
   SuccessfulDelete: {message: "Deleted pod: {pod}"}

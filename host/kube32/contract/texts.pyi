@@ -63,6 +63,7 @@ EventName: TypeAlias = Literal[
     "FailedCreate",
     "SuccessfulCreate",
     "DeviceUnhealthy",
+    "OutputMayBeOn",
     "RulesRestarted",
     "DeviceHealthy",
     "SuccessfulDelete",
@@ -377,6 +378,20 @@ class Devices:
         """device {name} has no driver pod"""
     def state_invalid(self) -> str:
         """the body is not a record of saved state"""
+    def may_be_on(self, *, output: object, cause: object) -> str:
+        """{output} may still be on: {cause}"""
+    def any_output(self) -> str:
+        """any output that it has"""
+    def unreachable(self) -> str:
+        """its node is not Ready"""
+    def not_running(self) -> str:
+        """its driver is not running"""
+    def unresponsive(self) -> str:
+        """its driver does not respond"""
+    def undeclared(self) -> str:
+        """the driver does not declare it as a switch"""
+    def not_stopped(self) -> str:
+        """only a cover with stop and a class that is not a door's is stopped"""
     def up_help(self) -> str:
         """Whether the driver of the Device has a reading."""
     def rules_up_help(self) -> str:

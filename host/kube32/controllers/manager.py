@@ -86,6 +86,7 @@ class Controllers:
             "Event",
             "PersistentVolumeClaim",
             "Device",
+            "Module",
             *_WORKLOADS,
         )
         watches = {kind: Informer(client, kind) for kind in kinds}

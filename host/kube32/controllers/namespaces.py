@@ -1,7 +1,7 @@
 """Empties namespaces that are deleted before they go.
 
-As in Kubernetes, pods go first, and conditions say what a namespace waits for. It does not wait for kinds whose
-definition was deleted meanwhile.
+As in Kubernetes, pods go first, and conditions say what a namespace waits for. Devices go with the pods.
+It does not wait for kinds whose definition was deleted meanwhile.
 """
 
 import asyncio
@@ -12,10 +12,12 @@ from kube32.client.queue import NotYet, WorkQueue
 from kube32.contract import NAMES, Resource
 from kube32.controllers.namespace_state import Remaining, conditions
 from kube32.controllers.served import ServedKinds
+from kube32.model.devices import is_own_driver
 from kube32.model.objects import Obj, is_deleting, name_of, spec_of, status_of, uid_of
 
 _RETRY_MAX_S = 15.0
 _WORKERS = 4
+_FIRST = (("kube32.io", "Device"), ("", "Pod"))
 
 
 class Namespaces:
@@ -69,10 +71,10 @@ class Namespaces:
             raise
 
     async def _empty(self, name: str) -> Remaining:
-        """Deletes the objects, pods before all others, and returns what is left."""
+        """Deletes the objects, pods and Devices before all others, and returns what is left."""
         remaining = Remaining()
         content = [r for r in self._kinds.with_verbs("list", "delete") if r.namespaced]
-        first = [r for r in content if r.kind == "Pod" and not r.group]
+        first = [r for r in content if (r.group, r.kind) in _FIRST]
         for kinds in (first, [r for r in content if r not in first]):
             for resource in kinds:
                 await self._delete_all(resource, name, remaining)
@@ -94,10 +96,13 @@ class Namespaces:
         remaining.add(resource, left)
 
     async def _delete(self, resource: Resource, namespace: str) -> None:
-        if "deletecollection" in resource.verbs:
+        is_pod = resource.kind == "Pod" and not resource.group
+        if "deletecollection" in resource.verbs and not is_pod:
             await self._client.delete_collection(resource, namespace, propagation="Background")
             return
-        for obj in (await self._client.list(resource, namespace, metadata_only=True)).items:
+        for obj in (await self._client.list(resource, namespace, metadata_only=not is_pod)).items:
+            if is_pod and is_own_driver(obj):
+                continue
             try:
                 await self._client.delete(resource, name_of(obj), namespace, propagation="Background")
             except ApiError as error:

@@ -9,7 +9,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.contract import NAMES
-from kube32.deploy import deletions, inventory, lookup, outputs, owners, replacing, snapshots, values
+from kube32.deploy import deletions, inventory, lookup, owners, replacing, snapshots, stopping_drivers, values
 from kube32.deploy import files as deploy_files
 from kube32.deploy import rule_pods as rule_sets
 from kube32.deploy.actions import Actions
@@ -200,18 +200,13 @@ async def _add_devices(actions: Actions, cluster: Cluster, found: Inventory, dev
         for device in devices:
             subject, node = f"device/{name_of(device)}", home_of(device)
             if found.is_down(node) and node in (found.nodes or ()):
-                actions.warnings.append(f"{subject} may run until node {node} reconnects")
-                actions.warnings += outputs.unsent_off(device, f"node {node} is not Ready")
+                actions.warnings.append(stopping_drivers.unreachable(device, node))
             else:
-                actions.add(partial(_turn_off, cluster, device))
+                actions.add(partial(stopping_drivers.prepare, cluster, device))
             actions.add(partial(_delete, cluster, device), subject, await fate_of(cluster, found, device))
-        drivers = [found.driver(name_of(device)) for device in devices if not found.is_down(home_of(device))]
-        actions.add(partial(operations_objects.wait_until_gone, cluster, list(filter(None, drivers))))
-
-
-async def _turn_off(cluster: Cluster, device: Obj) -> None:
-    for warning in await outputs.turn_off(cluster.client, device):
-        operations_objects.warn(warning)
+        for device in devices:
+            if (pod := found.driver(name_of(device))) and not found.is_down(home_of(device)):
+                actions.add(partial(stopping_drivers.wait, cluster, device, pod))
 
 
 async def _delete(cluster: Cluster, obj: Obj) -> None:

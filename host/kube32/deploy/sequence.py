@@ -10,12 +10,12 @@ from kube32.deploy import (
     entity_checks,
     hidden_files,
     notes,
-    outputs,
     planning,
     removal,
     replacing,
     saved_state,
     stale_rules,
+    stopping_drivers,
     values,
 )
 from kube32.deploy import rule_pods as rule_sets
@@ -27,6 +27,7 @@ from kube32.deploy.plan import Plan, Step
 from kube32.deploy.safe_edit import modules
 from kube32.deploy.values import Transfer
 from kube32.model.devices import home_of
+from kube32.model.devices import is_own_driver
 from kube32.model.objects import is_true, node_of
 from kube32.model.projects import WORKLOADS
 from kube32.model.rule_sets import rules_of
@@ -175,10 +176,12 @@ async def _apply_device(cluster: Cluster, plan: Plan, step: Step, transfer: Tran
     if transfer and transfer._choice:
         choice = await saved_state.hand_over(cluster, plan.inventory, step.before, transfer._choice)
         transfer = replace(transfer, _choice=choice)
-    if step.moves and step.before["spec"].get("image") and not plan.inventory.is_down(home_of(step.before)):
-        for warning in await outputs.turn_off(cluster.client, step.before):
-            warn(warning)
+    leaves = step.moves and not plan.inventory.is_down(home_of(step.before))
+    if leaves:
+        await stopping_drivers.prepare(cluster, step.before)
     await objects.apply(cluster, step.manifest, step.before)
+    if leaves and is_own_driver(pod := plan.inventory.driver(step.name)):
+        await stopping_drivers.wait(cluster, step.before, pod)
     return _outcome(step, transfer)
 
 

@@ -4,7 +4,7 @@ import orjson
 
 from kube32.contract import NAMES, text
 from kube32.contract.devices import DEFAULTS, DRIVERS, REPORTS, STRAPPING_PINS
-from kube32.model.objects import Obj, node_of, spec_of, status_of
+from kube32.model.objects import Obj, controller_of, labels_of, name_of, node_of, spec_of, status_of
 
 FIRST_MUX_ADDRESS = "0x70"
 
@@ -18,6 +18,21 @@ def built_in_of(spec: Obj) -> Obj:
 def driver_of(device: Obj) -> Obj:
     """The driver's entry in devices.yaml, with the defaults."""
     return DEFAULTS | built_in_of(spec_of(device))
+
+
+def is_own_driver(pod: Obj) -> bool:
+    """Whether it is the pod of a Device with a user's driver.
+
+    Only the Device controller deletes it, because its outputs must be turned off first.
+    """
+    owner = controller_of(pod) or {}
+    if (owner.get("apiVersion"), owner.get("kind")) != ("kube32.io/v1", "Device"):
+        return False
+    driver = labels_of(pod).get(NAMES.label_driver)
+    if name_of(pod) != f"{owner['name']}-driver" or not driver:
+        return False
+    containers = spec_of(pod).get("containers") or [{}]
+    return driver not in DRIVERS or containers[0].get("image") != NAMES.image_driver + driver
 
 
 def _service_spec(name: str) -> Obj:

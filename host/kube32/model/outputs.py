@@ -3,7 +3,7 @@
 A description is that of RemoteDevice.description. Its `outputs` are those that the driver serves at /outputs/NAME.
 """
 
-from kube32.contract.devices import setting_key
+from kube32.contract.devices import REMOVAL, setting_key
 from kube32.contract.mqtt import OUTPUT_TYPES
 from kube32.model.entities import mapping
 from kube32.model.objects import Obj
@@ -16,8 +16,7 @@ FADE = "over_s"
 """The member of `set` by which a driver declares that it fades."""
 FEATURES = ("speed_pct", "preset", "color", "effect")
 """Of a fan or a light. On the whole Device, those of a named output have its name as a prefix."""
-# The `stop` of a door may be the pulse that also starts it, and a cover without a class may be a door.
-_DOORS = ("door", "garage", "gate", None)
+_DOORS = (*REMOVAL["doors"], None)  # a cover without a class may be a door
 
 
 def further(entities: Obj) -> dict[str, str]:

@@ -535,9 +535,9 @@ def test_a_board_that_was_shut_down_is_reported(own_cluster):
     card.stop(signal.SIGTERM)
     assert "node card was shut down" in listed(house)["early"]["problems"]
     said = cli("remove", "early", "--yes", code=None)
-    assert 'device/early: "off" cannot be sent' in said and "has not confirmed" not in said
+    assert "device/early may run until node card reconnects" in said and "has not confirmed" not in said
     house.wait("/api/v1/nodes/card", lambda node: not is_true(node, "Ready"))
-    assert '"off" cannot be sent, because node card is not Ready' in cli("remove", "late", "--yes", code=None)
+    assert "device/late may run until node card reconnects" in cli("remove", "late", "--yes", code=None)
 
 
 def test_projects_names_saved_state_that_was_out_of_reach(house, tmp_path):

@@ -1,5 +1,6 @@
 #include "kube32/api/formats/devices.hpp"
 
+#include "kube32/api/objects.hpp"
 #include "kube32/generated/api_devices.hpp"
 #include "kube32/generated/names.hpp"
 
@@ -14,6 +15,16 @@ Value driver_of(const Value &device) {
     Value driver = Value::wrap(defaults);
     driver.update(built_in_of(device["spec"]));
     return driver;
+}
+
+bool is_own_driver(const Value &pod) {
+    const Value &owner = controller_of(pod), &driver = labels_of(pod)[names::label_driver];
+    if (!owner.is("kind", "Device") || !owner.is("apiVersion", "kube32.io/v1") ||
+        name_of(pod) != cat(owner["name"], "-driver") || !driver) {
+        return false;
+    }
+    return !Value::wrap(drivers).has(driver) ||
+           !pod.at("spec.containers").item(0).is("image", cat(names::image_driver, driver));
 }
 
 Value service_spec(std::string_view name) {

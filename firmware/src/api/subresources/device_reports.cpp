@@ -19,16 +19,17 @@ namespace {
 
 // The time limit includes waiting for the node's other pods, so those of a dead node time out together.
 async::Task<void> request_json(Cluster &cluster, std::string_view node_name, std::string target,
-                               size_t max_bytes, Value &json, bool &is_ok) {
+                               std::string_view body, size_t max_bytes, PodResponse &response) {
     const std::shared_ptr<NodeTraffic> node = cluster.forwarding->traffic_of(node_name);
     const async::Turn::Taken turn = co_await node->sampling.take();
-    const net::Client::Request request{.method = "GET", .target = target};
+    const net::Client::Request request{
+        .method = body.empty() ? "GET" : "POST", .target = target, .body = body};
     KubeletStream stream;
     stream.caller = Caller::user;
     stream.is_background = true;
     if (const Failure failure = co_await cluster.kubelets->request(node->name, request, stream); !failure) {
-        json = co_await stream.read_json(max_bytes);
-        is_ok = stream.status() == 200;
+        response.json = co_await stream.read_json(max_bytes);
+        response.status = stream.status();
     }
 }
 
@@ -76,13 +77,10 @@ async::Task<void> sample_device(Cluster &cluster, Value device, DeviceSamples &s
 }
 
 async::Task<void> sample_firings(Cluster &cluster, Value pod, std::string labels, DeviceSamples &samples) {
-    Value status;
-    bool is_ok = false;
-    co_await async::within(cluster.loop, devices::report_timeout_ms,
-                           request_json(cluster, pod.str("spec.nodeName"), cat("/proxy/", key_of(pod), "/"),
-                                        2 * devices::report_max_bytes, status, is_ok));
+    PodResponse status;
+    co_await request_from_pod(cluster, pod, "", {}, status);
     int64_t number = 0;
-    for (const Value &rule : status["rules"]) {
+    for (const Value &rule : status.json["rules"]) {
         number++;
         if (rule["fired"].is_number()) {
             samples.append(samples.rules_fired, cat("kube32_rules_fired_total", labels, "\",rule=\"", number,
@@ -133,17 +131,25 @@ async::Task<Answer> device_readings(Call &call) {
     co_return relayed;
 }
 
+async::Task<void> request_from_pod(Cluster &cluster, const Value &pod, std::string_view path,
+                                   std::string_view body, PodResponse &response) {
+    co_await async::within(cluster.loop, devices::report_timeout_ms,
+                           request_json(cluster, node_of(pod), cat("/proxy/", key_of(pod), "/", path), body,
+                                        2 * devices::report_max_bytes, response));
+}
+
 async::Task<Value> read_device_report(Cluster &cluster, Value device) {
-    Value report;
-    bool is_ok = false;
+    PodResponse response;
+    Value &report = response.json;
     if (device.is("status.phase", "Running")) {
         co_await async::within(cluster.loop, devices::report_timeout_ms,
                                request_json(cluster, device.str("status.nodeName"),
-                                            cat("/proxy/", key_of(device), "-driver/"),
-                                            devices::report_max_bytes, report, is_ok));
+                                            cat("/proxy/", key_of(device), "-driver/"), {},
+                                            devices::report_max_bytes, response));
     }
     if (!report["ok"].is_bool()) {
-        report = is_ok ? make_json("{ok:false,error:$}", text::devices::invalid_report) : Value();
+        report =
+            response.status == 200 ? make_json("{ok:false,error:$}", text::devices::invalid_report) : Value();
     }
     co_return report;
 }

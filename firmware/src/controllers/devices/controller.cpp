@@ -1,9 +1,11 @@
-// Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device.
+// Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device,
+// except the pod of a user's driver (removal.hpp).
 #include "kube32/controllers/controller.hpp"
 
 #include "guards.hpp"
 #include "health.hpp"
 #include "objects.hpp"
+#include "removal.hpp"
 
 #include "kube32/api/data/module_store.hpp"
 #include "kube32/api/formats/devices.hpp"
@@ -26,10 +28,11 @@ using namespace api;
 
 class DeviceController final : public Controller {
   public:
-    explicit DeviceController(Cluster &in) : Controller(in), health_(in, *this) {
+    explicit DeviceController(Cluster &in) : Controller(in), health_(in, *this), removals_(in, *this) {
         cluster.subscribe(Kind::ConfigMap, *this);
-        cluster.subscribe(Kind::Pod, *this);
         cluster.subscribe(Kind::Service, *this);
+        cluster.subscribe(Kind::Module, *this);
+        watch(Kind::Pod);
         watch(Kind::Device);
     }
 
@@ -42,17 +45,23 @@ class DeviceController final : public Controller {
             }
             return;
         }
+        if (kind == Kind::Module) {
+            return add_all(Kind::Device);
+        }
         std::string key = key_of(now ? now : old);
         if (kind == Kind::Pod) {
             key.resize(key.ends_with("-driver") ? key.rfind('-') : 0);
         }
-        if (kind == Kind::Device || cluster.get(Kind::Device, key)) {
+        if (kind == Kind::Device || cluster.get(Kind::Device, key) || devices::is_own_driver(now)) {
             add(key);
         }
     }
 
     Failure reconcile(std::string_view key) override {
         const Value owner = cluster.get(Kind::Device, key);
+        if (const Value pod = cluster.get(Kind::Pod, cat(key, "-driver")); has_lost_its_device(pod, owner)) {
+            removals_.start(key, pod);
+        }
         if (!owner || is_deleting(owner)) {
             retries_.erase(key);
             health_.forget(key);
@@ -66,6 +75,12 @@ class DeviceController final : public Controller {
     }
 
   private:
+    static bool has_lost_its_device(const Value &pod, const Value &owner) {
+        const bool is_leaving = is_deleting(owner) && !has_finalizer(owner, names::finalizer_orphan);
+        return devices::is_own_driver(pod) && !is_deleting(pod) &&
+               (is_leaving || !controller_of(pod).is("uid", uid_of(owner)));
+    }
+
     // Says so if an object has the name of one of the Device's, but another owner.
     static std::string conflict(const Value &owner, const Value &found) {
         return !found || controller_of(found).is("uid", uid_of(owner))
@@ -87,8 +102,13 @@ class DeviceController final : public Controller {
             return create_pod(key, owner, wanted);
         }
         if (const Value &labels = labels_of(wanted); !is_deleting(pod)) {
-            if (labels_of(pod)[device_generation_label] != labels[device_generation_label] ||
-                is_retry_due(key, pod)) {
+            const bool is_edited = labels_of(pod)[device_generation_label] != labels[device_generation_label];
+            if (is_edited && devices::is_own_driver(pod) &&
+                wanted.at("spec.nodeSelector")["kubernetes.io/hostname"] != node_of(pod)) {
+                removals_.start(key, pod);
+                return report(owner, pod, "Pending", text::devices::replacing.text);
+            }
+            if (is_edited || is_retry_due(key, pod)) {
                 return cluster.remove(pod);
             }
             if (device::set_guards(cluster, owner, pod) || labels_of(pod) != labels) {
@@ -99,6 +119,20 @@ class DeviceController final : public Controller {
         std::string_view message;
         const char *phase = device::state_of(pod, message);
         return report(owner, pod, phase, message);
+    }
+
+    // Whether a new pod of a built-in driver would get another module than this one runs.
+    bool is_outdated(const Value &owner, const Value &pod) const {
+        const Value stored = cluster.get(Kind::Module, cat("driver-", owner.at("spec.driver")));
+        const std::string_view running = annotation(pod, names::ann_wasm_sha256).str();
+        std::string_view next = stored.str("status.sha256").substr(0, devices::built_in_digits);
+        const bool is_replaceable = next.empty() || labels_of(stored)[names::label_built_in] == next;
+        for (const devices::DriverModule &driver : devices::modules) {
+            if (is_replaceable && owner.is("spec.driver", driver.name)) {
+                next = driver.digest;
+            }
+        }
+        return !owner.at("spec.image") && !running.empty() && !running.starts_with(next);
     }
 
     Failure create_pod(std::string_view key, const Value &owner, Value pod) {
@@ -262,15 +296,17 @@ class DeviceController final : public Controller {
         // The driver runs nevertheless: that Service may select it by its labels.
         const std::string taken = conflict(owner, cluster.get(Kind::Service, key_of(owner)));
         const std::string message = cat(cause, cause.empty() || taken.empty() ? "" : "; ", taken);
-        const Value status =
-            make_json("{phase:$,health:?,nodeName:?,podName:?,message:?,"
-                      "conditions:[{type:'Ready',status:$,observedGeneration:$}]}",
-                      phase, found["health"],
-                      named   ? named
-                      : bound ? bound
-                              : owner.at("status.nodeName"),
-                      name_of(pod), message, found.is("health", "Healthy") ? "True" : "False",
-                      owner.at("metadata.generation"));
+        Value status = make_json("{phase:$,health:?,nodeName:?,podName:?,message:?,"
+                                 "conditions:[{type:'Ready',status:$,observedGeneration:$}]}",
+                                 phase, found["health"],
+                                 named   ? named
+                                 : bound ? bound
+                                         : owner.at("status.nodeName"),
+                                 name_of(pod), message, found.is("health", "Healthy") ? "True" : "False",
+                                 owner.at("metadata.generation"));
+        if (is_outdated(owner, pod)) {
+            status.edit("conditions").push(make_json("{type:$,status:'True'}", devices::outdated_condition));
+        }
         if (status == owner["status"]) {
             return {};
         }
@@ -286,6 +322,7 @@ class DeviceController final : public Controller {
     }
 
     device::HealthChecks health_;
+    device::Removals removals_;
     // For a Device whose pod has ended: that pod's uid, its delay, and when it is replaced.
     Value retries_;
 };

@@ -1,5 +1,6 @@
 // The garbage collector: deletes objects whose owners are gone, and carries out Foreground and Orphan
 // deletions. Keys are KIND/NAMESPACE/NAME, or KIND/NAME.
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/finalizers.hpp"
 #include "kube32/controllers/workloads.hpp"
@@ -169,6 +170,9 @@ class GarbageCollector final : public Controller {
         }
         if (remaining) {
             return set_owners(object, remaining);
+        }
+        if (devices::is_own_driver(object)) {
+            return {};
         }
         const char *propagation = "Background";
         if (is_awaited && dependents_of(object)) {

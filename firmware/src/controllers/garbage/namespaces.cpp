@@ -1,5 +1,6 @@
 // Gives each namespace its ServiceAccount, and empties a namespace that is being deleted.
-// As in Kubernetes, pods go first, and conditions say what the namespace waits for.
+// As in Kubernetes, pods go first, and conditions say what the namespace waits for. Devices go with them.
+#include "kube32/api/formats/devices.hpp"
 #include "kube32/controllers/controller.hpp"
 #include "kube32/controllers/workloads.hpp"
 #include "kube32/generated/api_workloads.hpp"
@@ -112,11 +113,12 @@ class NamespaceController final : public Controller {
     bool delete_next(std::string_view ns, RemainingContent &left) {
         const bool has_pods = cluster.count(Kind::Pod, ns) != 0;
         for (const Resource &resource : resources()) {
-            if (!is_namespace_content(resource) || (has_pods && resource.id != Kind::Pod)) {
+            const bool goes_first = resource.id == Kind::Pod || resource.id == Kind::Device;
+            if (!is_namespace_content(resource) || (has_pods && !goes_first)) {
                 continue;
             }
             for (const Value &object : cluster.list(resource.id, ns)) {
-                if (!is_deleting(object)) {
+                if (!is_deleting(object) && !devices::is_own_driver(object)) {
                     left.failure = cluster.remove(object, {.propagation = "Background"});
                     if (!left.failure) {
                         return true;

@@ -161,7 +161,7 @@ types:
       nodeName: {type: string, doc: The node of the driver.}
       podName: {type: string, doc: The driver pod.}
       message: {type: string, doc: "Why the Device is not Running, or Unhealthy."}
-      conditions: {type: "[DeviceCondition]", merge: type, doc: "Ready is True while the Device is Healthy."}
+      conditions: {type: "[DeviceCondition]", merge: type, doc: "Ready is True while the Device is Healthy. DriverOutdated is present while a new pod of its built-in driver would run another module."}
   DeviceCondition:
     doc: A condition of the Device.
     fields:

@@ -1,4 +1,7 @@
-"""Keeps each Device's Service, driver pod and status. Garbage collection removes them with the Device."""
+"""Keeps each Device's Service, driver pod and status.
+
+Garbage collection removes them with the Device, except the pod of a user's driver (removal.py).
+"""
 
 import asyncio
 import re
@@ -12,6 +15,7 @@ from kube32.contract import NAMES, resource_of, text
 from kube32.contract.devices import (
     BUILT_IN_DIGITS,
     BUILT_IN_MEMORY,
+    OUTDATED_CONDITION,
     RETRY_FIRST_S,
     RETRY_MAX_S,
     driver_digest,
@@ -20,7 +24,8 @@ from kube32.contract.devices import (
 from kube32.controllers.devices.guards import guards_in, guards_of, with_guards
 from kube32.controllers.devices.health import HealthChecks
 from kube32.controllers.devices.objects import GENERATION_LABEL, pod_of, service_of, state_of
-from kube32.model.devices import driver_of
+from kube32.controllers.devices.removal import Removals, has_lost_its_device
+from kube32.model.devices import driver_of, is_own_driver
 from kube32.model.objects import (
     Key,
     Obj,
@@ -43,7 +48,7 @@ _NAMED_DEVICE = re.compile(r"\{([a-z0-9-]{1,57})\.")
 
 
 class DeviceController:
-    """`watches` has the informers of Device, Pod, Service and Node, and as `rules` that of the rules' ConfigMaps."""
+    """`watches` has the informers of Device, Pod, Service, Node, Namespace, Module, and `rules` (their ConfigMaps)."""
 
     def __init__(self, client: ApiClient, watches: Mapping[str, Informer], events: EventRecorder) -> None:
         self._client = client
@@ -51,22 +56,31 @@ class DeviceController:
         self._events = events
         self._queue: WorkQueue[Key] = WorkQueue()
         self.health = HealthChecks(client, self._queue)
+        self._removals = Removals(client, watches, events, self._queue)
         # For a Device whose pod has ended: that pod's uid, its delay, and when it is replaced.
         self._retries: dict[Key, tuple[str, int, float]] = {}
         watches["Device"].subscribe(lambda kind, device, old: self._queue.add(key_of(device)))
         watches["Pod"].subscribe(self._on_dependent)
         watches["Service"].subscribe(self._on_dependent)
         watches["rules"].subscribe(self._on_rules)
+        watches["Module"].subscribe(self._on_module)
 
     def _on_rules(self, kind: str, summary: Obj, old: Obj | None) -> None:
         for word in {*guards_in(summary), *guards_in(old)}:
             for output in word.split(","):
                 self._queue.add((namespace_of(summary), output.partition(".")[0]))
 
+    def _on_module(self, kind: str, module: Obj, old: Obj | None) -> None:
+        for key, device in self._watches["Device"].items.items():
+            if name_of(module) == _module_name(device):
+                self._queue.add(key)
+
     def _on_dependent(self, kind: str, obj: Obj, old: Obj | None) -> None:
         for name in (name_of(obj), name_of(obj).removesuffix("-driver")):
             if self._watches["Device"].get(namespace_of(obj), name):
                 self._queue.add((namespace_of(obj), name))
+        if is_own_driver(obj):
+            self._queue.add((namespace_of(obj), name_of(obj).removesuffix("-driver")))
 
     async def run(self) -> None:
         """Reconciles until cancelled."""
@@ -74,9 +88,13 @@ class DeviceController:
             await self._queue.run(self._sync)
         finally:
             await self.health.close()
+            await self._removals.close()
 
     async def _sync(self, key: Key) -> None:
         device = self._watches["Device"].get(*key)
+        pod = self._watches["Pod"].get(key[0], f"{key[1]}-driver")
+        if pod is not None and has_lost_its_device(pod, device or {}):
+            self._removals.start(key, pod)
         if device is None or is_deleting(device):
             self._retries.pop(key, None)
             self.health.forget(key)
@@ -105,14 +123,19 @@ class DeviceController:
             await self._client.create("Pod", with_guards(wanted, await guards_of(self._client, device)))
             self._events.event(device, "SuccessfulCreate", pod=name_of(wanted))
         else:
-            await self._update(device, pod, labels_of(wanted))
+            await self._update(device, pod, wanted)
 
-    async def _update(self, device: Obj, pod: Obj, labels: dict[str, str]) -> None:
+    async def _update(self, device: Obj, pod: Obj, wanted: Obj) -> None:
         namespace, name = key_of(pod)
-        is_outdated = labels_of(pod).get(GENERATION_LABEL) != labels[GENERATION_LABEL]
+        labels = labels_of(wanted)
+        is_edited = labels_of(pod).get(GENERATION_LABEL) != labels[GENERATION_LABEL]
+        stays = spec_of(wanted)["nodeSelector"].get("kubernetes.io/hostname") == node_of(pod)
         if is_deleting(pod):
             await self._report(device, pod, *state_of(pod))
-        elif is_outdated or self._is_retry_due(key_of(device), pod):
+        elif is_edited and is_own_driver(pod) and not stays:
+            self._removals.start(key_of(device), pod)
+            await self._report(device, pod, "Pending", text.devices.replacing())
+        elif is_edited or self._is_retry_due(key_of(device), pod):
             await self._client.delete("Pod", name, namespace, uid=uid_of(pod))
         elif labels_of(pod) != labels:
             await self._client.update("Pod", {**pod, "metadata": {**pod["metadata"], "labels": labels}})
@@ -135,6 +158,17 @@ class DeviceController:
         if now < due:
             self._queue.add_after(key, due - now)
         return now >= due
+
+    def _is_outdated(self, device: Obj, pod: Obj) -> bool:
+        """Whether a new pod of a built-in driver would get another module than this one runs."""
+        running = pod and annotation(pod, NAMES.ann_wasm_sha256)
+        if spec_of(device).get("image") or not running:
+            return False
+        module = self._watches["Module"].get("", _module_name(device)) or {}
+        digest = status_of(module).get("sha256", "")[:BUILT_IN_DIGITS]
+        if digest in ("", labels_of(module).get(NAMES.label_built_in)):
+            digest = driver_digest(spec_of(device)["driver"])
+        return not running.startswith(digest)
 
     async def _install(self, driver: str) -> bool:
         """Uploads a built-in driver, if its Module has no data or another version that the control plane installed.
@@ -181,6 +215,8 @@ class DeviceController:
         status: Obj = {name: value for name, value in fields.items() if value}
         ready = {"type": "Ready", "status": str(health == "Healthy")}
         status["conditions"] = [ready | {"observedGeneration": device["metadata"]["generation"]}]
+        if self._is_outdated(device, pod):
+            status["conditions"].append({"type": OUTDATED_CONDITION, "status": "True"})
         if status == status_of(device):
             return
         await self._client.update("Device", {**device, "status": status}, "status")
@@ -188,6 +224,10 @@ class DeviceController:
             self._events.event(device, "DeviceUnhealthy", cause=cause)
         elif health and status_of(device).get("health") == "Unhealthy":
             self._events.event(device, "DeviceHealthy")
+
+
+def _module_name(device: Obj) -> str:
+    return f"driver-{spec_of(device)['driver']}"
 
 
 def _adapt_to_built_in(device: Obj, pod: Obj) -> None:

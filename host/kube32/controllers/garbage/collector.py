@@ -15,6 +15,7 @@ from kube32.controllers.garbage.graph import Graph, Node, Owner, owners_of
 from kube32.controllers.garbage.owners import Found, Owners, named
 from kube32.controllers.garbage.watches import KindKey, Watches
 from kube32.controllers.served import ServedKinds
+from kube32.model.devices import is_own_driver
 from kube32.model.objects import Obj
 
 _LOG = logging.getLogger(__name__)
@@ -250,6 +251,8 @@ class GarbageCollector:
             await self._follow(resource, live, moved)
         elif solid:
             await self._release(resource, node, dangling | waiting)
+        elif resource.kind == "Pod" and is_own_driver(live):
+            return
         elif waiting and node.dependents:
             await self._break_circle(resource, node, live)
             await self._delete(resource, live, "Foreground")

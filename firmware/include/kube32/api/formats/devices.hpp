@@ -11,6 +11,9 @@ inline constexpr char first_mux_address[] = "0x70";
 Value built_in_of(const Value &spec);
 // The same with the defaults.
 Value driver_of(const Value &device);
+// Whether it is the pod of a Device with a user's driver. Only the Device controller deletes it, because its
+// outputs must be turned off first.
+bool is_own_driver(const Value &pod);
 // The spec of the Service of the Device with this name.
 Value service_spec(std::string_view name);
 // spec.i2c with its defaults; null if the Device is not on a bus.
