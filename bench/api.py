@@ -12,12 +12,13 @@ from typing import Any
 import aiohttp
 import orjson
 
-from bench.cluster import BenchCluster, Process, free_port
+from bench.cluster import BenchCluster, Process
 from bench.harness import Report, percentile, resident_bytes, sized
 from bench.load import NAME, Load, Rate, drive, tool
 from bench.programs import BenchFailed
 from kube32.client.api import ApiClient
 from kube32.client.kubeconfig import load_kubeconfig
+from kube32.system.sockets import free_port
 
 SPACE = "default"
 GET_AIM, SERVING_AIM_S, MEMORY_AIM_MB = 0.6, 1.5, 100

@@ -1,15 +1,13 @@
 """Real kube32-sim processes to measure, below a folder that goes with them; clients for them."""
 
-import asyncio
-import json
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from types import TracebackType
@@ -20,6 +18,7 @@ from bench.programs import BenchFailed
 from kube32.client.api import ApiClient
 from kube32.client.http import HttpTransport
 from kube32.client.kubeconfig import load_kubeconfig
+from kube32.client.node_folder import NodeFolder
 
 BIN = Path(sys.executable).parent
 START_S = 180.0
@@ -36,25 +35,23 @@ class Process:
     spawned: float
     facts: dict[str, Any] = field(default_factory=dict)
 
-    @property
-    def ready_file(self) -> Path:
-        """Written by kube32-sim when its node is Ready."""
-        return self.folder / "ready.json"
-
     async def until_ready(self) -> float:
         """Waits for the ready file; seconds since the process was spawned."""
-        while not self.ready_file.exists():
-            self.check()
-            await asyncio.sleep(0.002)
-        taken = time.perf_counter() - self.spawned
-        self.facts = json.loads(self.ready_file.read_text())
-        return taken
+        if (facts := await NodeFolder(self.folder).ready(self._is_starting, START_S)) is None:
+            raise self._failure()
+        self.facts = facts
+        return time.perf_counter() - self.spawned
 
     def check(self) -> None:
         """BenchFailed when it has ended or takes too long to start."""
-        late = time.perf_counter() - self.spawned > START_S
-        if self.popen.poll() is not None or late:
-            raise BenchFailed(f"{self.name} did not start:\n{(self.folder / 'log.txt').read_text()}")
+        if not self._is_starting():
+            raise self._failure()
+
+    def _is_starting(self) -> bool:
+        return self.popen.poll() is None and time.perf_counter() - self.spawned <= START_S
+
+    def _failure(self) -> BenchFailed:
+        return BenchFailed(f"{self.name} did not start:\n{NodeFolder(self.folder).log()}")
 
     def stop(self) -> None:
         """Ends the process, in order when it can."""
@@ -100,12 +97,11 @@ class BenchCluster:
         self.processes.append(process)
         return process
 
-    def sim(self, name: str, *arguments: str, program: Path = BIN / "kube32-sim") -> Process:
-        """Starts kube32-sim, or what takes its options; `until_ready` waits for it."""
-        folder = self.folder / name
-        (folder / "ready.json").unlink(missing_ok=True)
-        command = [str(program), "--name", name, "--data-dir", str(folder)]
-        return self.spawn(name, *command, "--ready-file", str(folder / "ready.json"), *arguments)
+    def sim(
+        self, name: str, *arguments: str, program: Path = BIN / "kube32-sim", under: Sequence[str] = ()
+    ) -> Process:
+        """Starts kube32-sim, or what takes its options, `under` a profiler's command; `until_ready` waits for it."""
+        return self.spawn(name, *under, str(program), *NodeFolder(self.folder / name).prepare(), *arguments)
 
     def join(self, name: str, program: Path = BIN / "kube32-sim", *options: str) -> Process:
         """Starts a worker of "control"."""
@@ -128,10 +124,3 @@ class BenchCluster:
         """A client with the admin's rights; its transport is to be closed."""
         access = load_kubeconfig(self.folder / "control" / "kubeconfig")
         return ApiClient(HttpTransport(access.server, ssl_context=access.ssl_context, token=access.token))
-
-
-def free_port() -> int:
-    """A port of loopback that nobody listens on now."""
-    with socket.socket() as sock:
-        sock.bind(("127.0.0.1", 0))
-        return int(sock.getsockname()[1])

@@ -40,9 +40,8 @@ async def run() -> Path:
 
 async def _keys(report: Report, program: Path) -> None:
     with BenchCluster() as cluster:
-        callgrind, folder = Callgrind(cluster.folder), cluster.folder / "control"
-        files = ("--data-dir", str(folder), "--ready-file", str(folder / "ready.json"))
-        process = cluster.spawn("control", *callgrind.command, str(program), *files, *_CONTROL_PLANE)
+        callgrind = Callgrind(cluster.folder)
+        process = cluster.sim("control", *_CONTROL_PLANE, program=program, under=callgrind.command)
         await process.until_ready()
         client, pid = cluster.client(), process.popen.pid
         try:

@@ -17,13 +17,14 @@ from kube32_build.compile.build import build
 
 from bench import pods
 from bench.callgrind import Callgrind, Profile
-from bench.cluster import BIN, BenchCluster, free_port
+from bench.cluster import BIN, BenchCluster
 from bench.harness import OUTPUT, Report, sized
 from bench.link import plaintext_token
 from bench.move import SPACE, pod_of, push, until_running
 from bench.programs import output
 from kube32.client.kubeconfig import load_kubeconfig
 from kube32.contract import LIMITS
+from kube32.system.sockets import free_port
 
 HANDSHAKES, MIGRATIONS, PODS = sized(8, 1), sized(4, 1), sized(3, 1)
 IDLE_S = sized(60.0, 0.5)
@@ -85,12 +86,12 @@ class _ControlPlane:
         self._callgrind = Callgrind(cluster.folder)
         self._plain = f"127.0.0.1:{free_port()}"
         self._migrations = 0
-        self._process = cluster.spawn(
+        self._process = cluster.sim(
             "control",
-            *self._callgrind.command,
-            *(str(program), "--name", "control", "--control-plane", "--enable-flash", "--no-ingress"),
-            *("--data-dir", str(folder), "--ready-file", str(folder / "ready.json")),
+            *("--control-plane", "--enable-flash", "--no-ingress"),
             *("--listen", "127.0.0.1:0", "--plain", self._plain),
+            program=program,
+            under=self._callgrind.command,
         )
 
     async def populate(self) -> None:

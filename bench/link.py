@@ -7,12 +7,13 @@ import orjson
 from kube32_build.compile.build import build, need_32_bits
 
 from bench import pods
-from bench.cluster import BenchCluster, free_port
+from bench.cluster import BenchCluster
 from bench.harness import Report, machine_load, sized
 from bench.move import SPACE, move_pod, pod_of, push, until_running
 from bench.programs import BenchFailed
 from kube32.client.api import ApiClient
 from kube32.contract import JOIN_PATH
+from kube32.system.sockets import free_port
 
 ROUNDS = sized(30, 1)
 LINKS = ("tls", "plaintext")

@@ -14,7 +14,7 @@ from contextlib import asynccontextmanager, redirect_stdout
 from pathlib import Path
 from typing import Any
 
-from bench.cluster import BIN, BenchCluster, Process, free_port
+from bench.cluster import BIN, BenchCluster, Process
 from bench.harness import Report, resident_bytes, sized
 from bench.programs import BenchFailed
 from kairon.ctl.cluster import Cluster
@@ -27,6 +27,7 @@ from kairon.runtime.fake import Fake
 from kairon.runtime.main import Daemon
 from kube32.client.api import ApiClient
 from kube32.client.objects import Resource
+from kube32.system.sockets import free_port
 
 NODES, FEW, MANY, MOVES = sized(20, 2), sized(50, 2), sized(200, 4), sized(50, 2)
 SPACE = "default"

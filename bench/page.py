@@ -74,13 +74,9 @@ async def run() -> Path:
         return report.finish()
     program = build("native", target="k32node") / "k32node"
     with BenchCluster() as cluster:
-        callgrind, folder = Callgrind(cluster.folder), cluster.folder / NODE
-        node = cluster.spawn(
-            NODE,
-            *(*callgrind.command, str(program), "--name", NODE, "--control-plane", "--no-ingress"),
-            *("--data-dir", str(folder), "--ready-file", str(folder / "ready.json")),
-            *("--listen", "127.0.0.1:0", "--hardware", "devkit"),
-        )
+        callgrind = Callgrind(cluster.folder)
+        options = ("--control-plane", "--no-ingress", "--listen", "127.0.0.1:0", "--hardware", "devkit")
+        node = cluster.sim(NODE, *options, program=program, under=callgrind.command)
         await node.until_ready()
         url, client = _deploy(cluster.folder), cluster.client()
         try:

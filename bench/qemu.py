@@ -18,7 +18,7 @@ import aiohttp
 from kube32_build.guest import guest
 from kube32_build.rigs.guest_processes import kill_guests
 
-from bench.cluster import BIN, BenchCluster, free_port
+from bench.cluster import BIN, BenchCluster
 from bench.harness import Report, machine_load, sized
 from bench.programs import BenchFailed
 from bench.qemu_bare import BareGuest, Trace
@@ -30,6 +30,7 @@ from kairon.runtime import records
 from kairon.runtime.qemu.host import Certificates
 from kairon.ui.sandboxes import guest_session
 from kube32.client.objects import status_of
+from kube32.system.sockets import free_port
 
 MIGRATIONS, STARTS = sized(9, 1), sized(5, 1)
 NODES = {"a": "127.0.43.1", "b": "127.0.43.2"}

@@ -8,7 +8,7 @@ from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 
-from bench.cluster import BenchCluster, Process, free_port
+from bench.cluster import BenchCluster, Process
 from bench.programs import BenchFailed
 from kairon.runtime.qemu.command import command, credentials
 from kairon.runtime.qemu.host import PROGRAM, Host
@@ -16,6 +16,7 @@ from kairon.runtime.qemu.monitor import Monitor
 from kairon.runtime.qemu.transfer import FIRST_DOWNTIME_MS
 from kairon.runtime.records import Machine
 from kairon.runtime.vmm import ENDED
+from kube32.system.sockets import free_port
 
 _STOPPED, _RESUMED = "vm_state_notify running 0", "vm_state_notify running 1"
 _LOADED = "process_incoming_migration_co_end"

@@ -11,13 +11,14 @@ from pathlib import Path
 import aiohttp
 import wasmtime
 
-from bench.cluster import BenchCluster, free_port
+from bench.cluster import BenchCluster
 from bench.harness import ROOT, Report, sized
 from bench.load import Load, Rate, drive, tool
 from bench.programs import BenchFailed
 from bench.same_answers import PIECE, PIECES
 from kube32.client.api import ApiClient
 from kube32.model.objects import Obj
+from kube32.system.sockets import free_port
 
 SPACE = "default"
 ECHO_AIM, STREAM_AIM = 0.5, 0.9

@@ -16,6 +16,7 @@ from types import TracebackType
 from typing import Self
 
 from bench.programs import BenchFailed, output
+from kube32.system.sockets import free_port
 
 try:
     import sqlite3
@@ -75,7 +76,7 @@ class Etcd:
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
-        self._port = _free_port()
+        self._port = free_port()
         self._popen: subprocess.Popen[bytes] | None = None
 
     @staticmethod
@@ -86,7 +87,7 @@ class Etcd:
         return output(["etcd", "--version"]).splitlines()[0]
 
     def __enter__(self) -> Self:
-        url, peer = f"http://127.0.0.1:{self._port}", f"http://127.0.0.1:{_free_port()}"
+        url, peer = f"http://127.0.0.1:{self._port}", f"http://127.0.0.1:{free_port()}"
         log = (self._folder / "etcd.log").open("wb")
         self._popen = subprocess.Popen(
             [
@@ -151,9 +152,3 @@ def _put(port: int, number: int, each: int, value: bytes) -> None:
                 answer += piece
             if not answer.startswith(b"HTTP/1.1 200"):
                 raise BenchFailed(answer.decode(errors="replace"))
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])

@@ -9,12 +9,14 @@ from pathlib import Path
 import wasmtime
 
 from bench.callgrind import Callgrind
-from bench.cluster import BenchCluster, free_port
+from bench.cluster import BenchCluster
 from bench.harness import OUTPUT, Report, percentile, sized
 from bench.link import plaintext_token
 from bench.move import SPACE, push, until_running
 from kube32.client.api import ApiClient
 from kube32.client.board import RemoteBoard
+from kube32.client.node_folder import NodeFolder
+from kube32.system.sockets import free_port
 
 EDGES, FRAMES = sized(100, 2), sized(10, 2)
 # A request ends with a kind (1 for SPI, 2 for the strip) and a count. The response has the delay of each edge.
@@ -109,12 +111,9 @@ async def instructions(report: Report, program: Path) -> None:
 
 
 async def _count(report: Report, cluster: BenchCluster, client: ApiClient, worker: list[str]) -> None:
-    callgrind, folder = Callgrind(cluster.folder), cluster.folder / "counted"
-    process = cluster.spawn(
-        "counted",
-        *(*callgrind.command, *worker, "--name", "counted", "--hardware", "devkit"),
-        *("--data-dir", str(folder), "--ready-file", str(folder / "ready.json")),
-    )
+    callgrind = Callgrind(cluster.folder)
+    options = NodeFolder(cluster.folder / "counted").prepare()
+    process = cluster.spawn("counted", *callgrind.command, *worker, *options, "--hardware", "devkit")
     await process.until_ready()
     await _start(client, "counted")
 

@@ -32,6 +32,7 @@ from kube32.sim.clusters import process_of
 sys.path.insert(0, str(Path(__file__).resolve().parent))
 from demo_core import Core, CoreFailed
 
+from kube32.client.node_folder import NodeFolder
 from kube32.console.errors import UserError
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -194,28 +195,13 @@ class Demo:
 
     def start(self, name: str, *arguments: str, program: Path = BIN / "kube32-sim") -> dict[str, Any]:
         """Starts one node and waits for its ready file."""
-        folder = self.state / name
-        folder.mkdir(parents=True, exist_ok=True)
-        ready = folder / "ready.json"
-        ready.unlink(missing_ok=True)
-        command = [
-            str(program),
-            "--name",
-            name,
-            "--data-dir",
-            str(folder),
-            "--ready-file",
-            str(ready),
-        ]
-        log = (folder / "log.txt").open("wb")
-        process = subprocess.Popen([*command, *arguments], stdout=log, stderr=log, start_new_session=True)
+        folder = NodeFolder(self.state / name)
+        command = [str(program), *folder.prepare(), *arguments]
+        with folder.log_file.open("wb") as log:
+            process = subprocess.Popen(command, stdout=log, stderr=log, start_new_session=True)
         self.processes.append(process)
-        deadline = time.monotonic() + START_S
-        while not ready.exists():
-            if process.poll() is not None or time.monotonic() > deadline:
-                raise DemoFailed(f"{name} did not start:\n{(folder / 'log.txt').read_text()}")
-            time.sleep(0.02)
-        facts: dict[str, Any] = json.loads(ready.read_text())
+        if (facts := folder.wait(lambda: process.poll() is None, START_S)) is None:
+            raise DemoFailed(f"{name} did not start:\n{folder.log()}")
         return facts
 
     def run(self, *command: str, expect: int = 0, show: bool = True) -> str:

@@ -11,7 +11,6 @@ import socket
 import ssl
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
@@ -25,6 +24,7 @@ import wasmtime
 import yaml
 from hypothesis import HealthCheck, settings
 
+from kube32.client.node_folder import NodeFolder
 from kube32.client.quick_import import collect_seldom
 from tests import leases, warm
 from tests.lane import examples
@@ -151,32 +151,17 @@ class SimCluster:
                 self.control_plane_name = name
             if self.control_plane_kind == "firmware" and program.name == "kube32-sim":
                 program, arguments = node_program(), ("--control-plane", *arguments)
-        folder = self.folder / name
-        folder.mkdir(parents=True, exist_ok=True)
-        ready = folder / "ready.json"
-        ready.unlink(missing_ok=True)
-        command = [
-            str(program),
-            "--name",
-            name,
-            "--data-dir",
-            str(folder),
-            "--ready-file",
-            str(ready),
-        ]
+        folder = NodeFolder(self.folder / name)
+        command = [str(program), *folder.prepare()]
         if not keeps and "--enable-flash" not in arguments:
             command.append("--ephemeral")
-        started = warm.start([*command, *arguments], folder / "log.txt", long_leases=self.long_leases)
-        process = Process(name, folder, started)
+        started = warm.start([*command, *arguments], folder.log_file, long_leases=self.long_leases)
+        process = Process(name, folder.path, started)
         self.processes[name] = process
-        deadline = time.monotonic() + timeout_s
-        while wait and not ready.exists():
-            assert process.popen.poll() is None and time.monotonic() < deadline, (
-                f"{name} did not start:\n{process.log}"
-            )
-            time.sleep(0.02)
         if wait:
-            process.facts = json.loads(ready.read_text())
+            facts = folder.wait(lambda: started.poll() is None, timeout_s)
+            assert facts is not None, f"{name} did not start:\n{process.log}"
+            process.facts = facts
         return process
 
     def control_plane(self, name: str = "control", *arguments: str, keeps: bool = False) -> Process:

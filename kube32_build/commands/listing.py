@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dataclasses import asdict
 
 from kube32.boards.catalog import Board
+from kube32.console.output import aligned
 
 _TITLES = ("BOARD", "CHIP", "FLASH", "PSRAM", "HEAP", "NETWORK", "DESCRIPTION")
 _NOTE = (
@@ -15,8 +16,7 @@ _NOTE = (
 def table(found: Sequence[Board]) -> str:
     """A line for each board. HEAP is what the core and its pods have of the chip's own RAM."""
     rows = [_TITLES, *map(_row, found)]
-    widths = [max(len(row[column]) for row in rows) for column in range(len(_TITLES))]
-    return "".join("  ".join(map(str.ljust, row, widths)).rstrip() + "\n" for row in rows)
+    return "".join(f"{line}\n" for line in aligned(rows, gap=2))
 
 
 def as_json(found: Sequence[Board]) -> str:

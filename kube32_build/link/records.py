@@ -4,7 +4,6 @@ import hashlib
 import json
 import os
 import secrets
-import socket
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
@@ -173,10 +172,5 @@ def free_numbers() -> tuple[int, ...]:
 
 
 def _free_port(first: int, taken: set[int]) -> int:
-    for port in range(first, first + _PORTS_TRIED):
-        with suppress(OSError), socket.socket() as probe:
-            sockets.check_no_overlap(NAMES.address, port)
-            sockets.bind_as_server(probe, (NAMES.address, port))
-            if port not in taken:
-                return port
-    raise UserError(f"no port from {first} to {first + _PORTS_TRIED - 1} is free on loopback")
+    untaken = (port for port in range(first, first + _PORTS_TRIED) if port not in taken)
+    return sockets.free_port(NAMES.address, untaken)

@@ -11,14 +11,17 @@ from pathlib import Path
 from typing import Any, Self, TypeVar
 
 import requests
+from kube32.client.node_folder import NodeFolder
 from kube32.console.errors import UserError
 from kube32.model.objects import is_true
-from kube32_build.rigs.kubernetes import HOST, Kubernetes, free_port, program
+from kube32.system.sockets import free_port
+from kube32_build.rigs.kubernetes import HOST, Kubernetes, program
 
 T = TypeVar("T")
 BIN = Path(sys.executable).parent
 # An EndpointSlice cannot name loopback. Nothing connects to this documentation address: there is no kube-proxy.
 PUBLISHED = "192.0.2.1"
+_START_S = 180
 
 
 class Fleet:
@@ -128,11 +131,10 @@ class Fleet:
         self._node(name, node, "--worker", "--kubeconfig", self.folder / site / "worker.kubeconfig", *flags)
 
     def _node(self, name: str, node: Path, *flags: str | Path) -> None:
-        ready = self.folder / f"{name}.ready"
-        self.start(
-            name, node, "--name", name, "--data-dir", self.folder / name, "--ready-file", ready, *flags
-        )
-        self.until(f"node {name} is Ready", ready.exists)
+        folder = NodeFolder(self.folder / name)
+        self.start(name, node, *folder.prepare(), *flags)
+        if folder.wait(lambda: self.processes[name].poll() is None, _START_S) is None:
+            raise UserError(f"node {name} did not start:\n{self.log(name)}")
 
     def account(self, site: str, port: int | None = None) -> Path:
         """Applies the bridge's manifests and returns its kubeconfig. `port` is that of a proxy for Kubernetes."""

@@ -3,7 +3,6 @@
 import json
 import os
 import shutil
-import socket
 import ssl
 import subprocess
 import time
@@ -16,6 +15,7 @@ from typing import Self
 from kube32.api.identity import pki
 from kube32.console.errors import UserError
 from kube32.contract import LIMITS, paths
+from kube32.system.sockets import free_port
 from kube32_build.system_packages import MissingPackages
 
 HOST = "127.0.0.1"
@@ -35,12 +35,6 @@ def program(name: str) -> str:
         package = "kubernetes-server" if name.startswith("kube-") else _PACKAGES.get(name, name)
         raise MissingPackages([package], conda=package not in ("docker-registry", "tgt"))
     return found
-
-
-def free_port() -> int:
-    """Returns a loopback port that is free now."""
-    with socket.create_server((HOST, 0)) as listener:
-        return int(listener.getsockname()[1])
 
 
 class Kubernetes:

@@ -1,16 +1,15 @@
 """Steps of the journey (see conftest.py) and of the macOS test. They run on every system."""
 
 import json
-import socket
 import subprocess
 import time
 import urllib.error
 import urllib.request
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
-from random import SystemRandom
 
 from kube32.client.kubeconfig import load_kubeconfig
+from kube32.system.sockets import free_port
 from tests.patience import PATIENCE_S
 
 DEFAULT = "/api/v1/namespaces/default"
@@ -42,14 +41,6 @@ def index(request):
     with open(job["path"], "rb") as file:
         return {"text": file.read().decode()}
 """
-
-
-def free_port():
-    """Below the ports of outgoing connections, so that it is still free after a restart."""
-    for port in SystemRandom().sample(range(10_000, 20_000), 100):
-        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            return port
-    raise AssertionError("no port is free")
 
 
 def eventually(check):

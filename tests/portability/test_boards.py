@@ -9,9 +9,10 @@ from contextlib import ExitStack
 
 import pytest
 
+from kube32.system.sockets import free_port
 from tests.patience import PATIENCE_S
 from tests.portability import journey
-from tests.portability.journey import Api, eventually, free_port, readable_by_others, up
+from tests.portability.journey import Api, eventually, readable_by_others, up
 from tests.unit.build.device import images
 from tests.unit.build.device.chip import Chip, Mode
 from tests.unit.build.device.wires import connected

@@ -9,8 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from kube32.system.sockets import free_port
 from tests.patience import PATIENCE_S
-from tests.portability.journey import DEFAULT, Api, eventually, free_port, passes_test, readable_by_others, up
+from tests.portability.journey import DEFAULT, Api, eventually, passes_test, readable_by_others, up
 from tests.portability.users import HOME
 
 pytestmark = pytest.mark.tier("nightly")

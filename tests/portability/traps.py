@@ -12,9 +12,9 @@ from pathlib import Path
 
 from kube32.formats.times import rfc3339
 from kube32.kubelet.inputs.volumes import Volumes
-from kube32.sim.addresses import is_free
 from kube32.system import confined, files, loop, names, processes
 from kube32.system.disk import write_atomic
+from kube32.system.sockets import is_free
 
 READER = """
 import pathlib, sys, time

@@ -9,7 +9,7 @@ import click
 from kube32.cli.options import PATH, output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
-from kube32.console.output import print_json
+from kube32.console.output import print_json, print_table
 from kube32.operations.names import plain_name
 
 _SHOWN_DIGITS = 12
@@ -44,9 +44,7 @@ def status(context: click.Context, nodes: Sequence[str], selector: str, output: 
             else (one.node, one.version, "-", "-", "-", "simulator node (no firmware)")
             for one in found
         ]
-        widths = [max(len(row[at]) for row in rows) for at in range(len(rows[0]))]
-        for row in rows:
-            print("   ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip())
+        print_table(rows)
         return 0
 
     run_in_cluster(context.obj, verb, any_release=True)

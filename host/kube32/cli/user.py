@@ -8,7 +8,7 @@ import click
 from kube32.cli.options import output_option, wants_json
 from kube32.client.cluster import Cluster, run_in_cluster
 from kube32.console.errors import UserError
-from kube32.console.output import print_json
+from kube32.console.output import print_json, print_table
 
 
 @click.group()
@@ -80,9 +80,7 @@ def user_list(context: click.Context, output: str) -> None:
         for row in rows:
             roles, groups = ", ".join(row["roles"]) or "<none>", ", ".join(row["groups"]) or "<none>"
             table.append((row["name"], roles, groups, row["credential"], row["created"] or "<unknown>"))
-        widths = [max(len(line[at]) for line in table) for at in range(len(table[0]))]
-        for line in table:
-            print("   ".join(cell.ljust(width) for cell, width in zip(line, widths, strict=True)).rstrip())
+        print_table(table)
         return 0
 
     run_in_cluster(context.obj, verb)

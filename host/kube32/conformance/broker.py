@@ -24,6 +24,7 @@ from cryptography.x509.oid import NameOID
 from kube32.conformance.errors import Unmet
 from kube32.contract import paths
 from kube32.system import processes
+from kube32.system.sockets import free_port
 from kube32.system.tether import tether
 
 if TYPE_CHECKING:
@@ -61,10 +62,7 @@ def self_signed(name: str) -> tuple[str, str]:
 
 
 def _free_port() -> int:
-    for port in itertools.islice(_candidates, len(_PORTS)):
-        with suppress(OSError), socket.create_server((HOST, port)):
-            return port
-    raise Unmet(f"no port from {_PORTS[0]} to {_PORTS[-1]} is free for mosquitto")
+    return free_port(HOST, itertools.islice(_candidates, len(_PORTS)))
 
 
 class Broker:

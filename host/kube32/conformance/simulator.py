@@ -8,11 +8,10 @@ from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any, ClassVar
 
-import orjson
-
+from kube32.client.node_folder import NodeFolder
 from kube32.conformance.errors import CannotRun
 from kube32.model.objects import Obj
-from kube32.system import files, processes
+from kube32.system import processes
 from kube32.system.tether import tether
 
 SIMULATOR = (sys.executable, "-P", "-m", "kube32.sim")
@@ -36,21 +35,11 @@ class NodeProcess:
 
     async def start(self, *options: str, token: str = "") -> Obj:
         """Waits until the node is Ready, and returns the content of its ready file. Raises CannotRun."""
-        self.folder.mkdir(parents=True, exist_ok=True)
-        ready, log = self.folder / "ready.json", self.folder / "log.txt"
-        files.remove(ready)
+        node = NodeFolder(self.folder)
         environment = {name: value for name, value in os.environ.items() if name not in _VARIABLES}
         environment |= {"KUBE32_TOKEN": token} if token else {}
-        arguments = (
-            "--name",
-            self.name,
-            "--data-dir",
-            str(self.folder),
-            "--ready-file",
-            str(ready),
-            *options,
-        )
-        with log.open("wb") as output:
+        arguments = (*node.prepare(), *options)
+        with node.log_file.open("wb") as output:
             if NodeProcess.fork and tuple(self._program) == SIMULATOR:
                 process = self._process = await NodeProcess.fork(arguments, environment, output)
             else:
@@ -65,13 +54,9 @@ class NodeProcess:
                     **processes.DETACHED,  # it must outlive Ctrl-C until the cleanup is complete
                 )
                 self._untether = tether(process)
-        deadline = asyncio.get_running_loop().time() + _START_S
-        while not ready.exists():
-            if process.returncode is not None or asyncio.get_running_loop().time() > deadline:
-                last = log.read_text(errors="replace").strip().rpartition("\n")[2]
-                raise CannotRun(f"the simulated node {self.name} did not start: {last or 'no output'}")
-            await asyncio.sleep(0.05)
-        facts: Obj = orjson.loads(files.read_shared(ready))
+        if (facts := await node.ready(lambda: process.returncode is None, _START_S)) is None:
+            last = node.log().strip().rpartition("\n")[2]
+            raise CannotRun(f"the simulated node {self.name} did not start: {last or 'no output'}")
         return facts
 
     async def stop(self, number: signal.Signals = processes.KILL) -> None:

@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from kube32.contract import NAMES
+from kube32.model import label_selectors
 from kube32.model.needs import granted_capabilities, volume_claims
 from kube32.model.objects import Obj, annotation, labels_of, name_of, spec_of
 
@@ -43,20 +44,10 @@ def matches_term(node: Obj, term: Obj) -> bool:
 
 
 def _holds(labels: Mapping[str, str], expression: Obj) -> bool:
-    value = labels.get(str(expression.get("key")))
-    values = expression.get("values") or []
-    match expression.get("operator"):
-        case "In":
-            return value in values
-        case "NotIn":
-            return value not in values
-        case "Exists":
-            return value is not None
-        case "DoesNotExist":
-            return value is None
-        case "Gt" | "Lt" as operator:
-            return _compares(value, operator, values)
-    return False
+    """Only node selectors have the operators Gt and Lt."""
+    if (operator := expression.get("operator")) in ("Gt", "Lt"):
+        return _compares(labels.get(str(expression.get("key"))), operator, expression.get("values") or [])
+    return label_selectors.holds(expression, labels)
 
 
 def _compares(value: str | None, operator: str, values: list[str]) -> bool:

@@ -4,7 +4,7 @@ import sys
 
 from kube32.client.cluster import Cluster
 from kube32.client.exceptions import last_exceptions
-from kube32.console.output import print_json
+from kube32.console.output import print_json, print_table
 from kube32.contract import NAMES, text
 from kube32.deploy import files, homing, inventory, stale_rules
 from kube32.deploy.change import destination_of, stop_of
@@ -181,9 +181,7 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
         nodes, rules, programs = (",".join(item[key]) or "<none>" for key in ("nodes", "rules", "programs"))
         status = _status(item)
         table.append([item["name"] or "<none>", nodes, str(len(item["devices"])), rules, programs, status])
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    for row in table:
-        print("   ".join(map(str.ljust, row, widths)).rstrip())
+    print_table(table)
     if pages := [f"{item['name']}: {item['page']}" for item in items if "page" in item]:
         print("\nPages:", *pages, sep="\n")
     if raised := [(item["name"], last) for item in items for last in item["exceptions"]]:

@@ -8,11 +8,12 @@ from kube32.model.objects import Obj
 def selects(selector: Obj, labels: Mapping[str, str]) -> bool:
     """Whether the selector matches these labels. An empty one matches all."""
     return all(labels.get(k) == v for k, v in (selector.get("matchLabels") or {}).items()) and all(
-        _holds(rule, labels) for rule in selector.get("matchExpressions") or ()
+        holds(rule, labels) for rule in selector.get("matchExpressions") or ()
     )
 
 
-def _holds(rule: Obj, labels: Mapping[str, str]) -> bool:
+def holds(rule: Obj, labels: Mapping[str, str]) -> bool:
+    """Whether one of the matchExpressions is true of these labels. An unknown operator never is."""
     value, values = labels.get(str(rule.get("key"))), rule.get("values") or []
     match rule.get("operator"):
         case "In":

@@ -9,6 +9,7 @@ import hashlib
 import re
 
 from kube32.contract import NAMES
+from kube32.formats import leb128
 from kube32.model.objects import Obj, annotation
 
 REFERENCE = re.compile(NAMES.program_reference_prefix + "([0-9a-f]{64})")
@@ -18,7 +19,7 @@ _SECTIONS = bytes.fromhex("010401600000 03020100 0503010000 070a01065f7374617274
 
 def _module(plain: str) -> bytes:
     content = b"\0" + plain.encode()  # a custom section with an empty name
-    size = bytes(len(content) >> shift & 0x7F | 0x80 for shift in (0, 7, 14, 21)) + b"\0"
+    size = leb128.padded(len(content), 5)
     return base64.b64decode(NAMES.program_upload_prefix) + _SECTIONS + b"\0" + size + content
 
 

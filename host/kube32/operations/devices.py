@@ -11,7 +11,7 @@ from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
-from kube32.console.output import print_json
+from kube32.console.output import aligned, column_widths, print_json
 from kube32.contract.devices import NO_READING
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
@@ -157,10 +157,7 @@ class _Table:
         ]
         if not self._widths:
             lines.insert(0, [*map(str.upper, self._columns), "READINGS"])
-            self._widths = [len("Unhealthy") * (column == "status") for column in self._columns]
-        self._widths = [
-            max(width, *(len(line[at]) for line in lines)) for at, width in enumerate(self._widths)
-        ]
-        for line in lines:
-            cells = [*map(str.ljust, line, self._widths), line[-1]]
-            print("   ".join(cells).replace("\n", " ").rstrip())
+            self._widths = [len("Unhealthy") * (column == "STATUS") for column in lines[0]]
+        self._widths = list(map(max, self._widths, column_widths(lines) or self._widths))
+        for line in aligned(lines, widths=self._widths):
+            print(line.replace("\n", " "))

@@ -9,6 +9,7 @@ from typing import ClassVar
 import orjson
 
 from kube32.contract import limits_for
+from kube32.formats import leb128
 from kube32.formats.wasm_module import parse_module
 from kube32.model.objects import Obj
 from kube32.page import bundle
@@ -84,8 +85,7 @@ def build(content: Content) -> bytes:
 
 def _sized(data: bytes) -> bytes:
     """After its length, as a LEB128 that is padded to four bytes."""
-    low = [len(data) >> shift & 0x7F | 0x80 for shift in (0, 7, 14)]
-    return bytes([*low, len(data) >> 21]) + data
+    return leb128.padded(len(data), 4) + data
 
 
 def _gzip(data: bytes) -> bytes:

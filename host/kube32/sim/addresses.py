@@ -3,8 +3,6 @@
 import ipaddress
 import socket
 
-from kube32.system.sockets import bind_as_server, check_no_overlap
-
 # Kept for documentation: nobody has them. They lie behind the default route, and nothing is sent to them.
 _FAR = ("192.0.2.1", "2001:db8::1")
 _ANY_PORT = 9
@@ -45,15 +43,3 @@ def _is_for_others(address: str) -> bool:
     except ValueError:
         return False
     return not (parsed.is_loopback or parsed.is_link_local or parsed.is_unspecified)
-
-
-def is_free(host: str, port: int) -> bool:
-    """Whether a listener can have host:port."""
-    family = socket.AF_INET6 if ":" in host else socket.AF_INET
-    with socket.socket(family) as probe:
-        try:
-            check_no_overlap(host, port)
-            bind_as_server(probe, (host, port))
-        except OSError:
-            return False
-    return True

@@ -6,25 +6,22 @@ import signal
 import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from random import SystemRandom
 
 from kube32.console.errors import UserError
 from kube32.console.messages import SIM
 from kube32.contract import text
 from kube32.sim import boards, firmware_control_plane, plaintext, qemu
-from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import LARGEST_PORT, parse_listen, prepare_data_dir
 from kube32.sim.spawn import Process, spawn
 from kube32.system import files, processes, shell
+from kube32.system.sockets import free_port, is_free, stable_ports
 
 _LOOK_S = 0.02
 _STOP_S = 90.0
 _REJOIN_S = 45.0  # longer than a node's longest pause between attempts to join
 _EXIT_S = 0.5  # for a process whose first line was a fatal error
 _LOG_BYTES = 1 << 20
-# Outgoing connections are given none of these, so a cluster that was stopped finds its port free again.
-_PORTS = range(20_000, 30_000)
 _NEXT_PORTS = 20
 _PREFIXES = ("kube32-sim: ", "k32node: ")
 _ESP_IDF_LOG = re.compile(r"[EWI] \(\d+\) ")  # of a board in QEMU
@@ -219,7 +216,4 @@ def free_address(wanted: str) -> str:
     if is_free(host, port):
         return wanted
     following = range(port + 1, min(port + _NEXT_PORTS, LARGEST_PORT) + 1)
-    for other in (*following, *SystemRandom().sample(_PORTS, 100)):
-        if is_free(host, other):
-            return f"{wanted.rpartition(':')[0]}:{other}"
-    raise UserError(f"no port on {host} is free")
+    return f"{wanted.rpartition(':')[0]}:{free_port(host, (*following, *stable_ports()))}"

@@ -10,6 +10,7 @@ import click
 from kube32.client.kubeconfig import KubeconfigError
 from kube32.client.kubeconfig_file import check_change, choice, drop_context, file_to_change
 from kube32.console.errors import UserError
+from kube32.console.output import print_table
 from kube32.sim import background, shrinking
 from kube32.sim.clusters import ClusterFolder, Record, all_clusters, changing, find_cluster
 from kube32.sim.exits import ends_cleanly
@@ -214,9 +215,7 @@ def ls() -> None:
     if len(rows) == 1:
         print("There is no cluster; start one with kube32-sim up.")
         return
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        print("   ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip())
+    print_table(rows)
 
 
 @click.command()

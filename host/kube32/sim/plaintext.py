@@ -3,11 +3,11 @@
 A bare port follows the API server's host, so it is on the network only while the API server is.
 """
 
-from kube32.console.errors import UserError
 from kube32.net.hosts import is_loopback
-from kube32.sim.addresses import everywhere, is_free
+from kube32.sim.addresses import everywhere
 from kube32.sim.clusters import Record
 from kube32.sim.options import LARGEST_PORT, parse_listen
+from kube32.system.sockets import free_port
 
 AUTOMATIC = "auto"
 DEFAULT_PORT = 6480
@@ -17,7 +17,9 @@ _FLAG = "--plain"
 def configure(record: Record, wanted: str) -> None:
     """Sets the listener to AUTOMATIC, [HOST:]PORT, or "" for none. Raises UserError."""
     if wanted == AUTOMATIC:  # boards store the port, so one that was chosen before stays
-        wanted = setting(record).rpartition(":")[2] or str(_free_port())
+        wanted = setting(record).rpartition(":")[2] or str(
+            free_port("0.0.0.0", range(DEFAULT_PORT, LARGEST_PORT + 1))
+        )
     elif wanted:
         parse_listen(f":{wanted}" if wanted.isdigit() else wanted, _FLAG, f"192.168.1.5:{DEFAULT_PORT}")
     record.plain, record.options = wanted, _split(record.options)[1]
@@ -48,10 +50,3 @@ def _split(options: list[str]) -> tuple[str, list[str]]:
         else:
             others.append(word)
     return found, others
-
-
-def _free_port() -> int:
-    for port in range(DEFAULT_PORT, LARGEST_PORT + 1):
-        if is_free("0.0.0.0", port):
-            return port
-    raise UserError(f"{_FLAG}: no port from {DEFAULT_PORT} to {LARGEST_PORT} is free")

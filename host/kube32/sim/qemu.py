@@ -19,11 +19,11 @@ from kube32.contract import JOIN_PATH
 from kube32.model.objects import Obj
 from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
-from kube32.sim.addresses import is_free
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import parse_listen
 from kube32.sim.process import DataDirLock
 from kube32.sim.spawn import Process
+from kube32.system.sockets import free_port, is_free
 
 _COMMAND = (sys.executable, "-P", "-m", "kube32_build.qemu")
 _LOOPBACK = "127.0.0.1"
@@ -147,8 +147,7 @@ def spawn(node: ClusterFolder, record: Record, log: int, environment: Mapping[st
     Raises UserError.
     """
     if not record.kubelet_port or not is_free(_LOOPBACK, record.kubelet_port):
-        ports = SystemRandom().sample(_KUBELET_PORTS, 100)
-        record.kubelet_port = next(port for port in ports if is_free(_LOOPBACK, port))
+        record.kubelet_port = free_port(_LOOPBACK, SystemRandom().sample(_KUBELET_PORTS, 100))
         node.write(record)
     options = ["--name", node.name, "--image", record.qemu_image, "--kubelet-port", str(record.kubelet_port)]
     options += (

@@ -9,9 +9,10 @@ from kube32.backup.options import Choices
 from kube32.console.errors import UserError
 from kube32.net.hosts import is_loopback
 from kube32.sim import boards, plaintext
-from kube32.sim.addresses import everywhere, is_free
+from kube32.sim.addresses import everywhere
 from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.options import parse_listen, prepare_data_dir
+from kube32.system.sockets import is_free
 
 # They select a journal or limits against which the backup is not checked.
 _OTHER_LIMITS = ("--enable-flash", "--profile", "--cluster-limits")

@@ -13,6 +13,7 @@ from kube32.sim.clusters import ClusterFolder, Record
 from kube32.sim.joining import DEFAULT_TTL, Invitation, JoinToken
 from kube32.sim.options import parse_listen
 from kube32.system import shell
+from kube32.system.sockets import is_free
 
 STATE_LOST = (
     "was not shut down cleanly, so the memory of its pods was not saved. Pods that ran on this node restart, or "
@@ -37,10 +38,10 @@ def start_cluster(cluster: ClusterFolder, record: Record, target: Path, boards: 
         try:
             background.start(cluster, record, lambda: _put_context(cluster, record, target))
             break
-        except UserError as error:
+        except UserError:
             # Another program may have taken an address since it was found free.
-            theirs = record.fixed and record.listen in str(error)
-            if not tries_left or theirs or "in use" not in str(error):
+            chosen = filter(None, ("" if record.fixed else record.listen, record.ingress))
+            if not tries_left or all(is_free(*parse_listen(address)) for address in chosen):
                 raise
     _tell(cluster, record, target, boards)
     if lost:

@@ -12,10 +12,11 @@ from dataclasses import replace
 from urllib.parse import urlsplit
 
 from kube32.net.hosts import https_url, is_loopback
-from kube32.sim.addresses import everywhere, is_free
+from kube32.sim.addresses import everywhere
 from kube32.sim.node import SimNode
 from kube32.sim.offer import Offer
 from kube32.sim.options import SimOptions
+from kube32.system.sockets import is_free
 
 _LOOK_S = 2.0
 _LOOKS_AT_EACH = 5

@@ -7,10 +7,12 @@ import struct
 import sys
 from collections.abc import Iterable
 from contextlib import suppress
+from random import SystemRandom
 
 NO_LINGER = struct.pack("HH" if sys.platform == "win32" else "ii", 1, 0)
 """The value of SO_LINGER with which closing a socket resets its connection."""
 CAN_SEND_NOW = sys.platform != "win32"
+_STABLE_PORTS = range(20_000, 30_000)
 _ALLOWS_OVERLAP = sys.platform != "linux"
 
 # Windows' default event loop reports its own numbers, and os.strerror knows none of Winsock's.
@@ -97,6 +99,34 @@ def check_no_overlap(host: str, port: int) -> None:
     wildcard, loopback = ("::", "::1") if is_ipv6 else ("0.0.0.0", "127.0.0.1")
     with socket.socket(socket.AF_INET6 if is_ipv6 else socket.AF_INET) as probe:
         bind_as_server(probe, (loopback if host in (wildcard, "") else wildcard, port))
+
+
+def is_free(host: str, port: int, *, with_udp: bool = False) -> bool:
+    """Whether a listener can have this address and, `with_udp`, a UDP socket too."""
+    family = socket.AF_INET6 if ":" in host else socket.AF_INET
+    try:
+        check_no_overlap(host, port)
+        with socket.socket(family) as probe:
+            bind_as_server(probe, (host, port))
+        if with_udp:
+            with socket.socket(family, socket.SOCK_DGRAM) as probe:
+                probe.bind((host, port))
+    except OSError:
+        return False
+    return True
+
+
+def stable_ports() -> list[int]:
+    """Random ports that no outgoing connection gets, so that a server finds its port free after a restart."""
+    return SystemRandom().sample(_STABLE_PORTS, 100)
+
+
+def free_port(host: str = "127.0.0.1", ports: Iterable[int] | None = None, *, with_udp: bool = False) -> int:
+    """The first of `ports` that is free, by default of `stable_ports`. Raises OSError if none is."""
+    for port in stable_ports() if ports is None else ports:
+        if is_free(host, port, with_udp=with_udp):
+            return port
+    raise OSError(f"no free port was found on {host}")
 
 
 def bind_shared(sock: socket.socket, group: tuple[str, int]) -> None:

@@ -3,17 +3,14 @@
 import asyncio
 import base64
 import os
-import socket
 import ssl
 import sys
 import tempfile
 import time
-from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import tzinfo
 from pathlib import Path
-from random import SystemRandom
 from types import TracebackType
 from typing import Self
 
@@ -28,13 +25,13 @@ from kube32.contract import NAMES
 from kube32.net import mock_log
 from kube32.system import files, processes
 from kube32.system.disk import write_atomic
+from kube32.system.sockets import free_port, is_free
 from kube32.testing import mock_server
 from kube32.testing.world import Clock, Mock
 
 NAME = "test"
 WORKER = f"{NAME}-board"
-# Outgoing connections do not get these ports, so the cluster's is still free after a restart.
-_PORTS = range(20_000, 30_000)
+_HOST = "127.0.0.1"
 _TRIES = 5
 # Waits for the end of its input, so that it also cleans up if this process is killed.
 _JANITOR = f"""
@@ -89,12 +86,14 @@ class TemporaryCluster:
     async def start(self) -> None:
         """Returns when all nodes are Ready. Raises UserError."""
         for tries_left in reversed(range(_TRIES)):
+            port = free_port(_HOST)
             try:
-                listen = f"127.0.0.1:{_free_port()}"
-                await self._run("up", NAME, "--listen", listen, "--no-ingress", *self._options)
+                await self._run("up", NAME, "--listen", f"{_HOST}:{port}", "--no-ingress", *self._options)
                 return
-            except UserError as error:
-                if not tries_left or "in use" not in str(error):
+            except UserError:
+                # Another program may have taken the port since it was found free.
+                was_taken = not (self._folder / NAME).exists() and not is_free(_HOST, port)
+                if not (tries_left and was_taken):
                     raise
 
     async def add_worker(self, server: str, token: str, *options: str, name: str = WORKER) -> None:
@@ -203,15 +202,3 @@ class TemporaryCluster:
                 or f"kube32-sim exited with status {process.returncode}"
             )
             raise UserError(f"the temporary cluster failed: {cause}")
-
-
-def _free_port(chosen: Collection[int] = ()) -> int:
-    """One that is free for TCP and UDP, and not among those already `chosen`."""
-    for port in SystemRandom().sample(_PORTS, 100):
-        if port in chosen:
-            continue
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp, suppress(OSError):
-            tcp.bind(("127.0.0.1", port))
-            udp.bind(("127.0.0.1", port))
-            return port
-    raise UserError("there is no free port for the temporary cluster")

@@ -7,10 +7,9 @@ from kube32.console.errors import UserError
 from kube32.model.objects import Obj, containers
 from kube32.model.sockets import host_ports
 from kube32.net.mock_log import PEER_HOST
-from kube32.system.sockets import cause
+from kube32.system.sockets import cause, free_port, stable_ports
 from kube32.testing import script
 from kube32.testing.channels import Connection, Datagrams
-from kube32.testing.cluster import _free_port
 from kube32.testing.not_yet import NotYet
 from kube32.testing.socket_steps import Send
 
@@ -21,7 +20,8 @@ def move_to_free_ports(pod: Obj) -> dict[str, int]:
     for container in containers(pod):
         for row in container.get("ports") or ():
             for port in host_ports(container | {"ports": [row]}):
-                row["hostPort"] = moved[str(port)] = _free_port(moved.values())
+                unused = (other for other in stable_ports() if other not in moved.values())
+                row["hostPort"] = moved[str(port)] = free_port(ports=unused, with_udp=True)
     return moved
 
 

@@ -7,12 +7,12 @@ For a socket, it requests /peers/HOST:PORT[/udp]. The response is the review's v
 """
 
 import asyncio
-from contextlib import suppress
 from functools import partial
 from http import HTTPStatus
 from pathlib import Path
 
 import orjson
+from aiohttp import web
 
 from kube32.net import mock_log
 from kube32.net.service_call import ServiceCall
@@ -23,27 +23,18 @@ _PEERS = "/peers/"
 
 async def start(mocks_file: Path) -> asyncio.Server:
     """Listens on a free port of 127.0.0.1."""
-    return await asyncio.start_server(partial(_serve, mocks_file), "127.0.0.1", 0)
+    server = web.Server(partial(_serve, mocks_file), access_log=None, auto_decompress=False)
+    return await asyncio.get_running_loop().create_server(server, "127.0.0.1", 0)
 
 
-async def _serve(mocks_file: Path, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-    try:
-        with suppress(OSError, ValueError, EOFError, asyncio.LimitOverrunError):
-            status, body = _response(mocks_file, await _read(reader))
-            writer.write(b"HTTP/1.1 %d Mock\r\nContent-Length: %d\r\n" % (status, len(body)))
-            writer.write(b"Connection: close\r\n\r\n" + body)
-            await writer.drain()
-    finally:
-        writer.close()
-
-
-async def _read(reader: asyncio.StreamReader) -> ServiceCall:
-    head = (await reader.readuntil(b"\r\n\r\n")).decode(errors="replace")
-    request_line, *lines = head.rstrip("\r\n").split("\r\n")
-    method, target, _ = request_line.split(" ")
-    headers = [(name.lower(), value.strip()) for name, _, value in (line.partition(":") for line in lines)]
-    body = await reader.readexactly(int(dict(headers).get("content-length", 0)))
-    return ServiceCall(method, target, tuple(headers), body, 0, 0)
+async def _serve(mocks_file: Path, request: web.BaseRequest) -> web.Response:
+    call = ServiceCall(
+        request.method, request.raw_path, tuple(request.headers.items()), await request.read(), 0, 0
+    )
+    status, body = _response(mocks_file, call)
+    response = web.Response(status=status, body=body)
+    response.force_close()
+    return response
 
 
 def _response(mocks_file: Path, call: ServiceCall) -> tuple[int, bytes]:

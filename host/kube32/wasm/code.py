@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+from kube32.formats import leb128
+
 _NONE, _LEB, _LEB2, _BLOCK, _BR_TABLE, _SELECT, _BYTE, _F32, _F64, _PREFIX = range(10)
 
 CODE_SECTION = 10
@@ -35,33 +37,11 @@ _PREFIX_TWO = (8, 10, 12, 14)
 _PREFIX_ONE = (9, 11, 13, 15, 16, 17)
 
 
-def leb(data: bytes, position: int) -> tuple[int, int]:
-    """An unsigned LEB128 and the position after it."""
-    value = shift = 0
-    while True:
-        group = data[position]
-        position += 1
-        value |= (group & 0x7F) << shift
-        if group < 0x80:
-            return value, position
-        shift += 7
-
-
-def encode_leb(value: int) -> bytes:
-    """The shortest unsigned LEB128."""
-    out = bytearray()
-    while value > 0x7F:
-        out.append(value & 0x7F | 0x80)
-        value >>= 7
-    out.append(value)
-    return bytes(out)
-
-
 def bodies(data: bytes, start: int, end: int) -> Iterator[tuple[int, int]]:
     """Start and end of each function body in the code section's payload, without its size."""
-    count, position = leb(data, start)
+    count, position = leb128.read(data, start)
     for _ in range(count):
-        size, position = leb(data, position)
+        size, position = leb128.read(data, position)
         yield position, position + size
         position += size
     if position != end:
@@ -70,10 +50,10 @@ def bodies(data: bytes, start: int, end: int) -> Iterator[tuple[int, int]]:
 
 def locals_of(data: bytes, start: int) -> tuple[list[int], int]:
     """The types of a body's groups of locals, by their first byte, and where the instructions begin."""
-    groups, position = leb(data, start)
+    groups, position = leb128.read(data, start)
     types = []
     for _ in range(groups):
-        _, position = leb(data, position)
+        _, position = leb128.read(data, position)
         types.append(data[position])
         # A reference type of two bytes, (ref null func), is not of our feature set, but has to be passed.
         position += 2 if data[position] in (0x63, 0x64) else 1
@@ -120,16 +100,16 @@ def _past_rare(data: bytes, position: int, kind: int) -> int:
     if kind == _F64:
         return position + 8
     if kind == _BR_TABLE:
-        count, position = leb(data, position)
+        count, position = leb128.read(data, position)
         for _ in range(count + 1):
             position = _past_leb(data, position)
         return position
     if kind == _SELECT:
-        count, position = leb(data, position)
+        count, position = leb128.read(data, position)
         for _ in range(count):
             position += 2 if data[position] in (0x63, 0x64) else 1
         return position
-    operation, position = leb(data, position)
+    operation, position = leb128.read(data, position)
     if operation in _PREFIX_TWO:
         return _past_leb(data, _past_leb(data, position))
     return _past_leb(data, position) if operation in _PREFIX_ONE else position

@@ -5,8 +5,9 @@ Stores, host functions and snapshots see only the first memory, exactly as on th
 
 from collections.abc import Iterator
 
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm.code import bodies, encode_leb, instructions, leb, locals_of
+from kube32.wasm.code import bodies, instructions, locals_of
 
 _Edit = tuple[int, int, bytes]
 """The start and end of a part of a function body, and what replaces it."""
@@ -33,14 +34,14 @@ def lower(sections: dict[int, bytes], info: ModuleInfo) -> None:
     """Changes a valid module's sections in place, if it has a constant segment."""
     if info.constants is None:
         return
-    _, first = leb(sections[_MEMORY], 0)
-    exact_size = b"\x09" + encode_leb(info.constants.length) * 2 + b"\x00"  # in pages of one byte
+    _, first = leb128.read(sections[_MEMORY], 0)
+    exact_size = b"\x09" + leb128.encode(info.constants.length) * 2 + b"\x00"  # in pages of one byte
     sections[_MEMORY] = b"\x02" + sections[_MEMORY][first:] + exact_size
     sections[_DATA] = _with_moved_segment(sections[_DATA], info.data_segments.index(info.constants))
     if code := sections.get(_CODE):
         numbered = enumerate(bodies(code, 0, len(code)), len(info.imports))
         changed = [_lowered_body(code[start:end], info, function) for function, (start, end) in numbered]
-        sections[_CODE] = encode_leb(len(changed)) + b"".join(map(_sized, changed))
+        sections[_CODE] = leb128.encode(len(changed)) + b"".join(map(_sized, changed))
 
 
 def _lowered_body(body: bytes, info: ModuleInfo, function: int) -> bytes:
@@ -64,24 +65,24 @@ def _edits(body: bytes, info: ModuleInfo, function: int) -> Iterator[_Edit]:
     if info.constants is None or (address := info.constants.offset) is None:
         return
     _, first = locals_of(body, 0)
-    groups, declarations = leb(body, 0)
-    yield 0, first, encode_leb(groups + 1) + body[declarations:first] + bytes([_SPARE_LOCALS]) + _I32
+    groups, declarations = leb128.read(body, 0)
+    yield 0, first, leb128.encode(groups + 1) + body[declarations:first] + bytes([_SPARE_LOCALS]) + _I32
     used = len(info.type_of(function).param_codes) + _local_count(body[declarations:first])
-    spare = [encode_leb(used + number) for number in range(_SPARE_LOCALS)]
+    spare = [leb128.encode(used + number) for number in range(_SPARE_LOCALS)]
     known: int | None = None
     for op, start, end in instructions(body, first, len(body)):
         if op in _LOAD_RESULTS:
             yield start, end, _load(body[start:end], address, spare[0], known)
-        elif op == _PREFIX and leb(body, start + 1)[0] == _COPY:
+        elif op == _PREFIX and leb128.read(body, start + 1)[0] == _COPY:
             yield start, end, _copy(address, *spare)
         is_positive_constant = op == _CONST and not body[end - 1] & 0x40
-        known = leb(body, start + 1)[0] if is_positive_constant else None
+        known = leb128.read(body, start + 1)[0] if is_positive_constant else None
 
 
 def _local_count(declarations: bytes) -> int:
     total = position = 0
     while position < len(declarations):
-        count, position = leb(declarations, position)
+        count, position = leb128.read(declarations, position)
         total += count
         position += 1
     return total
@@ -89,13 +90,13 @@ def _local_count(declarations: bytes) -> int:
 
 def _load(original: bytes, address: int, pointer: bytes, known: int | None) -> bytes:
     """`pointer` is a spare local, and `known` the operand, if that is a constant."""
-    _, after_alignment = leb(original, 1)
-    offset, _ = leb(original, after_alignment)
+    _, after_alignment = leb128.read(original, 1)
+    offset, _ = leb128.read(original, after_alignment)
     if known is not None and known + offset < address:
         return original
     from_segment = original[:1] + _IN_SECOND_MEMORY
     if offset >= address:
-        return from_segment + encode_leb(offset - address)
+        return from_segment + leb128.encode(offset - address)
     start = _const(address - offset)
     condition = _TEE + pointer + start + _LESS
     in_memory = _GET + pointer + original
@@ -115,29 +116,28 @@ def _copy(address: int, target: bytes, source: bytes, length: bytes) -> bytes:
 def _const(value: int) -> bytes:
     """i32.const of an unsigned value, as a signed LEB128 of five bytes."""
     signed = value - (value >> 31 << 32)
-    groups = [signed >> shift & 0x7F | 0x80 for shift in (0, 7, 14, 21)]
-    return bytes([_CONST, *groups, signed >> 28 & 0x7F])
+    return bytes([_CONST]) + leb128.padded(signed, 5)
 
 
 def _with_moved_segment(data: bytes, index: int) -> bytes:
     """The data section with that segment at the start of the second memory."""
-    _, position = leb(data, 0)
+    _, position = leb128.read(data, 0)
     for _ in range(index):
-        length, position = leb(data, _after_segment_header(data, position))
+        length, position = leb128.read(data, _after_segment_header(data, position))
         position += length
     header = bytes([_WITH_MEMORY_INDEX, 1, _CONST, 0]) + _END
     return data[:position] + header + data[_after_segment_header(data, position) :]
 
 
 def _after_segment_header(data: bytes, position: int) -> int:
-    flags, position = leb(data, position)
+    flags, position = leb128.read(data, position)
     if flags == _PASSIVE:
         return position
     if flags == _WITH_MEMORY_INDEX:
-        _, position = leb(data, position)
-    _, position = leb(data, position + 1)  # i32.const
+        _, position = leb128.read(data, position)
+    _, position = leb128.read(data, position + 1)  # i32.const
     return position + len(_END)
 
 
 def _sized(content: bytes) -> bytes:
-    return encode_leb(len(content)) + content
+    return leb128.encode(len(content)) + content

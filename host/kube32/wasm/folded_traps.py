@@ -6,7 +6,8 @@ its value. The machine instruction then has the offset of the branch or of that 
 
 from wasmtime import TrapCode
 
-from kube32.wasm.code import instructions, leb, locals_of
+from kube32.formats import leb128
+from kube32.wasm.code import instructions, locals_of
 
 _UNREACHABLE, _NOP, _BLOCK, _LOOP, _IF, _ELSE = range(6)
 _END, _BR, _BR_IF = 0x0B, 0x0C, 0x0D
@@ -61,7 +62,7 @@ def _control_flow(body: bytes) -> tuple[dict[int, int], dict[int, int]]:
             jumps[pending[0]] = after
             pending[0] = at
         elif op in (_BR, _BR_IF):
-            blocks[-1 - leb(body, at + 1)[0]][1].append(at)
+            blocks[-1 - leb128.read(body, at + 1)[0]][1].append(at)
         elif op == _END:
             kind, pending = blocks.pop()
             if kind != _LOOP:

@@ -8,7 +8,7 @@ pyelftools has neither property: it decodes a whole table first, into several hu
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 
-from kube32.wasm.code import leb
+from kube32.formats import leb128
 
 # About a second of work. The tables of the standard libraries have a tenth of it.
 _STEPS = 1_000_000
@@ -104,7 +104,7 @@ def _rows(data: bytes, header: _Header, left: list[int]) -> Iterator[tuple[int, 
             line += header.line_base + more
             yield address, file, line, False
         elif op == 0:
-            size, position = leb(data, position)
+            size, position = leb128.read(data, position)
             what = data[position]
             if what == _END_SEQUENCE:
                 yield address, file, line, True
@@ -115,13 +115,13 @@ def _rows(data: bytes, header: _Header, left: list[int]) -> Iterator[tuple[int, 
         elif op == _COPY:
             yield address, file, line, False
         elif op == _ADVANCE_PC:
-            ahead, position = leb(data, position)
+            ahead, position = leb128.read(data, position)
             address += ahead * header.step
         elif op == _ADVANCE_LINE:
-            more, position = _signed(data, position)
+            more, position = leb128.read_signed(data, position)
             line += more
         elif op == _SET_FILE:
-            file, position = leb(data, position)
+            file, position = leb128.read(data, position)
         elif op == _CONST_ADD_PC:
             address += (255 - opcodes) // header.line_range * header.step
         elif op == _FIXED_ADVANCE_PC:
@@ -129,13 +129,7 @@ def _rows(data: bytes, header: _Header, left: list[int]) -> Iterator[tuple[int, 
             position += 2
         elif op not in _SKIPPED:
             for _ in range(1 if op in _SKIPPED_LEB else header.lengths[op - 1]):
-                _, position = leb(data, position)
-
-
-def _signed(data: bytes, position: int) -> tuple[int, int]:
-    begun = position
-    value, position = leb(data, position)
-    return value - (1 << 7 * (position - begun)) if data[position - 1] & 0x40 else value, position
+                _, position = leb128.read(data, position)
 
 
 def _file_names(data: bytes, header: _Header, sections: Mapping[str, bytes]) -> dict[int, str]:
@@ -153,9 +147,9 @@ def _file_names(data: bytes, header: _Header, sections: Mapping[str, bytes]) -> 
     names: dict[int, str] = {}
     while data[position]:
         name, position = _text(data, position)
-        folder, position = leb(data, position)
+        folder, position = leb128.read(data, position)
         for _ in ("time", "size"):
-            _, position = leb(data, position)
+            _, position = leb128.read(data, position)
         names[len(names) + 1] = _joined(older, folder, name)
     return names
 
@@ -169,11 +163,11 @@ def _entries(data: bytes, position: int, sections: Mapping[str, bytes]) -> tuple
     formats, count = [], data[position]
     position += 1
     for _ in range(count):
-        content, position = leb(data, position)
-        form, position = leb(data, position)
+        content, position = leb128.read(data, position)
+        form, position = leb128.read(data, position)
         formats.append((content, form))
     entries: list[tuple[str, int]] = []
-    count, position = leb(data, position)
+    count, position = leb128.read(data, position)
     if not formats or count > len(data):
         raise ValueError
     for _ in range(count):
@@ -195,9 +189,9 @@ def _value(data: bytes, position: int, form: int, sections: Mapping[str, bytes])
         section = ".debug_line_str" if form == _LINE_STRP else ".debug_str"
         return _text(sections.get(section, b""), _number(data, position, 4))[0], position + 4
     if form == _UDATA:
-        return leb(data, position)
+        return leb128.read(data, position)
     if form == _BLOCK:
-        size, position = leb(data, position)
+        size, position = leb128.read(data, position)
         return 0, position + size
     if form not in _FIXED:
         raise ValueError

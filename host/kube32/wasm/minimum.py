@@ -3,8 +3,9 @@
 from dataclasses import dataclass
 
 from kube32.contract import K32S
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, leb
+from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE
 from kube32.wasm.rewrite import data_end
 from kube32.wasm.traits import has_instruction
 
@@ -56,12 +57,12 @@ def _heap_base(wasm: bytes, info: ModuleInfo) -> int | None:
     export = info.exports.get("__heap_base")
     if export is None or export.kind != "global":
         return None
-    _, position = leb(wasm, next(s.payload_offset for s in info.sections if s.id == _GLOBAL_SECTION))
+    _, position = leb128.read(wasm, next(s.payload_offset for s in info.sections if s.id == _GLOBAL_SECTION))
     for _ in range(export.index + 1):
         # Each global is a type, a mutability flag, a constant instruction and `end`.
         opcode, position = wasm[position + 2], position + 3
         value, position = (
-            (0, position + _FLOAT_BYTES[opcode]) if opcode in _FLOAT_BYTES else leb(wasm, position)
+            (0, position + _FLOAT_BYTES[opcode]) if opcode in _FLOAT_BYTES else leb128.read(wasm, position)
         )
         position += 1
     return value if opcode == _I32_CONST and value <= _PAGE else None

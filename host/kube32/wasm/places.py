@@ -7,9 +7,10 @@ from collections.abc import Sequence
 from itertools import islice
 
 from kube32.contract import ABI, text
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
-from kube32.wasm.code import CODE_SECTION, bodies, leb, locals_of
+from kube32.wasm.code import CODE_SECTION, bodies, locals_of
 from kube32.wasm.folded_traps import trapping_offset
 from kube32.wasm.host import Place
 from kube32.wasm.lines import lines_of
@@ -66,7 +67,7 @@ def _custom_sections(wasm: bytes, info: ModuleInfo) -> dict[str, bytes]:
     for section in info.sections:
         if section.id == 0:
             end = section.payload_offset + section.size
-            size, position = leb(wasm, section.payload_offset)
+            size, position = leb128.read(wasm, section.payload_offset)
             found[wasm[position : position + size].decode()] = wasm[position + size : end]
     return found
 
@@ -78,12 +79,12 @@ def _function_names(section: bytes) -> dict[int, str]:
     try:
         while position < len(section):
             kind = section[position]
-            size, position = leb(section, position + 1)
+            size, position = leb128.read(section, position + 1)
             if kind == _FUNCTION_NAMES:
-                count, at = leb(section, position)
+                count, at = leb128.read(section, position)
                 for _ in range(count):
-                    index, at = leb(section, at)
-                    length, at = leb(section, at)
+                    index, at = leb128.read(section, at)
+                    length, at = leb128.read(section, at)
                     names[index] = section[at : at + length].decode("utf-8", "replace")
                     at += length
             position += size

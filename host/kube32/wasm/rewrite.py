@@ -16,9 +16,10 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from kube32.contract import K32S
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
 from kube32.wasm import constants
-from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, encode_leb, instructions, leb, locals_of
+from kube32.wasm.code import MEMORY_GROW, MEMORY_SIZE, bodies, instructions, locals_of
 
 REWRITE_VERSION = 5
 """Part of the cache's key: changes when the same module would be rewritten otherwise."""
@@ -100,10 +101,10 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
         sections[_TABLE] = _extended(sections.get(_TABLE), [_TABLE_OF_ONE])
     probes = [_data_probe(i) for i in hidden.data_probes] + [_elem_probe(i) for i in hidden.elem_probes]
     if probes:
-        kind = encode_leb(len(info.types) + grows)
+        kind = leb128.encode(len(info.types) + grows)
         sections[_TYPE] = _extended(sections.get(_TYPE), [_EMPTY_TYPE])
         sections[_FUNCTION] = _extended(sections.get(_FUNCTION), [kind] * len(probes))
-        sections[_CODE] = _extended(sections.get(_CODE), [encode_leb(len(p)) + p for p in probes])
+        sections[_CODE] = _extended(sections.get(_CODE), [leb128.encode(len(p)) + p for p in probes])
     entries = list(_entries(info, hidden))
     if grows:
         entries.append(_entry(hidden.name("r", 0), _KIND_TABLE, len(info.tables)))
@@ -112,7 +113,7 @@ def rewrite(wasm: bytes, info: ModuleInfo, hidden: Hidden, sub_page: bool) -> by
     for number in _ORDER:
         if number in sections:
             out.append(number)
-            out += encode_leb(len(sections[number]))
+            out += leb128.encode(len(sections[number]))
             out += sections[number]
     return bytes(out)
 
@@ -124,8 +125,8 @@ def data_end(info: ModuleInfo) -> int:
 
 def _extended(vector: bytes | None, entries: list[bytes]) -> bytes:
     """A section's vector with entries added at its end."""
-    count, first = leb(vector, 0) if vector else (0, 0)
-    return encode_leb(count + len(entries)) + (vector[first:] if vector else b"") + b"".join(entries)
+    count, first = leb128.read(vector, 0) if vector else (0, 0)
+    return leb128.encode(count + len(entries)) + (vector[first:] if vector else b"") + b"".join(entries)
 
 
 def _entries(info: ModuleInfo, hidden: Hidden) -> Iterator[bytes]:
@@ -144,29 +145,29 @@ def _entries(info: ModuleInfo, hidden: Hidden) -> Iterator[bytes]:
 
 def _entry(name: str, kind: bytes, index: int) -> bytes:
     raw = name.encode()
-    return encode_leb(len(raw)) + raw + kind + encode_leb(index)
+    return leb128.encode(len(raw)) + raw + kind + leb128.encode(index)
 
 
 def _data_probe(segment: int) -> bytes:
     """memory.init of 0 bytes from offset 1: out of bounds only when nothing is left of the segment."""
-    return b"\x00\x41\x00\x41\x01\x41\x00\xfc\x08" + encode_leb(segment) + b"\x00\x0b"
+    return b"\x00\x41\x00\x41\x01\x41\x00\xfc\x08" + leb128.encode(segment) + b"\x00\x0b"
 
 
 def _elem_probe(segment: int) -> bytes:
     """table.init of 0 entries from entry 1, into table 0."""
-    return b"\x00\x41\x00\x41\x01\x41\x00\xfc\x0c" + encode_leb(segment) + b"\x00\x0b"
+    return b"\x00\x41\x00\x41\x01\x41\x00\xfc\x0c" + leb128.encode(segment) + b"\x00\x0b"
 
 
 def _byte_memory(info: ModuleInfo) -> bytes:
     """A memory in bytes, as many as the data segments need; the node grows it to the pod's limit."""
-    least, most = encode_leb(data_end(info)), encode_leb(K32S.page_bytes - 1)
+    least, most = leb128.encode(data_end(info)), leb128.encode(K32S.page_bytes - 1)
     return _CUSTOM_PAGE_LIMITS + least + most + _PAGE_OF_ONE_BYTE
 
 
 def replacements(info: ModuleInfo, sub_page: bool) -> dict[int, bytes]:
     """What stands for memory.size and memory.grow, by opcode."""
     # i32.const 0, call_indirect: both indexes are those of what `rewrite` adds.
-    found = {MEMORY_GROW: b"\x41\x00\x11" + encode_leb(len(info.types)) + encode_leb(len(info.tables))}
+    found = {MEMORY_GROW: b"\x41\x00\x11" + leb128.encode(len(info.types)) + leb128.encode(len(info.tables))}
     return {**found, MEMORY_SIZE: _SIZE_OF_ONE_PAGE} if sub_page else found
 
 
@@ -184,15 +185,15 @@ def original_offset(body: bytes, offset: int, others: Mapping[int, bytes]) -> in
 
 def _replaced_code(code: bytes, others: Mapping[int, bytes]) -> bytes | None:
     """The code section with `others` in the place of their instructions; None if it has none of these."""
-    count, _ = leb(code, 0)
-    out, changed = bytearray(encode_leb(count)), False
+    count, _ = leb128.read(code, 0)
+    out, changed = bytearray(leb128.encode(count)), False
     for start, end in bodies(code, 0, len(code)):
         body = code[start:end]
         if any(bytes((op, 0)) in body for op in others):
             found = _replaced_body(body, others)
             changed = changed or found != body
             body = found
-        out += encode_leb(len(body))
+        out += leb128.encode(len(body))
         out += body
     return bytes(out) if changed else None
 

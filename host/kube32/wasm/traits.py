@@ -1,7 +1,8 @@
 """What a valid module's code reveals about how it will run, for `kube32-cli check`."""
 
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo
-from kube32.wasm.code import CODE_SECTION, MEMORY_GROW, bodies, encode_leb, instructions, locals_of
+from kube32.wasm.code import CODE_SECTION, MEMORY_GROW, bodies, instructions, locals_of
 
 _NO_LOCALS, _CALL, _LOCAL_GET = b"\x00", b"\x10", b"\x20"
 
@@ -29,9 +30,9 @@ def repeats_constructors(wasm: bytes, info: ModuleInfo) -> bool:
     code, first = _bodies(wasm, info), len(info.imports)
 
     def is_wrapper(index: int) -> bool:
-        params = b"".join(_LOCAL_GET + encode_leb(i) for i in range(len(info.type_of(index).params)))
+        params = b"".join(_LOCAL_GET + leb128.encode(i) for i in range(len(info.type_of(index).params)))
         return index > first and code[index - first].startswith(
-            _NO_LOCALS + _CALL + encode_leb(first) + params + _CALL
+            _NO_LOCALS + _CALL + leb128.encode(first) + params + _CALL
         )
 
     exported = [export.index for export in info.exports.values() if export.kind == "func"]

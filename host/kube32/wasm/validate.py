@@ -3,8 +3,9 @@
 import wasmtime
 
 from kube32.contract import text
+from kube32.formats import leb128
 from kube32.formats.wasm_module import ModuleInfo, ModuleRefused
-from kube32.wasm.code import CODE_SECTION, SELECT_TYPED, bodies, instructions, leb, locals_of
+from kube32.wasm.code import CODE_SECTION, SELECT_TYPED, bodies, instructions, locals_of
 
 _LONG_REFERENCE = 0x63
 _LONG_FUNCREF = b"\x63\x70"
@@ -49,7 +50,7 @@ def _has_long_reference(wasm: bytes, start: int, end: int) -> bool:
         if op in _BLOCKS and wasm[at + 1 : at + 3] == _LONG_FUNCREF:
             return True
         if op == SELECT_TYPED:
-            _, position = leb(wasm, at + 1)
+            _, position = leb128.read(wasm, at + 1)
             if wasm[position] == _LONG_REFERENCE:
                 return True
     return False

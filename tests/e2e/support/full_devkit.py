@@ -9,6 +9,7 @@ from types import MappingProxyType
 from click.testing import CliRunner
 
 from kube32.cli.command import app
+from kube32.formats import leb128
 from tests.conftest import SimCluster, own_port
 from tests.e2e.support.desk import CORE
 from tests.e2e.support.large_modules import large
@@ -92,7 +93,7 @@ class FullDevkit(House):
     def _add_module(self, size):
         name, module = f"ballast-{next(self._numbers)}", large(1).wasm
         content = b"\0" + random.Random(name).randbytes(size - len(module) - 7)
-        length = bytes(len(content) >> shift & 0x7F | 0x80 for shift in (0, 7, 14, 21)) + b"\0"
+        length = leb128.padded(len(content), 5)
         assert self.send("POST", MODULES, {"metadata": {"name": name}})[0] == 201
         headers = {"Content-Type": "application/octet-stream"}
         status, _, body = self.cluster.http(

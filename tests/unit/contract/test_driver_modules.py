@@ -8,8 +8,9 @@ from tests.support.releases import release
 
 from kube32.contract import LIMITS
 from kube32.contract.devices import DRIVERS, UNLABELED_DIGESTS, driver_module
+from kube32.formats import leb128
 from kube32.formats.wasm_module import parse_module
-from kube32.wasm.code import bodies, instructions, leb, locals_of
+from kube32.wasm.code import bodies, instructions, locals_of
 
 CALL, CALL_INDIRECT, GLOBAL_GET, I32_CONST, I32_SUB = 0x10, 0x11, 0x23, 0x41, 0x6B
 GLOBAL_SECTION, CODE_SECTION = 6, 10
@@ -25,19 +26,22 @@ def test_the_deepest_call_fits_the_stack_which_lies_below_the_data(driver):
     found = bodies(wasm, code.payload_offset, code.payload_offset + code.size)
     for index, (start, end) in enumerate(found, len(info.imports)):
         listed = list(instructions(wasm, locals_of(wasm, start)[1], end))
-        frames[index], callees[index] = 0, [leb(wasm, at + 1)[0] for op, at, _ in listed if op == CALL]
+        frames[index], callees[index] = (
+            0,
+            [leb128.read(wasm, at + 1)[0] for op, at, _ in listed if op == CALL],
+        )
         for number, (op, _, after) in enumerate(listed):
             assert op != CALL_INDIRECT
             if op == GLOBAL_GET:  # the stack pointer
                 assert [each[0] for each in listed[number + 1 : number + 3]] == [I32_CONST, I32_SUB]
-                frames[index] += leb(wasm, after + 1)[0]
+                frames[index] += leb128.read(wasm, after + 1)[0]
 
     def depth(index):
         return frames.get(index, 0) + max(map(depth, callees.get(index, ())), default=0)
 
     position = sections[GLOBAL_SECTION].payload_offset
     assert wasm[position : position + 4] == bytes([1, 0x7F, 1, I32_CONST])  # one mutable i32
-    stack_top = leb(wasm, position + 4)[0]
+    stack_top = leb128.read(wasm, position + 4)[0]
     assert 0 < max(map(depth, frames)) < stack_top <= min(segment.offset for segment in info.data_segments)
 
 

@@ -110,7 +110,7 @@ def test_secrets_without_values_or_readers_are_no_mistake(tmp_path):
     assert done.exit_code == 0 and "no program, driver or page that reads it" in done.stderr
 
 
-@pytest.mark.parametrize("has_git", [False, pytest.param(True, marks=pytest.mark.tier("slow"))])
+@pytest.mark.tier("slow")
 @pytest.mark.parametrize(
     ("patterns", "is_ignored"),
     [
@@ -125,16 +125,13 @@ def test_secrets_without_values_or_readers_are_no_mistake(tmp_path):
         ("**/secrets.yaml", True),
     ],
 )
-def test_only_a_matching_pattern_keeps_the_secrets_out_of_git(compiled, has_git, patterns, is_ignored):
-    (compiled.parent / ".git").mkdir()
+def test_only_a_matching_pattern_keeps_the_secrets_out_of_git(compiled, patterns, is_ignored):
     (compiled.parent / ".gitignore").write_text(patterns)
-    if has_git:
-        subprocess.run(["git", "init", "-q"], cwd=compiled.parent, check=True)
+    subprocess.run(["git", "init", "-q"], cwd=compiled.parent, check=True)
     said = dry_run(compiled, {"secrets.yaml": "A: b", ".gitignore": ""}).stderr
     assert ("could be committed" not in said) == is_ignored
-    if has_git:
-        subprocess.run(["git", "add", "-f", "secrets.yaml"], cwd=compiled, check=True)
-        assert "git rm --cached" in dry_run(compiled, {}).stderr
+    subprocess.run(["git", "add", "-f", "secrets.yaml"], cwd=compiled, check=True)
+    assert "git rm --cached" in dry_run(compiled, {}).stderr
 
 
 @pytest.mark.parametrize(
@@ -155,8 +152,9 @@ def test_code_gets_the_secret_if_it_may_read_it(tmp_path, code, is_reader):
     assert done.exit_code == 0 and ("secretRef" in done.stdout) == is_reader
 
 
+@pytest.mark.tier("slow")
 def test_secrets_that_git_would_commit_get_a_warning(compiled):
-    (compiled / ".git").mkdir()
+    subprocess.run(["git", "init", "-q"], cwd=compiled, check=True)
     assert ".gitignore" not in dry_run(compiled, {"secrets.yaml": "A: b"}).stderr
     assert "add it to .gitignore" in dry_run(compiled, {".gitignore": ""}).stderr
 

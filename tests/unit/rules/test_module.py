@@ -10,10 +10,10 @@ import wasmtime
 from tests.unit.rules.rig import DEVICES, ENGINE, EVERYTHING, EXAMPLE, Rig, compiled, device
 
 from kube32.contract import ABI, LIMITS, NAMES
-from kube32.formats import quantity
+from kube32.formats import leb128, quantity
 from kube32.formats.wasm_module import parse_module
 from kube32.rules import format as fmt
-from kube32.wasm.code import bodies, instructions, leb, locals_of
+from kube32.wasm.code import bodies, instructions, locals_of
 
 TIMEOUT = ABI.errors["K32_ERR_TIMEOUT"]
 THERMOSTAT = """
@@ -567,14 +567,14 @@ def test_the_module_fits_its_memory_and_its_stack(monkeypatch, device_count, kib
         bodies(wasm, code.payload_offset, code.payload_offset + code.size), len(info.imports)
     ):
         listed = list(instructions(wasm, locals_of(wasm, start)[1], end))
-        frames[index] = sum(leb(wasm, after + 1)[0] for op, _, after in listed if op == global_get)
-        callees[index] = [leb(wasm, at + 1)[0] for op, at, _ in listed if op == call]
+        frames[index] = sum(leb128.read(wasm, after + 1)[0] for op, _, after in listed if op == global_get)
+        callees[index] = [leb128.read(wasm, at + 1)[0] for op, at, _ in listed if op == call]
 
     @cache
     def depth(index):
         return frames.get(index, 0) + max(map(depth, callees.get(index, ())), default=0)
 
-    assert max(map(depth, frames)) < leb(wasm, sections[global_section].payload_offset + 4)[0]
+    assert max(map(depth, frames)) < leb128.read(wasm, sections[global_section].payload_offset + 4)[0]
     monkeypatch.setattr("tests.unit.rules.rig._module", lambda: wasmtime.Module(ENGINE, wasm))
     rig = Rig(EXAMPLE)
     assert rig.exports["__heap_base"].value(rig.store) <= memory_bytes - 512  # the margin for fixes

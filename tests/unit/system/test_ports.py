@@ -5,6 +5,7 @@ import errno
 import pytest
 
 from kube32.sim.background import free_address
+from kube32.system.sockets import free_port
 from kube32.ui.server import listen
 
 
@@ -32,3 +33,10 @@ def test_the_ui_refuses_such_a_port(taken):
     taken.add(("0.0.0.0", 8032))
     with pytest.raises(OSError, match="in use"):
         listen(8032).close()
+
+
+def test_the_first_free_port_is_chosen(taken):
+    taken.add(("127.0.0.1", 7000))
+    assert free_port(ports=(7000, 7001, 7002)) == 7001
+    with pytest.raises(OSError, match=r"no free port was found on 127\.0\.0\.1"):
+        free_port(ports=(7000,))

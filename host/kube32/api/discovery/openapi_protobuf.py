@@ -10,6 +10,7 @@ from typing import Any
 
 import orjson
 
+from kube32.formats import leb128
 from kube32.model.objects import Obj
 
 MEDIA_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
@@ -26,17 +27,8 @@ def encode(document: Obj) -> bytes:
     return _DOCUMENT(document)
 
 
-def _varint(number: int) -> bytes:
-    made = bytearray()
-    while number > 127:
-        made.append(number & 127 | 128)
-        number >>= 7
-    made.append(number)
-    return bytes(made)
-
-
 def _bytes(number: int, data: bytes) -> bytes:
-    return _varint(number << 3 | 2) + _varint(len(data)) + data
+    return leb128.encode(number << 3 | 2) + leb128.encode(len(data)) + data
 
 
 def _text(number: int, value: str) -> bytes:
@@ -45,11 +37,11 @@ def _text(number: int, value: str) -> bytes:
 
 def _int(number: int, value: int) -> bytes:
     """Also for booleans."""
-    return _varint(number << 3) + _varint(value)
+    return leb128.encode(number << 3) + leb128.encode(value)
 
 
 def _double(number: int, value: float) -> bytes:
-    return _varint(number << 3 | 1) + struct.pack("<d", value)
+    return leb128.encode(number << 3 | 1) + struct.pack("<d", value)
 
 
 def _any(number: int, value: Any) -> bytes:

@@ -4,10 +4,10 @@ Like in Kubernetes' controller, this happens whenever a ClusterRole changes.
 """
 
 from collections.abc import Iterable
-from typing import Any
 
 import orjson
 
+from kube32.model.label_selectors import selects
 from kube32.model.objects import Obj
 
 
@@ -23,7 +23,8 @@ def rules_of(role: Obj, roles: Iterable[Obj]) -> list[Obj]:
     found: dict[bytes, Obj] = {}
     for other in sorted(roles, key=lambda item: str(item["metadata"]["name"])):
         labels = other["metadata"].get("labels") or {}
-        if other["metadata"]["name"] == own or not any(_selects(s, labels) for s in selectors):
+        is_selected = any(isinstance(each, dict) and selects(each, labels) for each in selectors)
+        if other["metadata"]["name"] == own or not is_selected:
             continue
         for rule in other.get("rules") or ():
             found.setdefault(_canonical(rule), rule)
@@ -53,26 +54,3 @@ def filled(roles: list[Obj]) -> list[Obj]:
         if not changed:
             break
     return roles
-
-
-def _selects(selector: Any, labels: dict[str, str]) -> bool:
-    if not isinstance(selector, dict):
-        return False
-    wanted = selector.get("matchLabels") or {}
-    if any(labels.get(key) != value for key, value in wanted.items()):
-        return False
-    return all(_meets(row, labels) for row in selector.get("matchExpressions") or ())
-
-
-def _meets(row: Obj, labels: dict[str, str]) -> bool:
-    value, values = labels.get(row.get("key", "")), row.get("values") or ()
-    match row.get("operator"):
-        case "In":
-            return value in values
-        case "NotIn":
-            return value not in values
-        case "Exists":
-            return value is not None
-        case "DoesNotExist":
-            return value is None
-    return False

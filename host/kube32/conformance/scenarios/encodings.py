@@ -12,22 +12,19 @@ from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, STRATEGIC, Session, manifest
 from kube32.conformance.tables import observe_table
 from kube32.contract import NAMES
+from kube32.formats import leb128
 from kube32.model.objects import annotation
 
 _PROTOBUF = {"Content-Type": "application/vnd.kubernetes.protobuf"}
 _IN_2001 = 981_173_106
 
 
-def _varint(value: int) -> bytes:
-    return bytes([value & 0x7F | 0x80]) + _varint(value >> 7) if value > 0x7F else bytes([value])
-
-
 def _field(number: int, *content: bytes | str | int) -> bytes:
     """A number, or the concatenation of texts and fields."""
     if content and isinstance(content[0], int):
-        return _varint(number << 3) + _varint(content[0])
+        return leb128.encode(number << 3) + leb128.encode(content[0])
     data = b"".join(part if isinstance(part, bytes) else str(part).encode() for part in content)
-    return _varint(number << 3 | 2) + _varint(len(data)) + data
+    return leb128.encode(number << 3 | 2) + leb128.encode(len(data)) + data
 
 
 def _envelope(kind: str, *fields: bytes, version: str = "v1") -> bytes:
@@ -41,8 +38,8 @@ async def protobuf(s: Session) -> None:
     named = f(1, f(1, "a"), f(8, f(1, _IN_2001)), f(17, f(1, "manager"), f(7, f(1, "{}"))))
     probes = f(11, f(1, f(2, f(2, f(1, 1), f(3, "http"))))) + f(10, f(1, f(3, f(1, f(2, 80)))))
     container = f(2, f(1, "a"), f(2, "a"), f(3, "run"), f(8, f(1, f(1, "cpu"), f(2, f(1, "500m")))), probes)
-    groups = f(14, f(4, _varint(1) + _varint(300)), f(4, 7))
-    unknown = f(999, 1) + _varint(998 << 3 | 1) + bytes(8) + _varint(997 << 3 | 5) + bytes(4)
+    groups = f(14, f(4, leb128.encode(1) + leb128.encode(300)), f(4, 7))
+    unknown = f(999, 1) + leb128.encode(998 << 3 | 1) + bytes(8) + leb128.encode(997 << 3 | 5) + bytes(4)
     lease = "coordination.k8s.io/v1"
     for step, code, kind, body in (
         ("Pod", 201, "Pod", _envelope("Pod", named, f(2, container, groups, f(4, 0), f(6, ""), unknown))),

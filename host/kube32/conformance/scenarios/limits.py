@@ -11,6 +11,7 @@ from kube32.conformance.normalize import without_numbers
 from kube32.conformance.samples import SAMPLES
 from kube32.conformance.scenario import scenario
 from kube32.conformance.session import OCTETS, Session, manifest
+from kube32.formats import leb128
 from kube32.model.objects import Obj, condition
 
 
@@ -98,7 +99,7 @@ async def counts(s: Session) -> None:
 @scenario(disruptive=True, only_if=CLUSTER_LIMITS)
 async def module_storage(s: Session) -> None:
     size = s.side.limits.cluster_module_bytes * 5 // 9
-    length = bytes((size & 0x7F | 0x80, size >> 7 & 0x7F | 0x80, size >> 14))  # LEB128
+    length = leb128.padded(size, 3)
     for number, code in enumerate((200, 507)):
         custom_section = b"\0" + length + bytes((0, number)) + bytes(size - 2)
         await s.create("Module", f"{s.namespace}-{number}")

@@ -1,6 +1,9 @@
 """A reader over one section's bytes. Each fault is a ModuleRefused that names the section and the byte."""
 
+from collections.abc import Callable
+
 from kube32.contract import text
+from kube32.formats import leb128
 from kube32.formats.wasm_module.records import VALUE_TYPES, ModuleRefused
 
 _WHY = text.module_refusals
@@ -54,31 +57,27 @@ class Cursor:
 
     def u32(self) -> int:
         """An unsigned LEB128 of at most 5 bytes; padding with zero groups is valid."""
-        value = self.byte()
-        if value < 0x80:
+        if (value := self.byte()) < 0x80:
             return value
-        value &= 0x7F
-        for shift in (7, 14, 21, 28):
-            group = self.byte()
-            value |= (group & 0x7F) << shift
-            if group < 0x80:
-                if shift == 28 and group > 0x0F:
-                    break
-                return value
-        raise self.malformed("a number is larger than 32 bits")
+        self.position -= 1
+        return self._number(leb128.read, 32, 0)
 
     def signed(self, bits: int) -> int:
         """A signed LEB128 of `bits` (32 or 64) bits."""
-        value = 0
-        for shift in range(0, bits, 7):
-            group = self.byte()
-            value |= (group & 0x7F) << shift
-            if group < 0x80:
-                width = shift + 7
-                if group & 0x40:
-                    value -= 1 << width
-                if not -(1 << (bits - 1)) <= value < 1 << (bits - 1):
-                    break
+        return self._number(leb128.read_signed, bits, -(1 << (bits - 1)))
+
+    def _number(self, read: Callable[[bytes, int], tuple[int, int]], bits: int, least: int) -> int:
+        most_bytes = (bits + 6) // 7
+        window = self.data[self.position : min(self.position + most_bytes, self.end)]
+        try:
+            value, size = read(window, 0)
+        except IndexError:
+            self.position += len(window)
+            if len(window) < most_bytes:
+                raise self.malformed("unexpected end of section") from None
+        else:
+            self.position += size
+            if least <= value < least + (1 << bits):
                 return value
         raise self.malformed(f"a number is larger than {bits} bits")
 

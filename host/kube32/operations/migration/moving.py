@@ -10,6 +10,7 @@ from typing import Any
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
+from kube32.console.output import aligned
 from kube32.model.checkpoints import is_open
 from kube32.model.objects import Obj, name_of, spec_of, status_of
 from kube32.operations.migration import checkpoints
@@ -54,10 +55,10 @@ def show(answer: dict[str, Any]) -> None:
         print(f"pod {pod} cannot migrate: {answer['message']}")
     if not answer["nodes"]:
         return
-    width = max(len("NODE"), *(len(node["name"]) for node in answer["nodes"]))
-    print(f"\n{'NODE':{width}}  ELIGIBLE")
+    rows = [("NODE", "ELIGIBLE")]
     for node in answer["nodes"]:
-        print(f"{node['name']:{width}}  {'yes' if node['canGo'] else 'no: ' + '; '.join(node['reasons'])}")
+        rows.append((node["name"], "yes" if node["canGo"] else f"no: {'; '.join(node['reasons'])}"))
+    print("", *aligned(rows, gap=2), sep="\n")
 
 
 async def cancel(cluster: Cluster, pod: str) -> Obj:

@@ -4,7 +4,7 @@ import sys
 
 from kube32.client import rules as remote
 from kube32.client.cluster import Cluster
-from kube32.console.output import print_json
+from kube32.console.output import aligned, column_widths, print_json
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
 
@@ -51,9 +51,9 @@ async def show(cluster: Cluster, *, as_json: bool) -> None:
             ]
             table.append(row)
             reasons.append(rule.get("reason", ""))
-    widths = [max(map(len, column)) for column in zip(*table, strict=True)]
-    for row, reason in zip(table, reasons, strict=True):
-        print("   ".join(map(str.ljust, row, widths)).rstrip())
+    widths = column_widths(table)
+    for line, reason in zip(aligned(table), reasons, strict=True):
+        print(line)
         if reason:
             print(f"{'':{sum(widths[:3]) + 9}}because {reason}")
     for item in items:

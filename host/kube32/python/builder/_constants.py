@@ -9,8 +9,9 @@ from dataclasses import dataclass
 
 from kube32.contract import ABI, CONSTANTS
 from kube32.contract.abi import AbiFunction
+from kube32.formats import leb128
 from kube32.python.builder import binary as w
-from kube32.python.builder.binary import _Reader, _signed, _sized, _vector
+from kube32.python.builder.binary import _Reader, _sized, _vector
 
 _ADDRESSES = 1 << 32
 # An address in the last 32 KiB is a small negative number, for which the firmware has its fastest instructions.
@@ -159,7 +160,7 @@ def _patch(section: bytearray, kind: int, at: int, addend: int, layout: Layout) 
         section[at : at + 4] = new.to_bytes(4, "little")
         return
     value = _as_signed(new) if kind == _AS_CONSTANT else new
-    section[at : at + 5] = [*(value >> shift & 0x7F | 0x80 for shift in (0, 7, 14, 21)), value >> 28 & 0x7F]
+    section[at : at + 5] = leb128.padded(value, 5)
 
 
 def _as_signed(address: int) -> int:
@@ -181,7 +182,9 @@ def _set_segments(module: w.Module, segments: list[tuple[int, bytes]]) -> None:
 
 
 def _active_segment(address: int, content: bytes) -> bytes:
-    return bytes([0, w.I32_CONST]) + _signed(_as_signed(address)) + bytes([w.END]) + _sized(content)
+    return (
+        bytes([0, w.I32_CONST]) + leb128.encode_signed(_as_signed(address)) + bytes([w.END]) + _sized(content)
+    )
 
 
 def _relocations(section: bytes) -> Iterator[tuple[int, int, int, int]]:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
 from kube32.contract import NAMES
-from kube32.wasm.code import encode_leb, leb
+from kube32.formats import leb128
 
 T = TypeVar("T")
 Instruction = tuple[int, Any]
@@ -76,13 +76,12 @@ class _Reader:
         return self.take(1)[0]
 
     def unsigned(self) -> int:
-        value, self.position = leb(self.data, self.position)
+        value, self.position = leb128.read(self.data, self.position)
         return value
 
     def signed(self) -> int:
-        start, value = self.position, self.unsigned()
-        bits = 7 * (self.position - start)
-        return value - (1 << bits) if value >> (bits - 1) else value
+        value, self.position = leb128.read_signed(self.data, self.position)
+        return value
 
     def sized(self) -> bytes:
         return self.take(self.unsigned())
@@ -126,33 +125,25 @@ def _function_names(section: bytes) -> dict[int, str]:
     return {}
 
 
-def _signed(value: int) -> bytes:
-    out = bytearray()
-    while not -64 <= value < 64:
-        out.append(value & 0x7F | 0x80)
-        value >>= 7
-    return bytes([*out, value & 0x7F])
-
-
 def _encoded(instruction: Instruction) -> bytes:
     op, immediates = instruction
     if immediates is None or isinstance(immediates, bytes):
         return bytes([op]) + (immediates or b"")
     if op in (I32_CONST, I64_CONST):
-        return bytes([op]) + _signed(immediates)
+        return bytes([op]) + leb128.encode_signed(immediates)
     if op == BR_TABLE:
         immediates = (len(immediates) - 1, *immediates)
     return bytes([op]) + b"".join(
-        map(encode_leb, immediates if isinstance(immediates, tuple) else [immediates])
+        map(leb128.encode, immediates if isinstance(immediates, tuple) else [immediates])
     )
 
 
 def _sized(data: bytes) -> bytes:
-    return encode_leb(len(data)) + data
+    return leb128.encode(len(data)) + data
 
 
 def _vector(items: list[bytes]) -> bytes:
-    return encode_leb(len(items)) + b"".join(items)
+    return leb128.encode(len(items)) + b"".join(items)
 
 
 @dataclass(slots=True)
@@ -181,7 +172,7 @@ class Function:
                 runs[-1][0] += 1
             else:
                 runs.append([1, kind])
-        declarations = _vector([encode_leb(count) + bytes([kind]) for count, kind in runs])
+        declarations = _vector([leb128.encode(count) + bytes([kind]) for count, kind in runs])
         return _sized(declarations + b"".join(map(_encoded, self.code)))
 
 
@@ -201,7 +192,7 @@ class Module:
                 self.custom[name] = section.data[section.position :]
         self.names = _function_names(self.custom.get("name", b""))
         marker = self.custom.get(NAMES.constants_section)
-        self.constant_segment = leb(marker, 0)[0] if marker else None
+        self.constant_segment = leb128.read(marker, 0)[0] if marker else None
 
         r = _Reader(self.sections[TYPES])
         self.types: list[Signature] = r.vector(lambda: (r.byte(), r.sized(), r.sized())[1:])
@@ -287,8 +278,8 @@ class Module:
 
     def append_entry(self, section: int, entry: bytes) -> int:
         """Adds an encoded entry to a section that is not decoded. Returns its index in the section."""
-        count, start = leb(self.sections[section], 0)
-        self.sections[section] = encode_leb(count + 1) + self.sections[section][start:] + entry
+        count, start = leb128.read(self.sections[section], 0)
+        self.sections[section] = leb128.encode(count + 1) + self.sections[section][start:] + entry
         return count
 
     def add_function(self, function: Function) -> int:
@@ -304,7 +295,7 @@ class Module:
     def add_passive_data(self, data: bytes) -> int:
         """Returns the new segment's index."""
         index = self.append_entry(DATA, b"\1" + _sized(data))
-        self.sections[DATA_COUNT] = encode_leb(index + 1)
+        self.sections[DATA_COUNT] = leb128.encode(index + 1)
         return index
 
     def encoded(self) -> bytes:
@@ -319,17 +310,19 @@ class Module:
             ]
             bodies.append(replace(function, code=code).encoded())
         exports = [
-            _sized(name.encode()) + bytes([kind]) + encode_leb(moved[index] if kind == _FUNCTION else index)
+            _sized(name.encode())
+            + bytes([kind])
+            + leb128.encode(moved[index] if kind == _FUNCTION else index)
             for name, (kind, index) in self.exports.items()
         ]
         sections = self.sections | {
-            FUNCTIONS: _vector([encode_leb(self.types.index(self._signatures[index])) for index in order]),
+            FUNCTIONS: _vector([leb128.encode(self.types.index(self._signatures[index])) for index in order]),
             EXPORTS: _vector(exports),
             ELEMENTS: self._table_head
-            + _vector([encode_leb(moved.get(index, index)) for index in self._table]),
+            + _vector([leb128.encode(moved.get(index, index)) for index in self._table]),
             CODE: _vector(bodies),
         }
         parts = [bytes([n]) + _sized(sections[n]) for n in _SECTION_ORDER if n in sections]
         if self.constant_segment is not None:
-            parts.append(_custom_section(NAMES.constants_section, encode_leb(self.constant_segment)))
+            parts.append(_custom_section(NAMES.constants_section, leb128.encode(self.constant_segment)))
         return _HEADER + b"".join(parts)
