@@ -7,7 +7,6 @@ import signal
 import socket
 import subprocess
 import sys
-from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -31,11 +30,6 @@ class _Unix(http.client.HTTPConnection):
         self.sock = socket.socket(socket.AF_UNIX)
         self.sock.settimeout(self.timeout)
         self.sock.connect(str(self._path))
-
-
-def until(what: str, check: Callable[[], Any]) -> Any:
-    """Waits until `check` gives something true and returns it."""
-    return poll(what, check)
 
 
 @dataclass
@@ -67,7 +61,7 @@ class Daemon:
         command += ["--address", self.address, "--ready-file", str(ready), "--accelerator=tcg", *self.options]
         with (self.root / "log.txt").open("ab") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log, env=self.environment)
-        until("the daemon listens", lambda: self._is_ready(ready))
+        poll("the daemon listens", lambda: self._is_ready(ready))
         self.port = int(ready.read_text())
         return self
 
@@ -199,4 +193,4 @@ def answers(address: str, port: int) -> list[int]:
             return count(address, port, next(patience_s))
         return []
 
-    return until(f"the guest answers at {address}:{port}", ask)  # type: ignore[no-any-return]
+    return poll(f"the guest answers at {address}:{port}", ask)  # type: ignore[no-any-return]

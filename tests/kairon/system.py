@@ -14,7 +14,8 @@ from typing import Any
 from kairon.kinds.tables import MACHINE, MIGRATION
 from tests import warm
 from tests.conftest import BIN, SimCluster, own_port
-from tests.kairon.daemons import answers, images_in, until
+from tests.kairon.daemons import answers, images_in
+from tests.support.waiting import poll
 
 ADDRESSES = {"vm-a": "127.0.0.11", "vm-b": "127.0.0.12"}
 # As root, this node has a disk of its own that can be filled.
@@ -58,7 +59,7 @@ class Program:
 
     def stands(self) -> None:
         """Returns when the moment has come."""
-        until(
+        poll(
             f"{self.name} is at its moment: {self.log}",
             lambda: not self._wish.exists() and self._is_stopped(),
         )
@@ -138,7 +139,7 @@ class Node:
     def kill_guest(self) -> None:
         """As a crash of QEMU does, or the host's lack of memory. Its runtime knows of it when this returns."""
         self.signal_guest(signal.SIGKILL)
-        until("the runtime sees it", lambda: self.machine().get("status") in ("stopped", "failed"))
+        poll("the runtime sees it", lambda: self.machine().get("status") in ("stopped", "failed"))
 
     def signal_guest(self, number: signal.Signals) -> None:
         """To its QEMU."""
@@ -194,7 +195,7 @@ class System:
         images_in(self.folder, self.kernel)
         for name in ADDRESSES:
             self.nodes[name] = self._node(name, config)
-        until("both nodes are there", lambda: "2 nodes can run machines" in self.ctl("doctor", code=None))
+        poll("both nodes are there", lambda: "2 nodes can run machines" in self.ctl("doctor", code=None))
         return self
 
     def _run(self, name: str, command: list[str]) -> Program:
@@ -330,7 +331,7 @@ class System:
             assert phase in phases or phase not in _OVER, f"{name} is not {phases}: {last}"
             return phase in phases and last
 
-        return until(f"{name} is {phases}", there)
+        return poll(f"{name} is {phases}", there)
 
     def cancel(self, move: str) -> None:
         """As `kaironctl cancel-migration` does."""
@@ -339,7 +340,7 @@ class System:
     def recover(self, move: str, action: str, diagnosis: str) -> None:
         """A person decides, once that is the diagnosis."""
         self.reaches(move, "NeedsRecovery")
-        until(
+        poll(
             f"{move} is {diagnosis}",
             lambda: self._recovery(move).get("diagnosis") == diagnosis,
         )
@@ -368,7 +369,7 @@ class System:
     def settles(self, move: str, node: Node) -> None:
         """Returns when the guest answers at `node`, and nothing is left of the migration anywhere."""
         answers(node.address, self.port)
-        until(f"nothing is left of {move}: {self.folder}", lambda: not self.left(move, node))
+        poll(f"nothing is left of {move}: {self.folder}", lambda: not self.left(move, node))
 
     def left(self, move: str, node: Node) -> list[str]:
         """What should not be there any more, or not yet, once the guest is at `node` for good."""

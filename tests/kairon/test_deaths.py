@@ -11,9 +11,10 @@ from typing import Any
 
 import pytest
 
-from tests.kairon.daemons import answers, certified, until
+from tests.kairon.daemons import answers, certified
 from tests.kairon.judge import Judge
 from tests.kairon.system import SMALL, Node, System
+from tests.support.waiting import poll
 
 pytestmark = pytest.mark.tier("nightly")
 
@@ -68,7 +69,7 @@ def judged(system: System, boots: bool = False) -> Iterator[Judge]:
     judge = Judge(system)
     try:
         yield judge
-        until("the guest answers", lambda: judge.told)
+        poll("the guest answers", lambda: judge.told)
     finally:
         judge.end()
     judge.give_verdict(boots)
@@ -280,7 +281,7 @@ def test_a_guest_moves_while_the_api_server_is_gone(system: System) -> None:
         source.stands()
         system.kill_api()
         source.go_on()
-        until("the guest answers there", lambda: judge.told[-1][0] == there.name)
+        poll("the guest answers there", lambda: judge.told[-1][0] == there.name)
         system.start_api()
         arrives(system, move, there)
 
@@ -293,7 +294,7 @@ def test_a_guest_moves_while_the_api_server_is_gone_and_the_agent_there_dies(sys
         target.stands()
         system.kill_api()
         target.die()
-        until("the guest answers there", lambda: judge.told[-1][0] == there.name)
+        poll("the guest answers there", lambda: judge.told[-1][0] == there.name)
         system.start_api()
         arrives(system, move, there)
 
@@ -343,9 +344,9 @@ def test_a_machine_that_is_deleted_on_its_way_is_gone_everywhere(system: System)
     source.stands()
     system.ask("DELETE", "Machine", "web")
     source.go_on()
-    until("the machine is gone", lambda: system.ask("GET", "Machine", "web") is None)
-    until("its migration ends", lambda: system.status(move)["phase"] in ("Succeeded", "Failed", "Cancelled"))
-    until(
+    poll("the machine is gone", lambda: system.ask("GET", "Machine", "web") is None)
+    poll("its migration ends", lambda: system.status(move)["phase"] in ("Succeeded", "Failed", "Cancelled"))
+    poll(
         "nothing is left",
         lambda: not any(n.pids() or n.records() or n.departures() for n in system.nodes.values()),
     )

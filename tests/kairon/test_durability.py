@@ -6,9 +6,10 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 
-from tests.kairon.daemons import answers, until
+from tests.kairon.daemons import answers
 from tests.kairon.system import System
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 MIGRATIONS = int(os.environ.get("KAIRON_MIGRATIONS", "2"))
 
@@ -56,7 +57,7 @@ def writing(system):
             consoles.append(
                 stack.enter_context(log.open("rb"))
             )  # stays readable after the machine is deleted
-            until("a write", lambda: acknowledged(consoles[-1]))
+            poll("a write", lambda: acknowledged(consoles[-1]))
 
         shell(system, f"setsid count --ledger {ledger} >/dev/ttyS0 2>&1 & echo $! >/tmp/writer")
         writes_here()

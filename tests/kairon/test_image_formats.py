@@ -9,8 +9,9 @@ from types import SimpleNamespace
 import pytest
 from kube32_build.system_packages import MissingPackages
 
-from tests.kairon.daemons import NAME, until
+from tests.kairon.daemons import NAME
 from tests.kairon.transfers import commit, content, send
+from tests.support.waiting import poll
 
 MIB = 1 << 20
 # Prints "OK" on the serial port, and halts.
@@ -60,7 +61,7 @@ def test_an_image_boots_on_a_larger_disk(pair, make, script):
     log = Path(machine["log_path"])
     assert machine["warning"] is None
     assert content(pair.source) == DISK + bytes(MIB)
-    until("the guest prints", lambda: b"OK" in log.read_bytes())
+    poll("the guest prints", lambda: b"OK" in log.read_bytes())
 
 
 @pytest.mark.parametrize(

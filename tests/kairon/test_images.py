@@ -5,8 +5,9 @@ import subprocess
 
 import pytest
 
-from tests.kairon.daemons import NAME, until
+from tests.kairon.daemons import NAME
 from tests.kairon.transfers import commit, content, send
+from tests.support.waiting import poll
 
 OLD, NEW = b"\1" * (1 << 20), b"\2" * (1 << 20)
 
@@ -102,7 +103,7 @@ def test_the_image_of_a_released_machine_is_copied_at_the_upgrade(pair, image):
     halt(pair.source, identity)
     as_released(pair.source, image)
     pair.source.start()
-    until("the image is copied", lambda: list(pair.source.root.glob("vms/*/base-*")))
+    poll("the image is copied", lambda: list(pair.source.root.glob("vms/*/base-*")))
     rename_over(image)
     pair.source.ask("POST", f"/vms/{identity}/start")
     assert content(pair.source) == OLD

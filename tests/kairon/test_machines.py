@@ -13,20 +13,21 @@ import pytest
 from kairon.runtime.errors import NotOffered
 from kairon.runtime.qemu import host, probe
 from tests.kairon.conftest import Pair
-from tests.kairon.daemons import answers, shell, until
+from tests.kairon.daemons import answers, shell
 from tests.kairon.transfers import commit, send
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 
 def test_a_guest_counts_on_while_its_daemon_is_killed_and_started_again(pair: Pair) -> None:
     identity = pair.run()
     before = answers(pair.source.address, pair.port)
     pair.source.kill()
-    until("it counts on alone", lambda: answers(pair.source.address, pair.port)[1] > before[1])
+    poll("it counts on alone", lambda: answers(pair.source.address, pair.port)[1] > before[1])
     alone = answers(pair.source.address, pair.port)
     pair.source.start()
     assert pair.source.ask("GET", f"/vms/{identity}")["status"] == "running"
-    until("it counts on", lambda: answers(pair.source.address, pair.port)[1] > alone[1])
+    poll("it counts on", lambda: answers(pair.source.address, pair.port)[1] > alone[1])
     assert before[0] < alone[0] < answers(pair.source.address, pair.port)[0]
     said = pair.source.ask(
         "POST", f"/vms/{identity}/qga/exec", {"path": "/bin/sh", "args": ["-c", "echo $((6*7)); exit 3"]}
@@ -63,7 +64,7 @@ def test_a_guest_that_is_stopped_shuts_down_and_goes_on_from_its_disk(pair: Pair
 def test_a_machine_whose_qemu_is_killed_says_so_and_starts_again(pair: Pair) -> None:
     identity = pair.run()
     os.kill(pair.source.ask("GET", f"/vms/{identity}")["pid"], signal.SIGKILL)
-    until("the end is seen", lambda: pair.source.ask("GET", f"/vms/{identity}")["status"] != "running")
+    poll("the end is seen", lambda: pair.source.ask("GET", f"/vms/{identity}")["status"] != "running")
     assert "killed by SIGKILL" in pair.source.machine()["error"]
     assert pair.source.ask("POST", f"/vms/{identity}/start")["status"] == "running"
 
@@ -87,7 +88,7 @@ def test_the_signal_that_ends_qemu_is_named_and_warnings_are_not(pair, number):
     with Path(record["workspace"], "qemu.log").open("a") as log:
         log.write("qemu-system-x86_64: warning: TSC frequency mismatch\n")
     os.kill(record["pid"], number)
-    error = until("the failure", lambda: pair.source.machine()["error"])
+    error = poll("the failure", lambda: pair.source.machine()["error"])
     assert f"signal {number:d}" in error and "TSC" not in error
 
 
@@ -124,7 +125,7 @@ def test_a_guest_has_the_features_of_its_cpu_model_on_every_cpu(pair):
     identity = pair.source.ask("POST", "/vms", pair.body(cpu_model="x86-64-v3", max_vcpus=2), 201)["id"]
     answers(pair.source.address, pair.port)
     pair.source.ask("POST", f"/vms/{identity}/hotplug/cpu", {"add_vcpus": 1})
-    until("both CPUs are online", lambda: flags(identity, 2))
+    poll("both CPUs are online", lambda: flags(identity, 2))
     assert {"abm", "avx", "avx2", "bmi1", "bmi2", "f16c", "fma", "movbe", "xsave"} <= flags(identity, 2)
 
 
@@ -160,4 +161,4 @@ def test_a_guest_opens_no_connection_while_its_link_is_down(pair):
         commit(pair)
         assert shell(pair.target, script) == "closed\n"
         pair.target.ask("POST", f"/vms/{pair.target.machine()['id']}/network/link", {"down": False})
-        until("the link is up", lambda: shell(pair.target, script) == "open\n")
+        poll("the link is up", lambda: shell(pair.target, script) == "open\n")

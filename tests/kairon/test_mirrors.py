@@ -11,8 +11,8 @@ from kairon.runtime.qemu.host import PROGRAM
 from kairon.runtime.qemu.mirror import Mirrors
 from kairon.runtime.qemu.monitor import Monitor
 from tests.conftest import own_port
-from tests.kairon.daemons import until
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 
 class PlaintextMonitor(Monitor):
@@ -54,7 +54,7 @@ async def copying(kernel, tmp_path):
     run += " -device ide-hd,id=drive,drive=disk-own"
     target, source = (subprocess.Popen(line.split(), cwd=tmp_path) for line in (serve, run))  # noqa: ASYNC220
     try:
-        until("qemu-nbd listens", (tmp_path / "pid").exists)
+        poll("qemu-nbd listens", (tmp_path / "pid").exists)
         await monitor.connect_when_listening(tmp_path / "qmp")
         yield monitor, target, port
     finally:

@@ -10,10 +10,11 @@ import time
 
 import pytest
 
-from tests.kairon.daemons import answers, until
+from tests.kairon.daemons import answers
 from tests.kairon.pairs import OPERATIONS, Trial, shell
 from tests.kairon.system import ADDRESSES, System
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 SEED = int(os.environ.get("KAIRON_PAIRS_SEED", "1"))
 IS_CAMPAIGN = bool(os.environ.get("KAIRON_ALL_PAIRS"))
@@ -104,7 +105,7 @@ def test_two_operations_lose_no_record_and_leave_a_true_status(take, systems, pa
                 trial.overlapped = True
             return trial.overlapped and not running
 
-        until("both operations end", step)
+        poll("both operations end", step)
         trial.verify(names)
     finally:
         print(f"seed {SEED}: {names[0]}, and {delay_s} s later {names[1]}", *trial.log, sep="\n  ")
@@ -120,9 +121,9 @@ def test_hardware_that_was_plugged_after_a_save_is_there_after_the_restore(take)
     vcpus = system.ask("GET", "Machine", "web")["status"]["appliedVCPUs"] + 1
     system.ctl("state", "save", "web", "small")
     system.ask("PATCH", "Machine", "web", {"spec": {"resources": {"cpu": str(vcpus), "memory": "256Mi"}}})
-    until("a CPU and a memory block", lambda: int(shell(system, count)) == before + 2)
+    poll("a CPU and a memory block", lambda: int(shell(system, count)) == before + 2)
     system.ctl("state", "restore", "web", "small")
-    until("both again", lambda: int(shell(system, count)) == before + 2)
+    poll("both again", lambda: int(shell(system, count)) == before + 2)
 
 
 @pytest.mark.tier("nightly")
@@ -133,7 +134,7 @@ def test_a_guest_that_cannot_write_is_reported_stalled_and_then_forced_off(take)
         trial.begin([])
         full = trial.full_disk()
         trial.stack.callback(full.close)
-        until("the stall", lambda: next(full) or "disk is full" in system.ctl("get", "machines"))
+        poll("the stall", lambda: next(full) or "disk is full" in system.ctl("get", "machines"))
         said = system.ctl("halt", "web", "--wait", str(PATIENCE_S), code=None)
         assert "forced off" in said and "disk is full" in said
         full.close()

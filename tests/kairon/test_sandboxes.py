@@ -14,8 +14,9 @@ import pytest
 from tests.bench.shortened import outcome
 from tests.conftest import SimCluster
 from tests.e2e.support.vms import VmCluster
-from tests.kairon.daemons import count, kill_machines, until
+from tests.kairon.daemons import count, kill_machines
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 BOOT = ("--kernel=vmlinuz", "--memory=128Mi")
 SETUP = "echo memory >/tmp/f; echo disk >/data/f; sync;"
@@ -75,7 +76,7 @@ def test_copies_have_the_saved_state_and_their_own_disk_clock_and_random_numbers
 def test_the_proxy_serves_concurrent_requests_to_listed_ports_only(vms):
     assert "httpProxyPorts" in vms.ctl("proxy", "copied", "80", code=1)
     log = vms.start("proxy", "kaironctl", "proxy", "pooled", "80").folder / "log.txt"
-    port = int(until("the proxy", lambda: re.search(r"http://127.0.0.1:(\d+)/", log.read_text()))[1])
+    port = int(poll("the proxy", lambda: re.search(r"http://127.0.0.1:(\d+)/", log.read_text()))[1])
     with ThreadPoolExecutor(4) as threads:
         numbers = threads.map(lambda _: count("127.0.0.1", port, PATIENCE_S)[0], range(8))
     assert len(set(numbers)) == 8
@@ -96,9 +97,9 @@ def test_a_killed_pool_member_is_replaced(vms):
         records = (json.loads(path.read_text()) for path in vms.root.glob("vms/*/vm.json"))
         return {record["pid"] for record in records if record["unclaimed"] and record["wanted"] == "paused"}
 
-    (pid,) = until("a member", members)
+    (pid,) = poll("a member", members)
     os.kill(pid, signal.SIGKILL)
-    until("another member", lambda: pool(vms)["ready"] and members() - {pid})
+    poll("another member", lambda: pool(vms)["ready"] and members() - {pid})
 
 
 @pytest.mark.tier("nightly")

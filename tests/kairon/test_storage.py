@@ -20,17 +20,18 @@ from kairon.runtime.qemu.host import Host
 from kairon.runtime.qemu.vmm import Qemu
 from kairon.runtime.request import VmRequest
 from tests.conftest import own_port
-from tests.kairon.daemons import answers, shell, until
+from tests.kairon.daemons import answers, shell
 from tests.kairon.transfers import commit, send
+from tests.support.waiting import poll
 
 TARGET, INITIATOR = "iqn.2026-01.com.example:disk", "iqn.2026-01.com.example:web"
 
 
 def recovers(pair):
     """The guest continues, and has seen no error."""
-    until("the stall ends", lambda: not pair.source.machine()["stall"])
+    poll("the stall ends", lambda: not pair.source.machine()["stall"])
     committed = answers(pair.source.address, pair.port)[2]
-    until("it writes", lambda: answers(pair.source.address, pair.port)[2] > committed)
+    poll("it writes", lambda: answers(pair.source.address, pair.port)[2] > committed)
     assert "I/O error" not in shell(pair.source, "dmesg")
 
 
@@ -82,18 +83,18 @@ async def test_a_failed_save_returns_its_space(on_a_small_disk, monkeypatch):
 
 def test_a_write_error_stalls_the_guest_until_it_is_over_and_then_its_clock_is_set(pair):
     pair.run()
-    until("the clock of the restored guest", lambda: time.time() - int(shell(pair.source, "date +%s")) < 60)
+    poll("the clock of the restored guest", lambda: time.time() - int(shell(pair.source, "date +%s")) < 60)
     shell(pair.source, "date -s 2020-01-01")
     pid, unlimited = pair.source.machine()["pid"], resource.RLIM_INFINITY
     resource.prlimit(pid, resource.RLIMIT_FSIZE, (256 << 10, unlimited))
     assert (
-        until("the stall", lambda: pair.source.machine()["stall"])
+        poll("the stall", lambda: pair.source.machine()["stall"])
         == "cannot write volume data: File too large"
     )
     resource.prlimit(pid, resource.RLIMIT_FSIZE, (unlimited, unlimited))
     recovers(pair)
     assert "cannot write volume data" in pair.source.machine()["storage_error"]
-    until("the clock is set", lambda: time.time() - int(shell(pair.source, "date +%s")) < 60)
+    poll("the clock is set", lambda: time.time() - int(shell(pair.source, "date +%s")) < 60)
 
 
 def test_a_volume_has_its_name_as_its_serial_number(pair):
@@ -131,7 +132,7 @@ def iscsi(pair):
 
     tgtd = subprocess.Popen([program("tgtd"), "--foreground", "--iscsi", f"portal={portal}"], env=environment)
     try:
-        until("tgtd", lambda: admin("--op=new", "--mode=target", "-T", TARGET))
+        poll("tgtd", lambda: admin("--op=new", "--mode=target", "-T", TARGET))
         assert admin("--op=new", "--mode=logicalunit", "--lun=1", "-b", pair.folder / "lun")
         assert admin("--op=bind", "--mode=target", "--initiator-name", INITIATOR)
         yield tgtd, admin, {"name": "data", "path": f"iscsi://{portal}/{TARGET}/1"}
@@ -146,15 +147,15 @@ def test_an_iscsi_volume_with_an_access_list_through_an_outage_a_hang_and_a_migr
     assert "iSCSI" in pair.source.ask("POST", "/vms", pair.body(volumes=[volume]), 502)["error"]
     body = pair.body(volumes=[volume | {"initiator_name": INITIATOR}])
     identity = pair.source.ask("POST", "/vms", body, 201)["id"]
-    until("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
+    poll("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
 
-    until("the LUN is idle", lambda: admin("--op=delete", "--mode=logicalunit", "--lun=1"))
-    assert "volume data" in until("the stall", lambda: pair.source.machine()["stall"])
+    poll("the LUN is idle", lambda: admin("--op=delete", "--mode=logicalunit", "--lun=1"))
+    assert "volume data" in poll("the stall", lambda: pair.source.machine()["stall"])
     assert admin("--op=new", "--mode=logicalunit", "--lun=1", "-b", pair.folder / "lun")
     recovers(pair)
 
     tgtd.send_signal(signal.SIGSTOP)
-    until("the report", lambda: "volume data has not responded" in pair.source.machine()["storage_error"])
+    poll("the report", lambda: "volume data has not responded" in pair.source.machine()["storage_error"])
     tgtd.send_signal(signal.SIGCONT)
     recovers(pair)
 

@@ -14,8 +14,9 @@ import pytest
 
 from tests.conftest import own_port
 from tests.kairon.conftest import Pair
-from tests.kairon.daemons import answers, count, until
+from tests.kairon.daemons import answers, count
 from tests.kairon.transfers import begin, commit, end, send
+from tests.support.waiting import poll
 
 
 class Client(threading.Thread):
@@ -47,11 +48,11 @@ def test_a_guest_moves_while_it_is_asked(pair: Pair) -> None:
     identity = pair.run()
     client = Client(pair)
     client.start()
-    until("it is asked", lambda: len(client.seen) > 2)
+    poll("it is asked", lambda: len(client.seen) > 2)
     state = send(pair, identity)
     assert state["phase"] == "completed", state
     commit(pair)
-    until("it answers there", lambda: client.seen[-1][0] == pair.target.address)
+    poll("it answers there", lambda: client.seen[-1][0] == pair.target.address)
     told = client.close()
     assert all(a[0] < b[0] and a[1] <= b[1] and a[2] <= b[2] for a, b in itertools.pairwise(told)), told
     # Nobody but the migration may touch what is left here.
@@ -101,7 +102,7 @@ def test_what_a_kernel_writes_while_it_is_sent_arrives(pair: Pair) -> None:
 def test_a_guest_moves_on_while_the_daemon_of_its_node_is_killed(pair: Pair) -> None:
     identity = pair.run()
     path = begin(pair, identity, bandwidthMbps=200)
-    until("it is on its way", lambda: pair.source.adapter("GET", path)["ramTransferred"] > 0)
+    poll("it is on its way", lambda: pair.source.adapter("GET", path)["ramTransferred"] > 0)
     pair.source.kill()
     pair.source.start()
     assert end(pair, path)["phase"] == "completed"
@@ -125,7 +126,7 @@ def test_a_machine_with_another_memory_does_not_take_the_guest(pair: Pair) -> No
     identity = pair.run()
     before = answers(pair.source.address, pair.port)
     path = begin(pair, identity, memory_mib=256)
-    until("it gives up", lambda: pair.target.adapter("GET", "/destination/kmm-1")["status"] == "failed")
+    poll("it gives up", lambda: pair.target.adapter("GET", "/destination/kmm-1")["status"] == "failed")
     assert "mismatch" in pair.target.machine()["error"]
     pair.source.adapter("POST", f"{path}/abort")
     assert answers(pair.source.address, pair.port)[1] >= before[1]
@@ -145,7 +146,7 @@ def test_a_disk_that_the_target_does_not_see_is_copied_while_it_is_written(pair:
     image = pair.folder / "images" / "empty.img"
     image.write_bytes(bytes(32 << 20))
     identity = pair.source.ask("POST", "/vms", pair.body(image="empty.img", volumes=[]), 201)["id"]
-    until("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
+    poll("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
     before = answers(pair.source.address, pair.port)
     image.unlink()  # the guest has it open
     assert end(pair, begin(pair, identity, multifdChannels=2))["phase"] == "completed"
@@ -153,7 +154,7 @@ def test_a_disk_that_the_target_does_not_see_is_copied_while_it_is_written(pair:
     pair.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
     after = answers(pair.target.address, pair.port)
     assert after[0] > before[0] and after[2] >= before[2]
-    until("it writes there", lambda: answers(pair.target.address, pair.port)[2] > after[2])
+    poll("it writes there", lambda: answers(pair.target.address, pair.port)[2] > after[2])
 
 
 @pytest.mark.tier("nightly")
@@ -176,7 +177,7 @@ def test_a_paused_guest_moves_without_running(pair: Pair) -> None:
 def test_the_disk_of_a_machine_that_is_off_moves_without_the_guest_being_started(pair: Pair) -> None:
     (pair.folder / "images" / "off.img").write_bytes(bytes(32 << 20))
     identity = pair.source.ask("POST", "/vms", pair.body(image="off.img", volumes=[]), 201)["id"]
-    until("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
+    poll("it writes", lambda: answers(pair.source.address, pair.port)[2] > 2)
     kept = answers(pair.source.address, pair.port)[2]
     pair.source.ask("POST", f"/vms/{identity}/stop")
     assert send(pair, identity)["phase"] == "completed"

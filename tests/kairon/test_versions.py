@@ -10,9 +10,10 @@ from cryptography import x509
 from kairon.kinds import certificates
 from tests.conftest import ROOT
 from tests.kairon import qemu10
-from tests.kairon.daemons import answers, shell, until
+from tests.kairon.daemons import answers, shell
 from tests.kairon.transfers import begin, commit, end, send
 from tests.kairon.transfers import content as read_disk
+from tests.support.waiting import poll
 
 pytestmark = pytest.mark.tier("nightly")
 
@@ -72,7 +73,7 @@ def test_a_linux_guest_that_was_created_on_qemu_10_migrates_to_7_and_back(mixed)
     (mixed.folder / "images" / "empty.img").write_bytes(bytes(32 << 20))
     body = mixed.body(image="empty.img", volumes=[], max_vcpus=2, max_memory_mib=512)
     identity = mixed.source.ask("POST", "/vms", body, 201)["id"]
-    until("it writes", lambda: answers(mixed.source.address, mixed.port)[2] > 2)
+    poll("it writes", lambda: answers(mixed.source.address, mixed.port)[2] > 2)
     mixed.source.ask("POST", f"/vms/{identity}/hotplug/cpu", {"add_vcpus": 1})
     mixed.source.ask("POST", f"/vms/{identity}/hotplug/memory", {"add_memory_mib": 128})
     boot = shell(mixed.source, "cat /proc/sys/kernel/random/boot_id")
@@ -83,7 +84,7 @@ def test_a_linux_guest_that_was_created_on_qemu_10_migrates_to_7_and_back(mixed)
         commit(way)
         way.source.ask("DELETE", f"/vms/{identity}?session=kmm-1", expected=204)
         identity = way.target.machine()["id"]
-        until(
+        poll(
             "it writes there",
             lambda way=way, before=before: answers(way.target.address, way.port)[2] > before,
         )

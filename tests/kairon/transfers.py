@@ -5,7 +5,8 @@ import subprocess
 from typing import Any
 
 from tests.kairon.conftest import PORTS, Pair
-from tests.kairon.daemons import NAME, until
+from tests.kairon.daemons import NAME
+from tests.support.waiting import poll
 
 
 def begin(pair: Pair, identity: str, target: str = "", memory_mib: int = 0, **options: Any) -> str:
@@ -42,7 +43,7 @@ def end(pair: Pair, path: str) -> dict[str, Any]:
         state = pair.source.adapter("GET", f"{path}?wait_ms=1000")
         return state["phase"] in ("completed", "failed") and state
 
-    return until("the transfer ends", ended)  # type: ignore[no-any-return]
+    return poll("the transfer ends", ended)  # type: ignore[no-any-return]
 
 
 def commit(pair: Pair) -> None:

@@ -6,11 +6,24 @@ import time
 from tests.patience import PATIENCE_S
 
 
-async def until(check, timeout_s=PATIENCE_S):
-    """Returns the result of `check` as soon as it is true."""
+async def until(check, timeout_s=PATIENCE_S, interval_s=0.005):
+    """Returns the result of `check`, which may be async, as soon as it is true."""
     async with asyncio.timeout(timeout_s):
-        while not (found := check()):  # noqa: ASYNC110 - the condition has no event
-            await asyncio.sleep(0.005)
+        while True:
+            found = check()
+            if asyncio.iscoroutine(found):
+                found = await found
+            if found:
+                return found
+            await asyncio.sleep(interval_s)
+
+
+async def until_changed(changed, check, timeout_s=PATIENCE_S):
+    """As `until`, but checks again only when the event `changed` is set."""
+    async with asyncio.timeout(timeout_s):
+        while not (found := check()):
+            changed.clear()
+            await changed.wait()
     return found
 
 

@@ -8,7 +8,7 @@ from kube32.model.objects import Key, Obj, key_of, uid_of
 
 
 class EventsTtl:
-    """Follows Events. Time counts on our own clock, from when we saw the change ("Clocks" of the decisions)."""
+    """Follows Events. Time counts on our own clock, from when we saw the change."""
 
     def __init__(self, client: ApiClient, events: Informer, limits: Limits) -> None:
         self._client = client

@@ -1,6 +1,6 @@
 """Node health by Leases: a node that does not renew its Lease gets Ready=Unknown and taints, until it does.
 
-Time counts from when this controller saw the renewal, not from the stamp in the Lease ("Clocks" of the decisions).
+Time counts from when this controller saw the renewal, not from the stamp in the Lease.
 """
 
 import asyncio

@@ -6,7 +6,7 @@ given that pod another time than the default one, it counts.
 
 A pod that is pinned, or holds hardware and can run nowhere else, waits likewise: replacing it would only reset it.
 
-tolerationSeconds count on our own clock, from when we saw the taint ("Clocks" of the decisions).
+tolerationSeconds count on our own clock, from when we saw the taint.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
 """The kubelet: runs the pods that are bound to its node, stops those that no longer are, serves them, reports the
 node.
 
-A pure API client. One watch of pods with spec.nodeName is all that it needs ("decisions", Store, watches, journal).
+A pure API client. One watch of pods with spec.nodeName is all that it needs.
 """
 
 import asyncio

@@ -1,4 +1,4 @@
-"""Which changes are journalled, and how soon (specification, "Persistence journal"; decisions, "Departures").
+"""Which changes are journalled, and how soon (specification, "Persistence journal").
 
 The class follows from the resource, from what changed and from who writes: nodes and controllers work from
 what is stored, so a second of their writes may be lost and is made again; what is not made again is durable

@@ -1,7 +1,6 @@
 """What users run and change beside the migrating pods: Deployments, Jobs, bare pods, Devices and broken manifests."""
 
 import random
-import time
 
 import wasmtime
 
@@ -9,7 +8,7 @@ from kube32.model.objects import is_finished, is_true, name_of
 from tests.e2e.chaos.clients import READY_PATH, TOGGLE_PATH
 from tests.e2e.chaos.convergence import BROKEN, CORE, DEPLOYMENTS, DEVICES, JOBS, PODS
 from tests.e2e.support.parties import CONTROL
-from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 # The first two workers need these options for the Devices.
 HARDWARE = ("--hardware", "devkit")
@@ -73,7 +72,7 @@ class Workloads:
             self._ask("DELETE", path + _SELECTOR)
         for name in ("web", "local", "relay"):
             self._ask("DELETE", f"{CORE}/services/{name}")
-        self._until("the workloads are gone", lambda: not self._items(PODS))
+        poll("the workloads are gone", lambda: not self._items(PODS))
 
     def change(self):
         """Starts work that the next faults will interrupt. Returns a description."""
@@ -87,9 +86,7 @@ class Workloads:
         missing = [node for node in self._nodes if f"bare-{node}" not in pods]
         for node in {renewed, *ended}:
             self._ask("DELETE", f"{PODS}/bare-{node}")
-            self._until(
-                "a bare pod is gone", lambda node=node: self._ask("GET", f"{PODS}/bare-{node}")[0] == 404
-            )
+            poll("a bare pod is gone", lambda node=node: self._ask("GET", f"{PODS}/bare-{node}")[0] == 404)
         started = self._job(*job, "Never" if job[0] == "failing" else policy)
         template = self._relay(defect)
         template["metadata"]["labels"].setdefault(BROKEN, None)
@@ -137,9 +134,3 @@ class Workloads:
 
     def _items(self, path):
         return self._ask("GET", f"{path}?labelSelector=workload")[1]["items"]
-
-    def _until(self, what, check):
-        deadline = time.monotonic() + PATIENCE_S
-        while not check():
-            assert time.monotonic() < deadline, f"not within {PATIENCE_S} s: {what}"
-            time.sleep(0.2)

@@ -2,8 +2,7 @@
 
 import json
 import re
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 import pytest
 
@@ -11,7 +10,7 @@ from tests.conftest import ROOT
 from tests.e2e.support.clocks import make_clocks
 from tests.e2e.support.machines import Machine, two_machines
 from tests.e2e.support.transcripts import comparable
-from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 GUIDE = (ROOT / "docs" / "guide" / "clusters.md").read_text(encoding="utf-8")
 TYPED = re.compile(r"^(desk|laptop)\$ (.*)\n((?:(?!desk\$|laptop\$|```).*\n)*)", re.M)
@@ -27,13 +26,6 @@ def machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Machine
     with two_machines(folder) as (desk, laptop):
         laptop.variables = {"LD_PRELOAD": str(clocks.library), "KUBE32_TEST_CLOCKS": str(clocks.file)}
         yield desk, laptop
-
-
-def until(what: str, check: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + PATIENCE_S
-    while not check():
-        assert time.monotonic() < deadline, what
-        time.sleep(0.3)
 
 
 def type_the_guide(machines: tuple[Machine, Machine]) -> None:
@@ -87,8 +79,8 @@ def test_a_node_that_cannot_be_reached_says_so_on_both_sides(machines: tuple[Mac
     assert command
     laptop.types(f"{command[1]} --name far -- --node-ip 192.168.1.99")
     words = "cannot reach the kubelet"
-    until("the Node says it", lambda: words in desk.types("kubectl describe node far"))
-    until("its own log does", lambda: words in laptop.types("kube32-sim logs far"))
+    poll("the Node says it", lambda: words in desk.types("kubectl describe node far"))
+    poll("its own log does", lambda: words in laptop.types("kube32-sim logs far"))
     assert "kube32-cli node remove far" in laptop.types("kube32-sim rm far")
     desk.types("kubectl delete node far")
 
@@ -101,12 +93,12 @@ def test_both_go_on_when_their_addresses_change(machines: tuple[Machine, Machine
         return desk.types(f"kubectl get node {node} -o jsonpath='{{.status.addresses[0].address}}'")
 
     laptop.moves_to("192.168.1.8")
-    until("the Node has the new address", lambda: address("laptop") == "192.168.1.8")
+    poll("the Node has the new address", lambda: address("laptop") == "192.168.1.8")
     desk.moves_to("192.168.1.6")
-    until(
+    poll(
         "the laptop has found it",
         lambda: "is now at https://192.168.1.6:6443" in laptop.types("kube32-sim logs"),
     )
-    until("the desk's Node too", lambda: address("desk") == "192.168.1.6")
+    poll("the desk's Node too", lambda: address("desk") == "192.168.1.6")
     assert "https://192.168.1.6:6443" in desk.types("kube32-sim invite")
     laptop.types("curl --retry 20 --retry-all-errors --retry-delay 1 --fail http://192.168.1.6:30080/")

@@ -6,19 +6,16 @@ import signal
 from kube32.contract import NAMES
 from tests.e2e.support.manifests import COUNTER, apply
 from tests.patience import PATIENCE
+from tests.support import objects
 
 PROTECTED = ("p0", "p1", "p2")
 BOARD = ("--profile", "board-psram", "--memory", "1902152")
 
 
 def pod(name, node, annotations):
-    spec = {"nodeName": node, "containers": [{"name": "main", "image": "counter"}]}
-    return {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": name, "annotations": annotations},
-        "spec": spec,
-    }
+    return objects.pod(
+        name, container={"image": "counter"}, metadata={"annotations": annotations}, spec={"nodeName": node}
+    )
 
 
 def test_a_download_and_migrations_are_streamed_and_every_protected_pod_resumes(devkit, tmp_path):

@@ -14,9 +14,9 @@ import kairon
 import kube32
 from kairon.runtime import agent
 from kairon.runtime.qemu.guest import Agent
-from tests.kairon.daemons import until
 from tests.kairon.host.image import host_image
 from tests.kairon.kubernetes.installation import Installation
+from tests.support.waiting import poll
 
 DEVICE = "0000:00:10.0"
 UNIT = Path(kairon.__file__).parent / "deploy" / "kairon-runtime.service"
@@ -112,7 +112,7 @@ class Host:
 
     def shell(self, script: str) -> str:
         """Runs a script as root, once the host has booted, and returns its output."""
-        until("the host's QEMU listens", self._socket.exists)
+        poll("the host's QEMU listens", self._socket.exists)
         limits = agent.Limits(SLOW_S, SLOW_S)
         done = asyncio.run(agent.run(Agent(self._socket), "/bin/sh", ["-ec", script], limits))
         assert done["exit_code"] == 0, f"{script}\n{done['stdout']}{done['stderr']}"

@@ -12,7 +12,7 @@ from kairon.kinds.tables import NETWORK_POLICY
 from kairon.ui.server import Dashboard
 from kube32.ui.gate import Gate
 from tests.e2e.support.browser import browser
-from tests.kairon.daemons import answers, until
+from tests.kairon.daemons import answers
 from tests.kairon.kubernetes.dashboard import press
 from tests.kairon.network.namespaces import LAN, output
 from tests.patience import PATIENCE_S
@@ -88,7 +88,7 @@ async def test_a_guest_keeps_its_address_connections_and_policy(world, runtimes,
         await cancelled_migration(world, guest, address, runtimes["b"])
         for target in "ba":
             await asyncio.to_thread(
-                until, "the old copy is gone", lambda node=runtimes[target]: not list(node.root.glob("vms/*"))
+                poll, "the old copy is gone", lambda node=runtimes[target]: not list(node.root.glob("vms/*"))
             )
             assert "kairon" not in inside(runtimes[target], "sh", "-c", "ip link; nft list tables")
             await world.reach(await world.migrate("web", f"to-{target}", strategy="live"), "Succeeded")

@@ -17,7 +17,6 @@ from kairon.runtime.fake import Fake
 from kairon.runtime.main import Daemon
 from kairon.runtime.network import taps, tools
 from kairon.runtime.network.uplink import Uplink
-from tests.kairon.daemons import until
 from tests.kairon.network.namespaces import SUBNET, ip, namespace, output
 
 GUEST, NEAR, FAR = "192.0.2.200", "192.0.2.1", "198.51.100.1"
@@ -82,7 +81,7 @@ async def published(expected):
             == expected
         )
 
-    await asyncio.to_thread(until, f"published is {expected}", check)
+    await asyncio.to_thread(poll, f"published is {expected}", check)
 
 
 @pytest.fixture
@@ -151,7 +150,7 @@ async def test_dhcp_passes_any_policy_and_counts_no_drop(host):
     discover = b"\1\1\6".ljust(236, b"\0") + bytes([99, 130, 83, 99, 53, 1, 1, 255])
     host.send("255.255.255.255", 67, "0.0.0.0", discover, 68)
     os.set_blocking(host.tap.fileno(), False)
-    offer = await asyncio.to_thread(until, "an offer", lambda: host.tap.read(1500))
+    offer = await asyncio.to_thread(poll, "an offer", lambda: host.tap.read(1500))
     assert socket.inet_ntoa(offer[58:62]) == GUEST
     assert not await host.drops()
 
@@ -221,7 +220,7 @@ async def test_rules_outlive_the_runtime_and_a_firewall_reload_but_not_the_machi
     assert (await host.drops())["destination-not-allowed"]["packets"] == 1
     output("nft", "delete", "table", "inet", host.vm.tap_name)
     ip("link set eth0 down", "link set eth0 up")
-    await asyncio.to_thread(until, "the rules are back", lambda: not host.delivers(FAR, 53))
+    await asyncio.to_thread(poll, "the rules are back", lambda: not host.delivers(FAR, 53))
     await published(True)
     for verb, runs in (("pause", False), ("resume", True), ("stop", False), ("start", True)):
         await host.runtime.power(host.vm, verb)

@@ -15,6 +15,7 @@ import pytest
 from tests.conftest import own_port
 from tests.kairon.unit.live import RUNTIME, LiveWorld, Node
 from tests.kairon.unit.world import World
+from tests.support import waiting
 
 from kairon.kinds.tables import MIGRATION
 from kairon.peer.journal import Journal
@@ -103,9 +104,7 @@ class Chaos:
 
 async def until(check: Callable[[], Any]) -> None:
     """Waits for what may take hours of a clock that does not wait."""
-    async with asyncio.timeout(1_500):
-        while not (found := check()) or (asyncio.iscoroutine(found) and not await found):  # noqa: ASYNC110
-            await asyncio.sleep(1)
+    await waiting.until(check, 1_500, interval_s=1)
 
 
 async def decide(live: LiveWorld) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from tests.support.waiting import until_changed
 from tests.unit.controllers.peers import Cell, eventually
 
 from kairon.controller.controller import Controller
@@ -213,11 +214,7 @@ class World:
 
     async def until(self, check: Callable[[], Any]) -> Any:
         """Waits for a change after which `check` gives something true."""
-        async with asyncio.timeout(_LONG_S):
-            while not (found := check()):
-                self._changed.clear()
-                await self._changed.wait()
-        return found
+        return await until_changed(self._changed, check, _LONG_S)
 
     async def reach(self, name: str, phase: str) -> Obj:
         """Waits for a phase; the object then."""

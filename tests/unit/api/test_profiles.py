@@ -3,7 +3,7 @@
 import base64
 
 import pytest
-from tests.unit.api.objects import pod
+from tests.support.objects import pod
 from tests.unit.api.server import Answer, Api
 from wasmtime import wat2wasm
 

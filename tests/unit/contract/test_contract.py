@@ -11,7 +11,7 @@ from kube32.contract.data import load
 from kube32.contract.messages import CHECKPOINT_ACTIONS, CHECKPOINT_PHASES
 from kube32.contract.texts import areas
 
-# Specification and decisions: the name, then the value of sim, board-psram and board.
+# The name, then the value of sim, board-psram and board.
 NUMBERS = [
     ("watch_ring_events", 32, 32, 32),
     ("watch_streams", 16, 8, 4),

@@ -1,9 +1,9 @@
 """Pods with migration policies, and migrations at a given stage."""
 
-import asyncio
 from collections.abc import Callable
 from typing import Any
 
+from tests.support.waiting import until_changed
 from tests.unit.controllers.peers import (
     Cell,
     Obj,
@@ -51,11 +51,7 @@ async def annotated(cell: Cell, name: str, marks: dict[str, str], node: str = "a
 
 async def until(cell: Cell, check: Callable[[], Any]) -> Any:
     """As Cell.until, for an hour of the turned clock."""
-    async with asyncio.timeout(60 * MINUTE_S):
-        while not (found := check()):
-            cell._changed.clear()
-            await cell._changed.wait()
-    return found
+    return await until_changed(cell._changed, check, 60 * MINUTE_S)
 
 
 async def start(cell: Cell) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 
 import orjson
 from multidict import CIMultiDict
-from tests.patience import PATIENCE_S
+from tests.support.waiting import until, until_changed
 
 from kube32.api.cluster import Cluster
 from kube32.api.http import BodyCut
@@ -367,11 +367,7 @@ class Cell:
 
     async def until(self, check: Callable[[], Any]) -> Any:
         """Waits for a change of pods or Checkpoints after which `check` gives something true."""
-        async with asyncio.timeout(PATIENCE_S):
-            while not (found := check()):
-                self._changed.clear()
-                await self._changed.wait()
-        return found
+        return await until_changed(self._changed, check)
 
     def phases(self, name: str = "ckpt") -> list[str]:
         """The phases that a Checkpoint went through, in order."""
@@ -414,14 +410,7 @@ class Cell:
 
 async def eventually(check: Callable[[], Any]) -> Any:
     """What `check` (a function, plain or async) gives as soon as that is true. For what no watch tells."""
-    async with asyncio.timeout(PATIENCE_S):
-        while True:
-            found = check()
-            if asyncio.iscoroutine(found):
-                found = await found
-            if found:
-                return found
-            await asyncio.sleep(0.02)
+    return await until(check, interval_s=0.02)
 
 
 def json_answer(status: int, **body: Any) -> Stream:

@@ -1,6 +1,6 @@
 """Pins every pod to the digest of its WebAssembly module, and checks that inline modules are there.
 
-The pin is the annotation kube32.io/wasm-sha256 (Decisions, "Modules"). A new version under the same module name
+The pin is the annotation kube32.io/wasm-sha256. A new version under the same module name
 therefore never changes a pod that already runs or moves. A module that came with the object is kept by its digest,
 which stands in the annotation kube32.io/wasm-base64 by now (data/inline_modules.py).
 """

@@ -1,7 +1,7 @@
 """Handles WATCH: streams changes, one JSON object on each line.
 
-Implements "Versions and watches" of the specification and "Store, watches, journal" of the decisions. When a
-stream ends, the client continues from the last resourceVersion it has seen.
+Implements "Versions and watches" of the specification. When a stream ends, the client continues from the last
+resourceVersion it has seen.
 """
 
 import asyncio

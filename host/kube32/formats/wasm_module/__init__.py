@@ -1,6 +1,6 @@
 """What a WebAssembly module's sections say about a pod: imports, exports, memory, globals, tables, digest.
 
-Reads only; bodies of functions are left to the engine. Rules: pod ABI, and "Modules" of the decisions.
+Reads only; bodies of functions are left to the engine. The rules are those of the pod ABI.
 """
 
 from kube32.formats.wasm_module.parse import digest, parse_module

@@ -1,4 +1,4 @@
-"""A token bucket: what keeps a pod that loops in host calls from starving the node ("decisions", Code)."""
+"""A token bucket: what keeps a pod that loops in host calls from starving the node."""
 
 import threading
 import time

@@ -1,4 +1,4 @@
-"""Events that came too late for a moving pod's snapshot go to the node where the pod goes on ("decisions", K32S).
+"""Events that came too late for a moving pod's snapshot go to the node where the pod goes on.
 
 That node holds what arrives there until the pod serves, and puts these in front. So they are sent as soon as the pod is
 bound elsewhere; the copy that is held here keeps them, in case the pod comes back.

@@ -1,4 +1,4 @@
-"""The node's clocks: wall time for pods, and one that counts suspended time for fencing ("decisions", Clocks)."""
+"""The node's clocks: wall time for pods, and one that counts suspended time for fencing."""
 
 import os
 import time

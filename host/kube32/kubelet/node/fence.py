@@ -1,5 +1,4 @@
-"""Fencing: pods with periodic checkpoints stop before their node can have been declared lost ("decisions",
-Fencing).
+"""Fencing: pods with periodic checkpoints stop before their node can have been declared lost.
 
 When the Lease is renewed again, a pod still bound here is thawed, any other is stopped. What is held for a Checkpoint
 is looked at instead (held/pods.py).

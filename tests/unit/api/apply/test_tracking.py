@@ -3,6 +3,7 @@
 from typing import Any
 
 import pytest
+from tests.support import objects
 from tests.unit.api.apply.conftest import Applier, owners
 from tests.unit.api.server import Api
 
@@ -15,13 +16,7 @@ def config_map(**more: Any) -> dict[str, Any]:
 
 
 def pod(**spec: Any) -> dict[str, Any]:
-    containers = [{"name": "main", "image": "wasm://echo"}]
-    return {
-        "apiVersion": "v1",
-        "kind": "Pod",
-        "metadata": {"name": "p"},
-        "spec": {"containers": containers, **spec},
-    }
+    return objects.pod("p", spec=spec)
 
 
 async def test_a_create_is_an_update_of_its_manager(api: Api) -> None:

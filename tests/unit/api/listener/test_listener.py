@@ -3,12 +3,13 @@
 import asyncio
 import socket
 import ssl
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 
 import orjson
 import pytest
 from tests.patience import PATIENCE_S
-from tests.unit.api import objects
+from tests.support import objects
+from tests.support.waiting import until
 from tests.unit.api.server import Api
 
 from kube32.api.listener.connection import set_keepalive
@@ -85,12 +86,6 @@ async def read_end(reader: asyncio.StreamReader) -> bytes:
         except (ConnectionError, ssl.SSLError):
             pass
     return data
-
-
-async def until(condition: Callable[[], bool]) -> None:
-    async with asyncio.timeout(PATIENCE_S):
-        while not condition():  # noqa: ASYNC110 - the server has no event for it
-            await asyncio.sleep(0.01)
 
 
 @pytest.fixture

@@ -3,6 +3,7 @@
 from typing import Any
 
 import pytest
+from tests.support import objects
 from tests.unit.api.people import Person
 from tests.unit.api.server import Api
 
@@ -11,9 +12,7 @@ TOKENS = "/api/v1/namespaces/default/serviceaccounts/robot/token"
 
 
 def pod(name: str, **spec: Any) -> dict[str, Any]:
-    containers = [{"name": "c", "image": "wasm://echo"}]
-    spec = {"serviceAccountName": "robot", "containers": containers, **spec}
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
+    return objects.pod(name, container={"name": "c"}, spec={"serviceAccountName": "robot", **spec})
 
 
 @pytest.fixture

@@ -5,7 +5,7 @@ import struct
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from tests.unit.api import objects
+from tests.support import objects
 from tests.unit.api.protobuf_wire import envelope, number, part, varint
 from tests.unit.api.server import Api
 

@@ -4,7 +4,7 @@ import asyncio
 from typing import Any
 
 import pytest
-from tests.unit.api import objects
+from tests.support import objects
 from tests.unit.api.server import Api
 
 CORE = "/api/v1/namespaces/default"

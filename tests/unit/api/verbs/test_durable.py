@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 from tests.patience import PATIENCE_S
-from tests.unit.api.objects import config_map, pod
+from tests.support.objects import config_map, pod
 from tests.unit.api.server import Api, make_server
 
 from kube32.contract import NAMES, Limits, limits_for

@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 import orjson
 import pytest
-from tests.unit.api import objects
+from tests.support import objects
 from tests.unit.api.server import Api, make_server
 
 from kube32.contract import RESOURCES, Resource, limits_for

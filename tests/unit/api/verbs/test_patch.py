@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from tests.unit.api import objects
+from tests.support import objects
 from tests.unit.api.server import Api
 
 from kube32.api.verbs import patch_json, patch_strategic

@@ -5,7 +5,7 @@ from typing import Any
 import orjson
 import pytest
 import yaml
-from tests.unit.api.objects import config_map
+from tests.support.objects import config_map
 from tests.unit.api.server import Api
 
 CORE = "/api/v1/namespaces/default"

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from tests.patience import PATIENCE_S
+from tests.support.waiting import until_changed
 from tests.unit.controllers.peers import Cell, Obj
 
 from kube32.client.api import ApiError
@@ -179,11 +180,7 @@ class World:
 
     async def until(self, check: Callable[[], Any], seconds: float = PATIENCE_S) -> Any:
         """Waits for a change after which `check` gives something true."""
-        async with asyncio.timeout(seconds):
-            while not (found := check()):
-                self._changed.clear()
-                await self._changed.wait()
-        return found
+        return await until_changed(self._changed, check, seconds)
 
     async def rolled_out(self, name: str = "echo") -> Obj:
         """The Deployment, once its rollout is complete."""

@@ -1,4 +1,4 @@
-"""ttlSecondsAfterFinished: deletes finished Jobs after a time, on our own clock ("Clocks" of the decisions)."""
+"""ttlSecondsAfterFinished: deletes finished Jobs after a time, on our own clock."""
 
 import asyncio
 from collections.abc import Callable

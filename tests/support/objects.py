@@ -1,4 +1,4 @@
-"""Makers of objects."""
+"""Builds the API objects that many tests need."""
 
 from typing import Any
 
@@ -10,5 +10,6 @@ def config_map(name: str, **more: Any) -> dict[str, Any]:
 
 def pod(name: str, **more: Any) -> dict[str, Any]:
     metadata = {"name": name, **more.pop("metadata", {})}
-    spec = {"containers": [{"name": "main", "image": "wasm://echo"}], **more.pop("spec", {})}
+    container = {"name": "main", "image": "wasm://echo", **more.pop("container", {})}
+    spec = {"containers": [container], **more.pop("spec", {})}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec, **more}
