@@ -74,11 +74,15 @@ def test_commands_holds_and_blocks(start):
     device.expect_pulse(ON | {"for_s": 0.5}, 0.5)
 
     report = device.send({"action": "set_manually", "on": True, "for_s": 60, "rule": "feed"})
-    assert (report["protocol"], report["set_by"], device.is_on) == (2, "feed", True)
+    assert (report["protocol"], report["set_by"], device.is_on) == (3, "feed", True)
     assert 0 < report["manual_at"] < report["off_at"]
     assert (device.send(HOLD)["manual_at"], device.is_on) == (0, True)
-    report = device.send(ON)  # `override` counts from this time
-    assert report["held_by"] == "frost" and 0 < report["manual_at"] <= report["uptime_ms"]
+    assert (device.send(ON)["held_by"], device.is_on) == ("frost", True)
+    for action in (OFF, TOGGLE, ON | {"for_s": 1}):
+        assert (device.send(action)["error"], device.is_on) == (
+            "held by frost; give that rule an override",
+            True,
+        )
     assert (device.send(BLOCK)["blocked_by"], device.is_on) == ("dry run", False)
     for action in (ON, TOGGLE, HOLD):
         assert (device.send(action)["error"], device.is_on) == ("blocked by dry run", False)

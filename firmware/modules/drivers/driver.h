@@ -16,14 +16,14 @@ static void put_readings(void);
 // A built-in driver gets it from the contract, with a macro SETTING_NAME for the arguments of each setting.
 static void put_description(void);
 // Handles the JSON body of a POST. Returns why it is refused, or 0. publish() overwrites the body.
+#ifndef HAS_CONTROL // a built-in output has only act_on_output
 static const char *act(Text body);
+#endif
 #ifdef HAS_ANY_OUTPUT
 // The headers that own_driver.h includes define these.
 #define HAS_CONTROL
 static void start_output(void), put_output_state(void), put_all_readings(void), put_whole_description(void);
 static const char *output_failure(void);
-// As `act`. For a command to the output it sets the status, which does not depend on the sensors.
-static const char *act_on_output(Text body, int32_t *status);
 // Responds if the path is that of one output, and returns whether it is.
 static int serve_output(const Request *request);
 #define DEVICE_FAILURE (output_failure() ? output_failure() : failure)
@@ -35,6 +35,13 @@ static int serve_output(const Request *request);
 #ifdef HAS_CONTROL
 // Writes further members of a response, each after a comma. Events have no space for them.
 static void put_control(void);
+// As `act`. For a command to an output it may set the status, which then does not depend on the sensors.
+static const char *act_on_output(Text body, int32_t *status);
+// Brings the outputs up to date with their guards. It overwrites `out`.
+static void refresh_outputs(void);
+#define ACT act_on_output
+#else
+#define ACT(body, status) act(body)
 #endif
 #ifdef HAS_LIVE_READINGS
 // Writes the present values of readings that lag. Rules prefer them.
@@ -366,6 +373,9 @@ K32_EXPORT("k32_alloc") char *k32_alloc(uint32_t size) {
 #ifdef HAS_ANY_OUTPUT
     start_output(); // now, because it overwrites `out`
 #endif
+#ifdef HAS_CONTROL
+    refresh_outputs();
+#endif
 #ifdef CONTRACT_ACTIONS
 #define TOO_LARGE_HINT ": raise spec.memory"
     uint32_t memory_bytes, limit;
@@ -412,19 +422,13 @@ K32_EXPORT("k32_handle") int32_t k32_handle(uint32_t block, uint32_t length) {
         put("}\n");
     } else if (path.length) {
         return answer_not_found();
-#ifdef HAS_ANY_OUTPUT
-    } else if (text_is(request.method, "POST")) {
-        status = 0;
-        const char *refusal = act_on_output(request.body, &status);
-        if (!status)
-            status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
-        put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
-#endif
     } else {
-        const char *refusal = text_is(request.method, "POST")  ? act(request.body)
+        status = 0;
+        const char *refusal = text_is(request.method, "POST")  ? ACT(request.body, &status)
                               : text_is(request.method, "GET") ? 0
                                                                : "use GET or POST";
-        status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
+        if (!status)
+            status = refusal ? 400 : DEVICE_FAILURE ? 503 : 200;
         put_report(refusal ? refusal : DEVICE_FAILURE, refusal ? WITH_UPTIME : WITH_WIRING);
     }
     answer_begin(status, "application/json");

@@ -15,8 +15,10 @@ NOINLINE static void load(void) {
     const int32_t length = k32_state_load(&found, sizeof found);
     if (length == sizeof found)
         saved = found != 0;
-    if (!main_output.manual_at_ms && !main_output.control)
-        main_output.is_on = saved;
+    if (main_output.wish.cause <= REASON_RESTORED) {
+        start_wish(&main_output, saved, length == sizeof found ? REASON_RESTORED : REASON_START);
+        read_guards(&main_output);
+    }
     is_loaded = length >= 0 || length == K32_ERR_NOENT || length == K32_ERR_TOOBIG;
     failure = is_loaded ? 0 : "the saved value cannot be read";
 }
@@ -27,7 +29,7 @@ static void drive(void) {
         load();
     if (!is_loaded)
         return;
-    const uint8_t wanted = main_output.is_on && !main_output.off_at_ms;
+    const uint8_t wanted = is_lasting(&main_output);
     const int32_t error = wanted != saved ? k32_state_save(&wanted, sizeof wanted) : 0;
     if (!error)
         saved = wanted;

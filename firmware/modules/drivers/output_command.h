@@ -18,7 +18,7 @@ enum {
 
 // An entry without a level and a brightness writes the present level again, unless it is the first.
 typedef struct {
-    PreviousState previous;
+    OutputWish previous;
     OutputPart *part;
     // As JSON. One that is absent has no address.
     Text level, brightness;
@@ -26,7 +26,7 @@ typedef struct {
 } CommandEntry;
 
 typedef struct {
-    // Its action, for_s and rule apply to all entries.
+    // Those before MEMBER_ON apply to all entries.
     Text members[MEMBER_COUNT];
     CommandEntry *entries;
     uint32_t count;
@@ -35,11 +35,25 @@ typedef struct {
     // The output whose write was refused or has failed, or 0, and the result of that write.
     OutputPart *culprit;
     uint32_t result;
+    // If `refusal` is refused_by_state: the output, and the arguments of put_refusal.
+    const OutputState *refuser;
+    uint32_t code;
+    // Whether an "on" still waits for its interlock.
+    uint32_t is_waiting;
+    // As for finish_command.
+    uint32_t tick_ms;
 } CommandList;
 
-// The including file defines this. The next write of the output must carry none of the command's other
-// members.
-static void drop_other_members(OutputPart *part);
+// The caller puts it into words when nothing else overwrites them.
+static const char refused_by_state[] = "refused";
+
+NOINLINE static void refuse_for_output(CommandList *list, const OutputState *output, uint32_t code) {
+    if (!code || list->refusal)
+        return;
+    list->refusal = refused_by_state;
+    list->refuser = output;
+    list->code = code;
+}
 
 // `for_s` belongs to the main output if the command has a level for that, and otherwise to each output that
 // it has one for.
@@ -54,47 +68,55 @@ static int takes_time(const CommandList *list, const CommandEntry *entry) {
     return entry->level.at || !has_level;
 }
 
-NOINLINE static void members_of_entry(const CommandList *list, const CommandEntry *entry, Text *members) {
+// Returns why the entry is invalid, or 0. A `set` with only the driver's own members, such as a speed, asks
+// for no change, so that the present level is written again.
+NOINLINE static const char *command_of_entry(const CommandList *list, const CommandEntry *entry,
+                                             OutputCommand *command) {
+    Text members[MEMBER_COUNT];
     __builtin_memcpy(members, list->members, sizeof list->members);
     members[MEMBER_ON] = entry->level;
     members[MEMBER_BRIGHTNESS] = entry->brightness;
-    const int only_repeats = entry != list->entries && !entry->level.at && !entry->brightness.at;
-    if (only_repeats)
-        members[MEMBER_RULE].at = 0;
-    if (only_repeats || !takes_time(list, entry))
+    if (!takes_time(list, entry))
         members[MEMBER_FOR_S].at = 0;
+    const char *error = parse_output_command(&entry->part->state, members, command);
+    const int is_plain = entry != list->entries || !members[MEMBER_FOR_S].at;
+    if (entry->level.at || entry->brightness.at || !is_plain || !member_is(members, "\"set\""))
+        return error;
+    *command = (OutputCommand){0};
+    return 0;
 }
 
 // The first step. It changes no level.
 static void check_command(CommandList *list) {
+    uint32_t on_count = 0, has_interlock = 0;
     for (CommandEntry *entry = list->entries; entry < list->entries + list->count; entry++) {
         OutputState *output = &entry->part->state;
-        Text members[MEMBER_COUNT];
-        members_of_entry(list, entry, members);
-        if (only_repeats_level(members))
-            continue;
-        expire(output, k32_time_ms());
+        decide_output(output, k32_time_ms());
         OutputCommand command;
-        command.turns_on = command.turns_off = 0;
-        const char *refusal = parse_output_command(output, members, &command);
-        if (command.turns_on && output->control == BY_BLOCK)
-            refusal = output->block_refusal;
+        const char *error = command_of_entry(list, entry, &command);
         if (!list->refusal)
-            list->refusal = refusal;
-        const int asks_for_off = command.turns_off || text_is(entry->level, "false");
-        entry->turns_off = asks_for_off && text_is(members[MEMBER_ACTION], "\"set\"");
+            list->refusal = error;
+        refuse_for_output(list, output, judge_command(output, &command));
+        on_count += command.level == LEVEL_ON;
+        has_interlock |= command.level == LEVEL_ON && output->is_interlocked;
+        const int asks_for_off = command.level == LEVEL_OFF || member_is(&entry->level, "false");
+        entry->turns_off = asks_for_off && member_is(list->members, "\"set\"");
         if (entry->turns_off && entry->turn != TURN_FOLLOWING)
             entry->turn = TURN_OFF;
     }
+    if (has_interlock && on_count > 1 && !list->refusal) // one write may set them all
+        list->refusal = "turn a member of an interlock on with a command of its own";
 }
 
 static void write_entry(CommandList *list, CommandEntry *entry) {
-    Text members[MEMBER_COUNT];
-    members_of_entry(list, entry, members);
-    list->refusal = command_part(entry->part, members);
+    OutputState *output = &entry->part->state;
+    OutputCommand command;
+    command_of_entry(list, entry, &command);
+    refuse_for_output(list, output, command_part(entry->part, &command, list->tick_ms));
     if (list->refusal)
         return;
-    entry->previous = before_command.state;
+    list->is_waiting |= command.level >= LEVEL_ON && output->reason == REASON_WAITING;
+    entry->previous = before_command.wish;
     list->result = entry->part->result;
     // The output logic has undone a failed "on", and repeats a failed "off".
     entry->is_written = list->result == WRITE_DONE;
@@ -105,12 +127,12 @@ static void write_entry(CommandList *list, CommandEntry *entry) {
 }
 
 // Sends an "off" that is still due, or takes back any other entry that has been written.
-static void reduce_entry_to_off(const CommandEntry *entry) {
-    static const Text off[MEMBER_COUNT] = {{"\"set\"", 5}, {"false", 5}};
+static void reduce_entry_to_off(const CommandList *list, const CommandEntry *entry) {
+    const OutputCommand off = {.seen = NOT_SEEN, .level = LEVEL_OFF, .is_manual = 1};
     OutputState *output = &entry->part->state;
     drop_other_members(entry->part);
     if (entry->turns_off && !entry->is_written) {
-        command_part(entry->part, off);
+        command_part(entry->part, &off, list->tick_ms);
     } else if (!entry->turns_off && entry->is_written) {
         undo_command(output, &entry->previous);
         output->is_unsaved |= output->restores;
@@ -126,10 +148,10 @@ static int32_t write_command(CommandList *list) {
             if (entry->turn == turn && !list->refusal && !list->culprit)
                 write_entry(list, entry);
     if (!list->refusal && !list->culprit)
-        return 200;
+        return list->is_waiting ? 202 : 200;
     for (const CommandEntry *entry = list->entries; entry < end; entry++)
-        reduce_entry_to_off(entry);
-    return list->result == WRITE_FAILED ? 503 : 400;
+        reduce_entry_to_off(list, entry);
+    return list->result == WRITE_FAILED ? 503 : status_of_refusal(list->code);
 }
 
 #endif

@@ -1,9 +1,9 @@
-// Connects output_logic.h to a user's function that sets the level, in C or in Python. Unlike a built-in
+// Connects output_runner.h to a user's function that sets the level, in C or in Python. Unlike a built-in
 // driver's pin, its part can fail, refuse a command or change by itself.
 #ifndef OUTPUT_PART_H
 #define OUTPUT_PART_H
 
-#include "output_logic.h"
+#include "output_runner.h"
 #include "pin_levels.h"
 
 // WRITE_SHARED is a success that has also set other outputs. Each of those then reports WRITE_FOLLOWED.
@@ -19,17 +19,21 @@ typedef struct OutputPart {
     uint8_t written, result, cannot_save;
     // Whether a reading has shown the level since it was changed.
     uint8_t is_confirmed;
+    // The driver has set the first level itself, and no reading has shown that yet.
+    uint8_t keeps_level;
 } OutputPart;
 
-// The including file defines these four functions.
+// The including file defines these functions, and state_buffer.
 // Sets the level, from 0 to 100. After WRITE_REFUSED, the part is as it was.
 static uint32_t write_level(OutputPart *part, uint32_t percent);
 // Waits until write_level may use the bus. It may return 0 instead if the part already has the level.
 static int claim_bus(OutputPart *part, int is_repetition);
 // Returns whether it must be called again soon.
 static int publish_output(OutputPart *part);
-// Memory for the saved state, until the next call of another function.
-static char *state_buffer(uint32_t bytes);
+// Whether the command in progress has members that only the next write of this output can carry.
+static int has_own_members(const OutputPart *part);
+// The next write of the output must carry none of them.
+static void drop_other_members(OutputPart *part);
 
 enum { UNKNOWN_LEVEL = 255, SOON_MS = 50, REPORT_MS = 30000 };
 // The node resets a shared pin this long after a time limit, so only if the driver has failed to end that.
@@ -42,15 +46,9 @@ static PinLevels resting_levels;
 // The pins that may belong to several outputs, and the part of them from the last WRITE_SHARED.
 static uint64_t shared_pins, last_shared_low, last_shared_high;
 
-// What an output returns to if its command fails.
-typedef struct {
-    uint64_t off_at_ms, manual_at_ms, on_at_ms;
-    uint8_t is_on, brightness, control;
-} PreviousState;
-
-// The output whose command is in progress.
+// The output whose command is in progress, and what it returns to if that fails.
 static struct {
-    PreviousState state;
+    OutputWish wish;
     OutputPart *part;
 } before_command;
 
@@ -91,7 +89,7 @@ static int32_t save_state(const OutputPart *part) {
     char *state;
     uint32_t saved;
     int32_t length = load_state(part->key, &state, &saved);
-    const uint32_t number = state_to_save(&part->state), head[] = {RECORD_MARK, part->key};
+    const uint32_t number = part->state.saved_number, head[] = {RECORD_MARK, part->key};
     if (length < 0 || number == saved)
         return length;
     if (part->state.restores) {
@@ -110,7 +108,41 @@ static int32_t save_state(const OutputPart *part) {
 }
 
 static uint32_t wanted_level(const OutputPart *part) {
-    return !part->state.is_on ? 0 : can_dim(&part->state) ? part->state.brightness : 100;
+    return !part->state.is_on ? 0 : can_dim(&part->state) ? part->state.wish.brightness : 100;
+}
+
+static int may_be_lit(const OutputState *output) {
+    const OutputPart *part = (const OutputPart *)output;
+    return part->written || part->keeps_level;
+}
+
+static int is_output_named(const OutputState *output, const OutputName *name, int is_for_block) {
+    const Text text = {name->at, name->length};
+    const uint32_t key = ((const OutputPart *)output)->key;
+    if (!text_is(text, "on"))
+        return key == key_of_name(name) || (is_for_block && text_is(text, "all"));
+    const OutputPart *main_part = first_part;
+    while (main_part && main_part->key)
+        main_part = main_part->next;
+    return !key || (is_for_block && !main_part);
+}
+
+// One that has lost its interlock turns off by itself, even if it is part of the command in progress.
+static void refresh_others(const OutputState *output) {
+    for (OutputPart *other = first_part; other; other = other->next) {
+        if (&other->state == output || !other->state.is_interlocked)
+            continue;
+        read_guards(&other->state);
+        if (other->written && !other->state.is_on) {
+            drop_other_members(other);
+            update(&other->state);
+        }
+    }
+}
+
+static inline void refresh_parts(void) {
+    for (OutputPart *part = first_part; part; part = part->next)
+        refresh_output(&part->state);
 }
 
 // Call it after start_state. The main output has an empty name. The first update then writes the level,
@@ -118,8 +150,7 @@ static uint32_t wanted_level(const OutputPart *part) {
 static int start_part(OutputPart *part, Text name) {
     char *state;
     OutputState *output = &part->state;
-    for (uint32_t i = 0; i < name.length; i++)
-        part->key = (part->key ^ (uint8_t)name.at[i]) * 16777619u;
+    part->key = key_of_name(&(OutputName){name.at, name.length});
     part->written = UNKNOWN_LEVEL;
     if (!first_part)
         resting_levels = pin_levels;
@@ -127,9 +158,16 @@ static int start_part(OutputPart *part, Text name) {
     first_part = part;
     uint32_t saved = NO_STATE;
     if (load_state(part->key, &state, &saved) < 0 && output->restores)
-        output->is_on = 0; // `initial` could be the wrong state
+        start_wish(output, 0, REASON_START); // `initial` could be the wrong state
     restore_state(output, saved);
+    read_guards(output);
     return output->restores && saved < NO_STATE;
+}
+
+// Call it after start_part. The part is not written, and its first reading tells its level.
+static inline void keep_level(OutputPart *part) {
+    part->written = 0;
+    part->is_confirmed = part->keeps_level = 1;
 }
 
 static uint64_t pins_of(const OutputPart *part) {
@@ -140,9 +178,9 @@ static uint64_t pins_of(const OutputPart *part) {
 static uint32_t timer_ms_of(const OutputPart *part) {
     if (!part->state.is_on)
         return part->written != 0;
-    if (!part->state.off_at_ms)
+    if (!part->state.wish.off_at_ms)
         return 0;
-    const int32_t left_ms = part->state.off_at_ms - k32_time_ms();
+    const int32_t left_ms = part->state.wish.off_at_ms - k32_time_ms();
     return left_ms > 0 ? left_ms : 1;
 }
 
@@ -163,13 +201,9 @@ NOINLINE static void set_timers(uint64_t pins) {
     }
 }
 
-NOINLINE static void undo_command(OutputState *output, const PreviousState *previous) {
-    output->off_at_ms = previous->off_at_ms;
-    output->manual_at_ms = previous->manual_at_ms;
-    output->on_at_ms = previous->on_at_ms;
-    output->is_on = previous->is_on;
-    output->brightness = previous->brightness;
-    output->control = previous->control;
+NOINLINE static void undo_command(OutputState *output, const OutputWish *previous) {
+    output->wish = *previous;
+    decide_output(output, k32_time_ms());
 }
 
 NOINLINE static void disown_pins(uint64_t pins) {
@@ -233,6 +267,7 @@ static void write_part(OutputPart *part, uint32_t level) {
     if (!active)
         resting_levels = pins;
     part->written = UNKNOWN_LEVEL;
+    part->keeps_level = 0;
     part->result = write_level(part, level);
     if (part->result == WRITE_FOLLOWED) {
         if (level != previous)
@@ -267,13 +302,13 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     before_command.part = 0;
     output->update_at_ms = now_ms + FAILURE_RETRY_MS; // in case that Python raises an exception
     if ((is_commanded || level != part->written) && claim_bus(part, level == part->written)) {
-        if (output->off_at_ms && !part->written) // the wait must not shorten a pulse
-            output->off_at_ms += k32_time_ms() - now_ms;
+        if (output->wish.off_at_ms && !part->written) // the wait must not shorten a pulse
+            output->wish.off_at_ms += k32_time_ms() - now_ms;
         write_part(part, level);
     }
     const int is_undone = is_commanded && level && part->result != WRITE_DONE;
     if (is_undone)
-        undo_command(output, &before_command.state);
+        undo_command(output, &before_command.wish);
     set_timers(pins_of(part) | shared_pins);
     if (output->is_unsaved) {
         const int32_t error = save_state(part);
@@ -285,51 +320,48 @@ static uint32_t carry_out(OutputState *output, uint64_t now_ms) {
     return part->written != level || output->is_unsaved ? FAILURE_RETRY_MS : REPORT_MS;
 }
 
-// A `set` with only the driver's own members, such as a speed, writes the present level again.
-NOINLINE static int only_repeats_level(const Text *members) {
-    int has_member = 0;
-    for (uint32_t i = MEMBER_ON; i < MEMBER_COUNT; i++)
-        has_member |= members[i].at != 0;
-    return !has_member && text_is(members[MEMBER_ACTION], "\"set\"");
-}
-
-// Returns why the command is refused, or 0. Then `part->result` tells whether the part has taken it.
-static const char *command_part(OutputPart *part, const Text *members) {
+// Carries out a command. Returns why it is refused, or ACCEPTED. Then `part->result` tells whether the part
+// has taken it. `tick_ms` is as for finish_command.
+static uint32_t command_part(OutputPart *part, const OutputCommand *command, uint32_t tick_ms) {
     OutputState *output = &part->state;
-    before_command.state.off_at_ms = output->off_at_ms;
-    before_command.state.manual_at_ms = output->manual_at_ms;
-    before_command.state.on_at_ms = output->on_at_ms;
-    before_command.state.is_on = output->is_on;
-    before_command.state.brightness = output->brightness;
-    before_command.state.control = output->control;
-    const char *refusal = only_repeats_level(members) ? 0 : take_command(output, members);
+    before_command.wish = output->wish;
+    const uint32_t refusal = take_output_command(output, command, k32_time_ms());
     if (refusal)
         return refusal;
-    before_command.part = text_is(members[MEMBER_ACTION], "\"release\"") ? 0 : part;
+    await_interlock(output, command);
+    // With the level 0, these members would start a motor although the interlock forbids that.
+    if (command->level == LEVEL_ON && !output->is_on && has_own_members(part)) {
+        if (output->wish.is_wanted)
+            undo_command(output, &before_command.wish);
+        return REASON_WAITING;
+    }
+    if (command->action == ACTION_GRANT)
+        before_command.wish.is_wanted = 0;
     part->result = WRITE_DONE;
-    finish_command(output);
-    return 0;
+    if (is_idle_release(output, command))
+        return ACCEPTED;
+    before_command.part = command->action == ACTION_RELEASE ? 0 : part;
+    finish_command(output, tick_ms);
+    return ACCEPTED;
 }
 
 // If the driver has missed a time limit, the node has also cut off the outputs that share those pins.
 static void end_shared_outputs(const OutputPart *part) {
-    const uint64_t off_at_ms = part->state.off_at_ms;
+    const uint64_t off_at_ms = part->state.wish.off_at_ms;
     if (!off_at_ms || (uint64_t)k32_time_ms() < off_at_ms + SHARED_GRACE_MS)
         return;
     for (OutputPart *other = first_part; other; other = other->next)
-        if (other->state.is_on && pins_of(other) & pins_of(part)) {
-            other->state.off_at_ms = off_at_ms;
-            other->state.is_unsaved |= other->state.restores;
-        }
+        if (other->state.is_on && pins_of(other) & pins_of(part))
+            other->state.wish.off_at_ms = off_at_ms;
 }
 
 // As tick_output, for all outputs.
-static int tick_parts(void) {
+static int tick_parts(uint32_t tick_ms) {
     int is_soon = 0;
     for (const OutputPart *part = first_part; part; part = part->next)
         end_shared_outputs(part);
     for (OutputPart *part = first_part; part; part = part->next)
-        is_soon |= tick_output(&part->state);
+        is_soon |= tick_output(&part->state, tick_ms);
     return is_soon;
 }
 
@@ -337,17 +369,25 @@ static int tick_parts(void) {
 // so max-on-s and a block apply to it. A part that ignores an "off" gets it again.
 NOINLINE static void observe_part(OutputPart *part, int is_seen_on) {
     OutputState *output = &part->state;
-    expire(output, k32_time_ms());
+    const uint64_t now_ms = k32_time_ms();
+    const int is_from_start = part->keeps_level;
+    decide_output(output, now_ms);
+    part->keeps_level = 0;
     if (part->written != wanted_level(part))
         return;
     if (!is_seen_on == !output->is_on) {
         part->is_confirmed = 1;
         return;
     }
-    Text toggle[MEMBER_COUNT] = {{"\"toggle\"", 8}};
-    if (part->is_confirmed && !take_command(output, toggle))
+    const OutputCommand change = {
+        .seen = NOT_SEEN, .level = is_seen_on ? LEVEL_ON : LEVEL_OFF, .is_manual = 1, .is_observed = 1};
+    const int is_taken = part->is_confirmed && !take_output_command(output, &change, now_ms);
+    if (is_from_start && !is_taken && !output->max_on_ms) // the driver has restored it, so it returns
+        start_wish(output, 1, REASON_RESTORED);
+    output->is_from_start |= is_from_start && output->is_interlocked;
+    if (is_taken)
         part->written = wanted_level(part);
-    else if (is_seen_on)
+    if (is_seen_on && !part->written)
         part->written = 100;
     output->update_at_ms = 0;
 }

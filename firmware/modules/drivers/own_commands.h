@@ -6,21 +6,42 @@
 #include "own_output.h"
 
 // The members that are kept while a command writes several outputs. decimal_of takes up to 24 characters.
-enum { KEPT_BYTES = 128 + 8 * OUTPUT_PARTS * IS_DIMMABLE, PERCENT_BYTES = 8 };
+enum { KEPT_BYTES = 208 + 8 * OUTPUT_PARTS * IS_DIMMABLE, PERCENT_BYTES = 8 };
 
 static CommandEntry command_entries[OUTPUT_PARTS];
 
+// The members that apply to all outputs of a command.
+static const char *const common_names[MEMBER_ON] = {"action", "for_s", "rule", "file", "seen"};
+
+static int has_own_members(const OutputPart *part) {
+    return (part == cover_output.part && *entity_actions.for_cover) ||
+           (part == output_features.climate && *entity_actions.for_climate);
+}
+
+// Null stands for all outputs.
 NOINLINE static void drop_other_members(OutputPart *part) {
-    (void)part;
     mixed_command.length = 0;
-    *entity_actions.for_cover = *entity_actions.for_climate = 0;
+    if (!part || part == cover_output.part)
+        *entity_actions.for_cover = 0;
+    if (!part || part == output_features.climate)
+        *entity_actions.for_climate = 0;
+}
+
+// Without `rule`, the members `file` and `seen` are the driver's own.
+NOINLINE static uint32_t count_common_names(Text body) {
+    return member_named(body, "rule").at ? MEMBER_ON : MEMBER_RULE;
 }
 
 NOINLINE static CommandList empty_list(Text body) {
-    return (CommandList){.members[MEMBER_ACTION] = member_named(body, "action"),
-                         .members[MEMBER_FOR_S] = member_named(body, "for_s"),
-                         .members[MEMBER_RULE] = member_named(body, "rule"),
-                         .entries = command_entries};
+    CommandList list = {.entries = command_entries};
+    for (uint32_t i = 0; i < count_common_names(body); i++)
+        list.members[i] = member_named(body, common_names[i]);
+    return list;
+}
+
+NOINLINE static void forget_members(CommandList *list, uint32_t first) {
+    for (uint32_t i = first; i < MEMBER_ON; i++)
+        list->members[i] = (Text){0};
 }
 
 NOINLINE static void add_entry(CommandList *list, int32_t index, Text level, Text brightness) {
@@ -51,8 +72,9 @@ NOINLINE static void list_one_output(CommandList *list, int32_t index, Text body
 
 // Whether a request has members that neither the list nor its entries have taken.
 NOINLINE static int has_other_members(const CommandList *list, Text body) {
-    uint32_t taken = (list->members[MEMBER_ACTION].at != 0) + (list->members[MEMBER_FOR_S].at != 0) +
-                     (list->members[MEMBER_RULE].at != 0);
+    uint32_t taken = 0;
+    for (uint32_t i = 0; i < MEMBER_ON; i++)
+        taken += list->members[i].at != 0;
     for (const CommandEntry *entry = list->entries; entry < list->entries + list->count; entry++) {
         const int is_in_body = entry->level.at >= body.at && entry->level.at < body.at + body.length;
         taken += is_in_body;
@@ -91,8 +113,8 @@ NOINLINE static void keep_members(CommandList *list) {
             entry->brightness.length = PERCENT_BYTES;
         keep_member(list, &entry->brightness, &used);
     }
-    keep_member(list, &list->members[MEMBER_FOR_S], &used);
-    keep_member(list, &list->members[MEMBER_RULE], &used);
+    for (uint32_t i = MEMBER_ACTION + 1; i < MEMBER_ON; i++)
+        keep_member(list, &list->members[i], &used);
 }
 
 static void brightness_name(char *into, int32_t index) {
@@ -142,7 +164,7 @@ static void list_set(CommandList *list, Text body) {
     if (list->count && !FIRST_NAMED && member_named(body, "on").at)
         list->refusal = USAGE;
     if (!list->count && !FIRST_NAMED) // no output is left to take them, so they are members for `act`
-        list->members[MEMBER_FOR_S] = list->members[MEMBER_RULE] = (Text){0};
+        forget_members(list, MEMBER_FOR_S);
     const int is_empty_set = !HAS_FEATURES && !has_other_members(list, body);
     if (!list->count && FIRST_NAMED &&
         (list->members[MEMBER_FOR_S].at || list->members[MEMBER_RULE].at || is_empty_set))
@@ -169,8 +191,8 @@ static void erase_taken_members(const CommandList *list, Text body) {
     for (const CommandEntry *entry = list->entries; entry < list->entries + list->count; entry++) {
         const int32_t index = entry->part - output_parts;
         if (is_entity_output(index)) {
-            erase_member(body, "for_s");
-            erase_member(body, "rule");
+            for (uint32_t i = count_common_names(body); --i > MEMBER_ACTION;)
+                erase_member(body, common_names[i]);
         } else if (OUTPUTS_ARE_DIMMABLE && index >= FIRST_NAMED) {
             brightness_name(name, index);
             erase_member(body, name);
@@ -180,8 +202,10 @@ static void erase_taken_members(const CommandList *list, Text body) {
 
 // Checks the list, gives `for_driver` to `act` unless it is empty, and writes the list. Returns the status.
 NOINLINE static int32_t run_command(CommandList *list, Text for_driver) {
-    const int is_only_for_main = FIRST_NAMED && list->count == 1 && list->entries->part == output_parts;
-    // A block and a release take effect whatever `act` returns, so it could not refuse their other members.
+    // The claims of an interlock are read before the write, and that overwrites the request.
+    const int is_only_for_main = FIRST_NAMED && list->count == 1 && list->entries->part == output_parts &&
+                                 !output_parts->state.is_interlocked;
+    // A verdict takes effect whatever `act` returns, so it could not refuse its other members.
     const Text action = list->members[MEMBER_ACTION];
     const int can_act = HAS_FEATURES && !text_is(action, "\"block\"") && !text_is(action, "\"release\"");
     if (for_driver.length && !can_act)
@@ -201,6 +225,8 @@ NOINLINE static int32_t run_command(CommandList *list, Text for_driver) {
     drop_other_members(0);
     if (HAS_FEATURES)
         save_features();
+    if (list->refusal == refused_by_state)
+        list->refusal = spell_refusal(list->refuser, list->code);
     return status;
 }
 
@@ -240,13 +266,16 @@ static int sets_feature(Text body) {
 NOINLINE static int rename_members(int32_t index, Text body, char *into, uint32_t capacity) {
     char name[OUTPUT_VARIABLE_BYTES];
     Text key, value;
+    const uint32_t common_count = count_common_names(body);
     int fits = 1;
     *into = 0;
     for (unwrap(&body, '{', '}'); body.length;) {
         take_item(&body, ':', &key);
         take_item(&body, ',', &value);
         unwrap(&key, '"', '"');
-        const int is_common = text_is(key, "action") || text_is(key, "for_s") || text_is(key, "rule");
+        int is_common = 0;
+        for (uint32_t i = 0; i < common_count; i++)
+            is_common |= text_is(key, common_names[i]);
         if (!is_common)
             key = text_from(text_is(key, "on") ? output_names[index] : prefixed_name(name, index, key));
         const Text pieces[] = {{*into ? ",\"" : "{\"", 2}, key, {"\":", 2}, value, {"}", !body.length}};
@@ -257,7 +286,7 @@ NOINLINE static int rename_members(int32_t index, Text body, char *into, uint32_
 }
 
 // Returns why the command is refused, or 0.
-static const char *post_to_output(int32_t index, Text body) {
+static const char *post_to_output(int32_t index, Text body, int32_t *status) {
     static char renamed[3 * SET_ACTION_BYTES];
     CommandList list = empty_list(body);
     Text for_driver = {0};
@@ -270,13 +299,13 @@ static const char *post_to_output(int32_t index, Text body) {
             erase_member(for_driver, output_names[index]);
         if (!list.entries->level.at && !list.entries->brightness.at && !list.members[MEMBER_FOR_S].at) {
             list.count = 0;
-            list.members[MEMBER_RULE] = (Text){0};
+            forget_members(&list, MEMBER_RULE);
             list_repetitions(&list, for_driver);
         }
     } else if (has_other_members(&list, body)) {
         list.refusal = USAGE;
     }
-    run_command(&list, for_driver);
+    *status = run_command(&list, for_driver);
     return list.refusal;
 }
 
@@ -291,13 +320,15 @@ static int serve_output(const Request *request) {
     if (!is_below || index == OUTPUT_PARTS)
         return 0;
     const char *error = 0;
+    int32_t status = 200;
     if (text_is(request->method, "POST"))
-        error = post_to_output(index, request->body);
+        error = post_to_output(index, request->body, &status);
     else if (!text_is(request->method, "GET"))
         error = "use GET or POST";
-    const int32_t status = error ? 400 : output_parts[index].written == UNKNOWN_LEVEL ? 503 : 200;
+    if (status != 202 && status != 409)
+        status = error ? 400 : output_parts[index].written == UNKNOWN_LEVEL ? 503 : 200;
     out_length = 0;
-    if (status == 200) {
+    if (status < 400) {
         put("{\"ok\":true,\"readings\":{");
         put_level(&output_parts[index].state);
         put("}");

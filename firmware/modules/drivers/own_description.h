@@ -26,7 +26,7 @@ static void put_levels(int32_t end) {
             if (can_dim(&part->state)) {
                 put(",\"");
                 put(output_names[i]);
-                put_number("_brightness_pct\":", part->state.brightness);
+                put_number("_brightness_pct\":", part->state.wish.brightness);
             }
         }
         put(",");

@@ -46,6 +46,13 @@ static void start_sensing(int64_t now_ms) {
     const double default_s = has_physical_reading() ? default_max_age_ms(sensing.interval_ms) / 1000.0 : 0;
     sensing.max_age_ms = 1000 * real_setting("CONFIG_MAX_AGE_S", default_s, 0, 604800);
     sensing.measured_at_ms = now_ms;
+#ifndef HAS_ANY_OUTPUT
+    if (variable("CONFIG_MAX_ON_S", out, 1)) {
+        out_length = 0;
+        put("max-on-s limits nothing, because the driver declares no output");
+        refuse_setting();
+    }
+#endif
     if (is_misconfigured)
         k32_exit(1);
 }

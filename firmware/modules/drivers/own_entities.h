@@ -49,6 +49,7 @@ NOINLINE static void configure_entity(OutputPart *part, const char *name) {
         output_features.climate = part;
     } else if (text_is(type, "\"cover\"") && text_is(text_from(name), "state")) {
         cover_output.part = part;
+        part->state.is_momentary = 1;
         cover_output.may_move = device_has_bus() && !cover_may_be_door(declaration);
     } else if (!is_switched || text_is(text_from(name), "on")) {
         out_length = 0;
@@ -75,10 +76,8 @@ static void choose_climate_mode(void) {
 NOINLINE static void start_entities(void) {
     if (output_features.climate)
         choose_climate_mode();
-    if (cover_output.part && !cover_output.may_move) { // its first reading tells whether it moves
-        cover_output.part->written = 0;
-        cover_output.part->is_confirmed = 1;
-    }
+    if (cover_output.part && !cover_output.may_move)
+        keep_level(cover_output.part);
 }
 
 // A level as a reading, and as a member of `set`.

@@ -21,7 +21,7 @@ static const char *set_output(uint32_t index, int level);
 #define OUTPUTS_ARE_DIMMABLE 0
 #endif
 enum { IS_MAIN_DIMMABLE = IS_DIMMABLE };
-#if OUTPUTS_ARE_DIMMABLE // for output_logic.h, IS_DIMMABLE means any output
+#if OUTPUTS_ARE_DIMMABLE // for output_members.h, IS_DIMMABLE means any output
 #undef IS_DIMMABLE
 #define IS_DIMMABLE 1
 #endif
@@ -179,7 +179,11 @@ NOINLINE static void observe_entities(void) {
 static int tick_outputs(void) {
     if (HAS_FEATURES)
         save_features();
-    return tick_parts();
+    return tick_parts(0);
+}
+
+static void refresh_outputs(void) {
+    refresh_parts();
 }
 
 static const char *failure_of_output(int32_t index) {

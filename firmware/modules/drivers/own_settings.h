@@ -33,15 +33,18 @@ NOINLINE static void configure_output(int32_t index) {
     const int is_dimmable =
         index < FIRST_NAMED ? IS_MAIN_DIMMABLE : OUTPUTS_ARE_DIMMABLE * !is_entity_output(index);
     if (is_dimmable)
-        output->brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
+        output->wish.brightness = number_setting("CONFIG_BRIGHTNESS_PCT", 100, 100);
     if (is_entity_output(index))
         configure_entity(&output_parts[index], output_names[index]);
     const char *initial = variable_of_output(index, "CONFIG_INITIAL", names[0]);
     const char *restore = variable_of_output(index, "CONFIG_RESTORE", names[1]);
     if (is_cover_output(index)) // no setting can start the motor
         initial = restore = "NO_SETTING";
-    read_output_settings(output, is_dimmable, initial, restore,
-                         variable_of_output(index, "CONFIG_MAX_ON_S", names[2]));
+    char first;
+    const char *max_on_s = variable_of_output(index, "CONFIG_MAX_ON_S", names[2]);
+    if (!variable(max_on_s, &first, 1)) // a bare limit leaves no output out
+        max_on_s = "CONFIG_MAX_ON_S";
+    read_output_settings(output, is_dimmable, initial, restore, max_on_s);
 }
 
 static void check_named_features(void) {

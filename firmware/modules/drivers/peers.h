@@ -42,7 +42,8 @@ NOINLINE static int32_t call_peer(Text peer, Text reading) {
 // Posts the action in `out`. Returns why it has failed, or 0.
 NOINLINE static const char *command_peer(Text device) {
     static char refusal[96];
-    if (call_peer(device, TEXT("")) == 200)
+    const int32_t status = call_peer(device, TEXT(""));
+    if (status == 200 || status == 202) // the second: it waits for its interlock
         return 0;
     select_member(&response, TEXT("error"));
     out_length = 0;

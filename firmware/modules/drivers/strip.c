@@ -1,12 +1,14 @@
 // A WS2812 or SK6812 strip as one color light.
 #define IS_DIMMABLE 1
-#define HAS_OWN_MEMBERS
+#define HAS_COLOR
 #define USAGE "send toggle, or set with on, brightness_pct 0 to 100 and color #rrggbb"
 #include "output.h"
 
 enum { COLOR_BYTES = 3, NO_COLOR = 1 << 24 };
 
-static uint32_t color, saved_color, pixel_bytes, frame_bytes;
+// A fade goes from `first_color` to `color`. The next two are for the command in progress.
+static uint32_t color, first_color, asked_color, shown_before;
+static uint32_t saved_color, pixel_bytes, frame_bytes;
 static uint8_t is_linear;
 static char order[5] = "grb";
 // A frame starts in the text buffer, and continues in the free memory after it.
@@ -34,19 +36,26 @@ static uint32_t color_of(Text text) {
     return value;
 }
 
+NOINLINE static uint32_t shown_color(void) {
+    uint32_t shown = 0;
+    for (uint32_t shift = 0; shift < 8 * COLOR_BYTES; shift += 8)
+        shown |= between(&fade, first_color >> shift & 255, color >> shift & 255) << shift;
+    return shown;
+}
+
 // A white LED takes over what the three colors have in common. Only the strongest LED is rounded up, which
 // keeps 1% visible, and the others keep their ratio to it.
 static uint32_t level_of(char channel) {
     uint32_t white = pixel_bytes == 4 ? 255 : 0, value = 0, strongest = 1;
     for (uint32_t i = 0; i < COLOR_BYTES; i++) {
-        const uint32_t part = color >> 8 * i & 255;
+        const uint32_t part = shown_color() >> 8 * i & 255;
         white = part < white ? part : white;
         strongest = part > strongest ? part : strongest;
         value = channel == "bgr"[i] ? part : value;
     }
     value = channel == 'w' ? white : value - white;
     strongest = strongest - white > white ? strongest - white : white;
-    const uint64_t share = pin_level * (is_linear ? FULL_LEVEL : pin_level);
+    const uint64_t share = fade.level * (is_linear ? FULL_LEVEL : fade.level);
     const uint32_t peak = (strongest * share + FULL_LEVEL * FULL_LEVEL - 1) / (FULL_LEVEL * FULL_LEVEL);
     return (value * peak + strongest / 2) / strongest;
 }
@@ -68,16 +77,28 @@ static void drive(void) {
         saved_color = color;
 }
 
-static const char *act(Text body) {
-    static const char *const keys[] = {MAIN_KEYS, "\"color\"", 0};
-    enum { MEMBER_COLOR = MAIN_MEMBER_COUNT };
-    Text members[MEMBER_COLOR + 1] = {0};
-    const int is_known = read_members(body, keys, members);
-    const uint32_t wanted = members[MEMBER_COLOR].at ? color_of(members[MEMBER_COLOR]) : color;
-    const char *refusal = !is_known || wanted == NO_COLOR ? USAGE : take_main_command(members);
-    if (!refusal)
-        color = wanted;
-    return conclude(members, refusal);
+static int read_color(Text member) {
+    asked_color = member.at ? color_of(member) : color;
+    return asked_color != NO_COLOR;
+}
+
+// A strip that is dark takes its new color at once.
+static int take_color(void) {
+    const int is_new = asked_color != color;
+    shown_before = fade.level ? shown_color() : asked_color;
+    color = asked_color;
+    return is_new;
+}
+
+static void start_color(int is_new_fade) {
+    first_color = is_new_fade ? shown_before : color;
+}
+
+static uint32_t color_distance(void) {
+    uint32_t distance = 0;
+    for (uint32_t shift = 0; shift < 8 * COLOR_BYTES; shift += 8)
+        distance |= __builtin_abs((int32_t)(first_color >> shift & 255) - (int32_t)(color >> shift & 255));
+    return distance * (FULL_LEVEL / 255);
 }
 
 // The setting is "#rrggbb", as in a command, or a number.
@@ -90,7 +111,7 @@ static uint32_t color_setting(void) {
 
 K32_EXPORT("k32_init") int32_t k32_init(void) {
     is_linear = choice_setting(SETTING_CURVE);
-    main_output.brightness = number_setting(SETTING_BRIGHTNESS_PCT);
+    main_output.wish.brightness = number_setting(SETTING_BRIGHTNESS_PCT);
     color = color_setting();
     if (choice_setting(SETTING_ORDER))
         variable("CONFIG_ORDER", order, sizeof order - 1);

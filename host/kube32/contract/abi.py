@@ -30,7 +30,7 @@ class AbiFunction:
 
     `unsigned` is said of the result, for C. `waits`: a call may take long, and the node does something else meanwhile.
     `extension`: the public Kube32 does not have it. `since`: the release that added it, or "" if every node
-    in the version window has it. `announced_by`: a variable that callers check instead, because older nodes lack it too.
+    in the version window has it. `announced_by`: a variable that only nodes with the function provide.
     """
 
     name: str

@@ -20,7 +20,9 @@ _DRIVER_HEADERS = (
     *("drivers/own_driver.h", "drivers/own_output.h", "drivers/expiry.h", "drivers/json.h"),
     *("drivers/own_entities.h", "drivers/own_features.h", "drivers/own_settings.h"),
     *("drivers/own_commands.h", "drivers/own_description.h", "drivers/output_command.h"),
-    *("drivers/output_logic.h", "drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
+    *("drivers/output_decision.h", "drivers/output_members.h", "drivers/output_guards.h"),
+    *("drivers/output_runner.h", "drivers/output_words.h"),
+    *("drivers/output_part.h", "drivers/output_text.h", "drivers/pin_levels.h"),
 )
 _SECRETS = "/secrets.yaml\n"
 _NEAREST = {

@@ -57,7 +57,8 @@ def pin_calls_of_start(driver, variables, saved):
                 if value:
                     caller["memory"].write(caller, value, out)
                 return len(value) or -1
-            calls.append((name, *arguments))
+            if "gpio" in name:
+                calls.append((name, *arguments))
             return saved if name == "k32_gpio_load" else 0
 
         return wasmtime.Func(store, function_type, call, access_caller=True)

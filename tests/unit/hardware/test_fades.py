@@ -97,7 +97,7 @@ def test_the_renewal_of_a_hold_does_not_restart_its_fade():
     assert [rig.send(hold) and levels(rig, 2)[0] for _ in range(6)] == pytest.approx(
         [20, 40, 60, 80, 100, 100], abs=1
     )
-    rig.send(OFF)
+    rig.send(OFF, rule="day")
     rig.send(hold)
     assert levels(rig, 0, 2) == pytest.approx([0, 20], abs=1)
 

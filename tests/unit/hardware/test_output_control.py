@@ -35,12 +35,12 @@ def test_a_block_ends_a_minute_after_its_last_renewal(driver):
     assert rig.send(ON)["ok"]
 
 
-def test_a_command_from_outside_learns_of_a_hold_and_is_dated(driver):
+def test_a_command_from_outside_is_dated(driver):
     rig = Running(driver)
-    assert rig.send(HOLD)["manual_at"] == 0
+    assert rig.send(ON, rule="frost")["manual_at"] == 0
     report = rig.send(OFF)
     frame_ms = 2 if driver == "strip" else 0
-    assert (deciders(report), report["manual_at"]) == ({"held_by": "frost"}, report["uptime_ms"] - frame_ms)
+    assert (deciders(report), report["manual_at"]) == ({}, report["uptime_ms"] - frame_ms)
     assert rig.send(OFF, rule="night")["manual_at"] == report["manual_at"]
     report = rig.send(ON, rule="boost", for_s=1)
     assert (deciders(report), report["manual_at"]) == ({"set_by": "boost"}, 0)

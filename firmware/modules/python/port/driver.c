@@ -10,11 +10,21 @@
 #define NOINLINE __attribute__((noinline, unused))
 #define IS_DIMMABLE 1
 #define USAGE "send toggle, or set with valid members"
-#include "include/answer.h"
-#include "include/request.h"
+#include "drivers/output_command.h"
 
 #include "drivers/expiry.h"
-#include "drivers/output_command.h"
+
+// Where output_words.h writes.
+enum { WORDS_BYTES = 144 };
+static char *words_end;
+
+NOINLINE static void put(const char *text) {
+    while (*text) {
+        *words_end++ = *text++;
+    }
+}
+#define PUT_LITERAL put
+#include "drivers/output_words.h"
 
 // The functions of the library.
 enum { CALL_TICK, CALL_WRITE, CALL_CLAIM, CALL_PUBLISH };
@@ -100,10 +110,16 @@ static int64_t library_due(void) {
 
 int64_t driver_due_ms(void) {
     int64_t due_ms = library_due();
+    const int64_t now_ms = k32_time_ms();
     for (const OutputPart *part = CALLS[CALL_WRITE] ? first_part : NULL; part; part = part->next) {
         due_ms = MIN(due_ms, (int64_t)part->state.update_at_ms);
-        if (part->state.off_at_ms) {
-            due_ms = MIN(due_ms, (int64_t)part->state.off_at_ms);
+        if (part->state.wish.off_at_ms) {
+            due_ms = MIN(due_ms, (int64_t)part->state.wish.off_at_ms);
+        }
+        // The usual ticks are enough for the guards, so they ask for no early one.
+        if ((uint16_t)(now_ms - part->state.guards_read_at_ms) >= TICK_MS / 2 &&
+            are_guards_due(&part->state, now_ms)) {
+            due_ms = 0;
         }
     }
     return due_ms;
@@ -112,7 +128,7 @@ int64_t driver_due_ms(void) {
 void tick_driver(const void *unused) {
     (void)unused;
     if (CALLS[CALL_WRITE]) {
-        tick_parts();
+        tick_parts(TICK_MS);
     }
     const int64_t now_ms = k32_time_ms();
     if (now_ms >= library_due()) {
@@ -147,14 +163,13 @@ static mp_obj_t bind_outputs(size_t count, const mp_obj_t *arguments) {
     memcpy(&CALLS[CALL_WRITE], arguments, count * sizeof *arguments);
     first_part = NULL;
     write_count = 0;
-    tick_ms = TICK_MS;
     return mp_const_none;
 }
 static MP_DEFINE_CONST_FUN_OBJ_VAR_BETWEEN(bind_outputs_obj, 3, 3, bind_outputs);
 
 // The arguments of `start`. The brightness is None for a switch. With KEEPS_LEVEL, the first reading tells
 // the level, unless one is restored.
-enum { OWNER, NAME, KEEPS_LEVEL, BRIGHTNESS, INITIAL, RESTORE, MAX_ON_S, START_ARGUMENTS };
+enum { OWNER, NAME, KEEPS_LEVEL, BRIGHTNESS, INITIAL, RESTORE, MAX_ON_S, IS_MOMENTARY, START_ARGUMENTS };
 
 // Raises ValueError for an invalid setting.
 static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
@@ -175,16 +190,14 @@ static mp_obj_t start_output(size_t count, const mp_obj_t *arguments) {
     if (brightness > 100) {
         mp_raise_ValueError(MP_ERROR_TEXT("brightness-pct must be from 0 to 100"));
     }
-    output->brightness = brightness;
-    output->is_on = mp_obj_is_true(arguments[INITIAL]) && output->control != BY_BLOCK;
+    output->wish.brightness = brightness;
+    output->is_momentary = mp_obj_is_true(arguments[IS_MOMENTARY]);
     output->restores = mp_obj_is_true(arguments[RESTORE]);
-    output->off_at_ms = 0;
-    if (!start_state(output, is_dimmable, text_of(arguments[MAX_ON_S]))) {
+    if (!start_state(output, is_dimmable, mp_obj_is_true(arguments[INITIAL]), text_of(arguments[MAX_ON_S]))) {
         mp_raise_ValueError(MP_ERROR_TEXT("max-on-s must be from 0.001 to 604800, with initial false"));
     }
     if (!start_part(&created->part, name) && mp_obj_is_true(arguments[KEEPS_LEVEL])) {
-        created->part.written = 0;
-        created->part.is_confirmed = 1;
+        keep_level(&created->part);
     }
     update(output);
     return mp_const_none;
@@ -193,7 +206,8 @@ static MP_DEFINE_CONST_FUN_OBJ_VAR(start_output_obj, START_ARGUMENTS, start_outp
 
 // Converts the members in a dict to JSON. Each text is a block of the heap, which its address keeps alive.
 static void read_members(mp_obj_dict_t *dict, Text *members) {
-    static const qstr_short_t keys[MEMBER_COUNT] = {MP_QSTR_action, MP_QSTR_on, MP_QSTR_for_s, MP_QSTR_rule,
+    static const qstr_short_t keys[MEMBER_COUNT] = {MP_QSTR_action,        MP_QSTR_for_s, MP_QSTR_rule,
+                                                    MP_QSTR_file,          MP_QSTR_seen,  MP_QSTR_on,
                                                     MP_QSTR_brightness_pct};
     for (size_t i = 0; i < MEMBER_COUNT; i++) {
         const mp_map_elem_t *found = mp_map_lookup(&dict->map, MP_OBJ_NEW_QSTR(keys[i]), MP_MAP_LOOKUP);
@@ -207,16 +221,42 @@ static void read_members(mp_obj_dict_t *dict, Text *members) {
     }
 }
 
+// A later write gets `for_s` from the output's state.
+static int has_own_members(const OutputPart *part) {
+    const mp_obj_t others = mp_load_attr(owner_of(part), MP_QSTR_others);
+    if (!mp_obj_is_dict_or_ordereddict(others)) {
+        return others != mp_const_none;
+    }
+    mp_map_t *members = mp_obj_dict_get_map(others);
+    return members->used > (mp_map_lookup(members, MP_OBJ_NEW_QSTR(MP_QSTR_for_s), MP_MAP_LOOKUP) != NULL);
+}
+
+// One of the texts of output_words.h.
+enum { WORDS_REASON, WORDS_AUTHOR, WORDS_REFUSAL };
+
+NOINLINE static mp_obj_t words_of(uint32_t kind, const OutputState *output, uint32_t code) {
+    char words[WORDS_BYTES];
+    words_end = words;
+    if (kind == WORDS_REASON) {
+        put_reason(code);
+    } else if (kind == WORDS_AUTHOR) {
+        put_author(output, code);
+    } else {
+        put_refusal(output, code);
+    }
+    return mp_obj_new_str(words, words_end - words);
+}
+
 static void drop_other_members(OutputPart *part) {
     mp_store_attr(owner_of(part), MP_QSTR_others, mp_const_none);
 }
 
 // send(entries, refusal) carries out a command. `entries` is a list of tuples, each with an output, a dict of
-// its members, and its turn. All have the same action, for_s and rule. `refusal` is a message or None.
+// its members, and its turn. Only `on` and the brightness differ. `refusal` is a message or None.
 // The result is the status, and either the refusal, or the output whose write has failed, or None.
 static mp_obj_t send_command(mp_obj_t entries, mp_obj_t refusal) {
     const mp_obj_list_t *given = MP_OBJ_TO_PTR(entries);
-    CommandList list = {.count = given->len, .refusal = text_of(refusal).at};
+    CommandList list = {.count = given->len, .refusal = text_of(refusal).at, .tick_ms = TICK_MS};
     list.entries = m_new0(CommandEntry, list.count);
     for (size_t i = 0; i < list.count; i++) {
         const mp_obj_tuple_t *fields = MP_OBJ_TO_PTR(given->items[i]);
@@ -226,10 +266,13 @@ static mp_obj_t send_command(mp_obj_t entries, mp_obj_t refusal) {
         entry->brightness = list.members[MEMBER_BRIGHTNESS];
         entry->turn = MP_OBJ_SMALL_INT_VALUE(fields->items[2]);
         entry->part = part_of(fields->items[0]);
+        read_guards(&entry->part->state);
     }
     check_command(&list);
     mp_obj_t result[] = {MP_OBJ_NEW_SMALL_INT(write_command(&list)), mp_const_none};
-    if (list.refusal) {
+    if (list.refusal == refused_by_state) {
+        result[1] = words_of(WORDS_REFUSAL, list.refuser, list.code);
+    } else if (list.refusal) {
         result[1] = mp_obj_new_str_from_cstr(list.refusal);
     } else if (list.culprit) {
         result[1] = owner_of(list.culprit);
@@ -250,16 +293,13 @@ static MP_DEFINE_CONST_FUN_OBJ_2(observe_obj, observe);
 
 // The name of the rule that decides an output, or None.
 NOINLINE static mp_obj_t rule_of(const OutputState *output) {
-    const bool has_lapsed =
-        output->control != BY_COMMAND && (uint64_t)k32_time_ms() >= output->control_until_ms;
-    return !output->control || has_lapsed ? mp_const_none
-                                          : mp_obj_new_str_from_cstr(output->block_refusal + NAME_AT);
+    return control_of(output) ? words_of(WORDS_AUTHOR, output, control_of(output)) : mp_const_none;
 }
 
 // Until the time limit, or 0 without one.
 NOINLINE static int32_t left_ms_of(const OutputState *output) {
-    const int32_t left_ms = output->off_at_ms - k32_time_ms();
-    return output->off_at_ms ? MAX(left_ms, 1) : 0;
+    const int32_t left_ms = output->wish.off_at_ms - k32_time_ms();
+    return output->wish.off_at_ms ? MAX(left_ms, 1) : 0;
 }
 
 // state(output) is (is_on, brightness, ms until the limit or 0, rule or None, cannot_save).
@@ -267,7 +307,7 @@ static mp_obj_t output_state(mp_obj_t owner) {
     const OutputPart *part = part_of(owner);
     const OutputState *output = &part->state;
     const mp_obj_t fields[] = {
-        mp_obj_new_bool(output->is_on),           MP_OBJ_NEW_SMALL_INT(output->brightness),
+        mp_obj_new_bool(output->is_on),           MP_OBJ_NEW_SMALL_INT(output->wish.brightness),
         MP_OBJ_NEW_SMALL_INT(left_ms_of(output)), rule_of(output),
         mp_obj_new_bool(part->cannot_save),
     };
@@ -275,25 +315,45 @@ static mp_obj_t output_state(mp_obj_t owner) {
 }
 static MP_DEFINE_CONST_FUN_OBJ_1(output_state_obj, output_state);
 
+NOINLINE static void store_number(mp_obj_t report, qstr key, int64_t number) {
+    const mp_obj_t value =
+        number <= UINT16_MAX ? MP_OBJ_NEW_SMALL_INT((mp_int_t)number) : mp_obj_new_int_from_ll(number);
+    mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(key), value);
+}
+
 // add_control(output, report) stores who decides the output, and the driver's clock.
 static mp_obj_t add_control(mp_obj_t owner, mp_obj_t report) {
-    static const qstr_short_t keys[] = {MP_QSTR_set_by, MP_QSTR_held_by, MP_QSTR_blocked_by};
     const OutputPart *part = find_part(owner);
-    mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_uptime_ms), mp_obj_new_int_from_ll(k32_time_ms()));
-    if (part) {
-        const OutputState *output = &part->state;
-        const mp_obj_t rule = rule_of(output);
-        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_protocol), MP_OBJ_NEW_SMALL_INT(OUTPUT_PROTOCOL));
-        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_manual_at),
-                          mp_obj_new_int_from_ll(output->manual_at_ms));
-        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_on_at), mp_obj_new_int_from_ll(output->on_at_ms));
-        if (output->off_at_ms) {
-            mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_off_at),
-                              mp_obj_new_int_from_ll(output->off_at_ms));
-        }
-        if (rule != mp_const_none) {
-            mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(keys[output->control - BY_COMMAND]), rule);
-        }
+    store_number(report, MP_QSTR_uptime_ms, k32_time_ms());
+    if (!part) {
+        return mp_const_none;
+    }
+    const OutputState *output = &part->state;
+    store_number(report, MP_QSTR_protocol, OUTPUT_PROTOCOL);
+    store_number(report, MP_QSTR_manual_at, output->wish.manual_at_ms);
+    store_number(report, MP_QSTR_on_at, output->wish.on_at_ms);
+    store_number(report, MP_QSTR_serial, output->serial);
+    if (output->has_stopped) {
+        store_number(report, MP_QSTR_stop_serial, output->stop_serial);
+    }
+    if (output->wish.off_at_ms) {
+        store_number(report, MP_QSTR_off_at, output->wish.off_at_ms);
+    }
+    if (output->wish.is_wanted && is_output_blocked(output)) {
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_resumes), mp_const_true);
+    }
+    mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_reason),
+                      words_of(WORDS_REASON, output, output->reason));
+    if (has_author(output->reason)) {
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(MP_QSTR_by),
+                          words_of(WORDS_AUTHOR, output, output->reason));
+    }
+    const uint32_t control = control_of(output);
+    if (control) {
+        const qstr key = control == REASON_RULE   ? MP_QSTR_set_by
+                         : control == REASON_HELD ? MP_QSTR_held_by
+                                                  : MP_QSTR_blocked_by;
+        mp_obj_dict_store(report, MP_OBJ_NEW_QSTR(key), rule_of(output));
     }
     return mp_const_none;
 }

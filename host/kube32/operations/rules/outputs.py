@@ -10,7 +10,7 @@ from kube32.model.entities import state_of
 from kube32.model.objects import Obj, name_of, status_of
 from kube32.rules.catalog import known
 
-# As in outputs.h and output_logic.h.
+# As in outputs.h and output_decision.h.
 _SENT_NAME_BYTES, _KEPT_NAME_BYTES = 42, 40
 
 

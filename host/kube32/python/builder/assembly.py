@@ -56,7 +56,7 @@ def _build_both(own: Path, cache: Path, report: Callable[[str], None]) -> tuple[
     report(f"getting the source of MicroPython {source.VERSION}")
     files = dict(_upstream(cache))
     files |= {f"port/{path.name}": path.read_bytes() for path in (own / "port").glob("*.[ch]")}
-    files |= {path: (own.parent / path).read_bytes() for path in _DRIVER_HEADERS}
+    files |= {f"drivers/{Path(path).name}": (own.parent / path).read_bytes() for path in _DRIVER_HEADERS}
     report("compiling")
     with tempfile.TemporaryDirectory() as scratch:
         for name, content in files.items():

@@ -133,6 +133,8 @@ def handle(head: bytes, body: bytes) -> None:
     status, refusal = 0, ""
     if path:
         status, refusal = 404, "no such path"
+    elif not any_output and _getenv("CONFIG_MAX_ON_S"):
+        status, refusal = 503, "max-on-s limits nothing, because the driver declares no output"
     elif method == b"POST" and (actions or any_output):
         status, refusal = sys.modules["kube32._driver_actions"].act(sys.modules[__name__], body)
     elif method != b"GET":

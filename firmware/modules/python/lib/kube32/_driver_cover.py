@@ -13,6 +13,7 @@ _DOORS = ("door", "garage", "gate", None)
 
 class Cover(Named):
     is_switch = _may_move = _was_moving = False
+    is_momentary = True
 
     def key(self, key: str) -> str:
         """No setting can start the motor."""

@@ -67,7 +67,7 @@ class Named(Output):
     def publish(self) -> None:
         """Only a change, because the rules read each output after an event."""
         control = _control_of(self)
-        news = self.is_on(), control["manual_at"], "blocked_by" in control, self.failure()
+        news = self.is_on(), control["serial"], control["reason"], control.get("by"), self.failure()
         if _USES_DIMMABLE and self.dimmable:
             news += (_k32driver.state(self)[1],)
         if news != self._published:
@@ -120,14 +120,14 @@ class Named(Output):
         if name == "set" and any(key in members and f"{self.name}_{key}" in settable for key in FEATURES):
             return act(self.driver, json.dumps(self._for_device(members)))
         own = taken(members, "on", _USES_DIMMABLE and self.dimmable and "brightness_pct")
-        common = taken(members, "for_s", "rule")
+        common = taken(members, "for_s", "rule", "file", "seen")
         refusal = f"{name} has no member {min(members)}" if members else None
         _k32driver.set_timer(self.driver.tick, 0)
         return carry_out(name, [(self, own, _TURN_LAST)], common, refusal)
 
     def _for_device(self, members: dict) -> dict:
         """The same `set`, with the names that its members have on the whole Device."""
-        names = {"on": self.name, "for_s": "for_s", "rule": "rule"}
+        names = {key: key for key in ("for_s", "rule", "file", "seen")} | {"on": self.name}
         renamed = {names.get(key, f"{self.name}_{key}"): value for key, value in members.items()}
         return renamed | {"action": "set"}
 

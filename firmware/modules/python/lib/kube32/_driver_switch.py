@@ -31,6 +31,7 @@ class Output:
 
     function = None
     is_switch = True  # whether `set` has its level as a bool with its name
+    is_momentary = False  # whether its "on" is a movement, which does not return after a block
     dimmable = has_started = _has_failed = is_renewal = False
     others = None  # for the next write: further members of `set`, or a function that replaces the write
     _seen = None  # its reading since the last change
@@ -77,8 +78,11 @@ class Output:
             keeps_level = keeps_level or has_loaded or not (restore or has_bus())
             if self.function or initial:
                 keeps_level = False
-            limit = driver.variable("CONFIG_", self.key("max-on-s"))
-            _k32driver.start(self, self.name, keeps_level, brightness, initial, restore, limit)
+            # A bare limit leaves no output out.
+            limit = driver.variable("CONFIG_", self.key("max-on-s")) or driver.variable("CONFIG_", "max-on-s")
+            _k32driver.start(
+                self, self.name, keeps_level, brightness, initial, restore, limit, self.is_momentary
+            )
         except ValueError as error:
             for output in driver.outputs_by_name.values():
                 output.write(0)
@@ -219,7 +223,9 @@ def carry_out(name: str, entries: list[tuple], members: dict, refusal: str | Non
     keeps_time = False
     if _USES_FOR_S and "for_s" in members_of(driver, name):
         keeps_time = not (members.get("for_s") and any(entry[1].get("on") is True for entry in entries))
-    common = taken(members, "rule", not keeps_time and "for_s")
+    common = taken(members, not keeps_time and "for_s")
+    if "rule" in members:
+        common |= taken(members, "rule", "file", "seen")
     common["action"] = name
     try:
         check(driver, "set", members)
