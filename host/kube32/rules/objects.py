@@ -2,6 +2,7 @@
 
 import base64
 import json
+from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
 from hashlib import sha256
@@ -111,8 +112,8 @@ def compile_text(
         for name in nodes:
             if labels_of(by_name[name]).get(LABEL) == rule_set.name:
                 raise TextError(f"the rules use {name}, which is no longer in 'numbers' and would be deleted")
-        home = next(filter(None, nodes.values()), default_node)
-        numbers = [_number(rule_set, name, by_name.get(name), home, numbers_on) for name in rule_set.numbers]
+        homes = {name: _home_of(rule_set, name, nodes) or default_node for name in rule_set.numbers}
+        numbers = [_number(rule_set, name, by_name.get(name), homes[name], numbers_on) for name in homes]
     except TextError as error:
         raise _located(path, error) from None
     has_unplaced = "" in nodes.values()
@@ -142,6 +143,22 @@ def _unresolved(rule_set: RuleSet) -> str:
 
 def _metadata(rule_set: RuleSet, name: str) -> Obj:
     return {"name": name, "labels": {LABEL: rule_set.name}}
+
+
+def _home_of(rule_set: RuleSet, number: str, nodes: dict[str, str]) -> str:
+    """The node with most of the Devices that a number is compared to, or else of its rules, or else of the file."""
+    compared, beside = [], []
+    for rule in rule_set.rules:
+        for term in rule.terms:
+            sides = [side.device for side in (term.left, term.right) if side]
+            compared += sides if number in sides else []
+        used = [each.device for each in (*rule.readings, *rule.actions)]
+        beside += used if number in used else []
+    for outputs in (compared, beside, list(nodes)):
+        devices = dict.fromkeys(name.partition(".")[0] for name in outputs)
+        if counts := Counter(filter(None, map(nodes.get, devices))):
+            return counts.most_common(1)[0][0]
+    return ""
 
 
 def _number(rule_set: RuleSet, name: str, current: Obj | None, home: str, forced: str) -> Obj:
