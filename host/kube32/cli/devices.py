@@ -69,7 +69,7 @@ def get(context: click.Context, /, **options: Any) -> None:
 @output_option
 @click.pass_context
 def describe(context: click.Context, name: str, output: str) -> None:
-    """List a Device's readings and actions, and who decides an output."""
+    """List a Device's readings and actions, and why each output is on or off."""
     from kube32.client.api import ApiError
     from kube32.operations.device_actions import decider_of, description_of, reading_lines, usage_of
 
@@ -92,9 +92,10 @@ def describe(context: click.Context, name: str, output: str) -> None:
             for title, lines in (("Readings:", readings), ("Actions:", usage_of(description["actions"]))):
                 print(title, *(lines or ["none"]), sep="\n  ")
             if decider:
-                print("Decided by:", decider, sep="\n  ")
+                print("Reason:", decider, sep="\n  ")
             if named:
-                print("Outputs:", *(f"{each}: {text}" for each, text in named.items()), sep="\n  ")
+                lines = [f"{each}: {text}" if text else each for each, text in named.items()]
+                print("Outputs:", *lines, sep="\n  ")
         return 0
 
     run_in_cluster(context.obj, verb)
@@ -128,7 +129,7 @@ def set_device(
     """
     from kube32.model.devices import problem_of
     from kube32.model.entities import state_of
-    from kube32.operations.device_actions import NUMBER, hold_warning, operate
+    from kube32.operations.device_actions import NUMBER, operate
     from kube32.operations.devices import readings_text
 
     for word in (name, action, *members):
@@ -146,8 +147,6 @@ def set_device(
             click.echo(
                 f"kube32-cli: warning: device {device} has no readings: {problem_of(report)}", err=True
             )
-        if warning := hold_warning(device, report):
-            click.echo(f"kube32-cli: warning: {warning}", err=True)
         return 0
 
     run_in_cluster(context.obj, verb)

@@ -1,5 +1,6 @@
 """Reads and operates a Device through its driver's HTTP API (docs/guide/devices.md)."""
 
+import asyncio
 from http import HTTPStatus
 from urllib.parse import quote
 
@@ -8,10 +9,12 @@ import orjson
 from kube32.client.api import ApiClient, ApiError
 from kube32.contract import resource_of, text
 from kube32.contract.devices import REPORTS
+from kube32.contract.outputs import reason_text
 from kube32.model.devices import parse_report
+from kube32.model.entities import state_of
 from kube32.model.objects import Obj, controller_of, key_of, name_of, namespace_of, status_of
 
-_TIMEOUT_S = 10.0
+_TIMEOUT_S, _POLL_S = 10.0, 0.1
 
 
 class RemoteDevice:
@@ -69,11 +72,37 @@ class RemoteDevice:
         """Sends an action once. The report has an error if the driver refuses it or the part does not answer.
 
         It has `done` if an output has carried the action out although the Device's readings fail.
+        An "on" that waits for its interlock is followed until it has taken effect or was dropped.
         """
         status, body = await self._send("POST", self._path, orjson.dumps(action))
         report = self._report_in(status, body)
+        if status == HTTPStatus.ACCEPTED and (waiting := await self._waiting_outputs(report)):
+            for output in waiting:
+                if cause := await output._why_not_turned_on():
+                    return {"ok": False, "error": cause}
+            status, report = HTTPStatus.OK, await self.report()
         is_done = status == HTTPStatus.OK and not report["ok"] and isinstance(report.get("output"), dict)
         return report | {"done": True} if is_done else report
+
+    async def _waiting_outputs(self, response: Obj) -> list["RemoteDevice"]:
+        """The response to a command for several outputs has only the main one's reason."""
+        found = [self] if response.get("reason") == "waiting" else []
+        for name in () if self._path else (await self.description()).get("outputs", ()):
+            output = self._output(name)
+            if (await output.report()).get("reason") == "waiting":
+                found.append(output)
+        return found
+
+    async def _why_not_turned_on(self) -> str:
+        """Returns "" once a waiting output has been turned on, also if its time limit has ended since."""
+        for _ in range(round(_TIMEOUT_S / _POLL_S)):
+            report = await self.report()
+            if report.get("reason") != "waiting":
+                break
+            await asyncio.sleep(_POLL_S)
+        if state_of(report).get("on") or report.get("reason") == "limit":
+            return ""
+        return reason_text(report) or "it was not turned on"
 
     def _output(self, name: str) -> "RemoteDevice":
         return RemoteDevice(self._client, self._device, "" if name == "on" else name)

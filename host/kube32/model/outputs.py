@@ -9,7 +9,8 @@ from kube32.model.entities import mapping
 from kube32.model.objects import Obj
 
 MAIN, ALL = "on", "all"
-SETTINGS = ("max-on-s", "initial", "restore")
+LIMIT = "max-on-s"
+SETTINGS = (LIMIT, "initial", "restore")
 ACTIONS: Obj = {"set": {"on": "bool", "for_s": "s"}, "toggle": {}}
 """Those of every named output."""
 FADE = "over_s"
@@ -58,7 +59,8 @@ def main_of(description: Obj) -> str:
 def settings_of(config: Obj, name: str, *, is_main: bool) -> Obj:
     """The SETTINGS that apply to one output. The keys of `config` are those of `setting_key`."""
     prefixes = [f"{ALL}-", *[""] * is_main, setting_key(f"{name}-")]  # in rising precedence
-    return {key: config[prefix + key] for prefix in prefixes for key in SETTINGS if prefix + key in config}
+    found = {key: config[prefix + key] for prefix in prefixes for key in SETTINGS if prefix + key in config}
+    return {LIMIT: config[LIMIT]} | found if LIMIT in config else found  # a bare limit leaves no output out
 
 
 def percent_member(actions: Obj) -> str:

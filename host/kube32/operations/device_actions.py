@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
+from kube32.contract.outputs import reason_text
 from kube32.formats.duration import duration_ms
 from kube32.model import outputs as model_outputs
 from kube32.model.devices import problem_of
 from kube32.model.entities import Description, state_of
 from kube32.model.objects import Obj, status_of
-from kube32.model.rule_reasons import duration_text
 from kube32.operations.devices import find
 from kube32.rules.commands import Command, parse, value_of
 from kube32.rules.model import unknown
@@ -47,42 +47,9 @@ async def description_of(cluster: Cluster, name: str) -> Obj:
 
 
 async def decider_of(cluster: Cluster, name: str) -> str:
-    """Who decides an output, or "" if its driver does not tell. Raises UserError unless the Device is Running."""
+    """Why an output is on or off, or "" if its driver does not tell. Raises UserError unless the Device is Running."""
     device, _, output = name.partition(".")
-    return _decider_in(await (await _running(cluster, device))._output(output).report())
-
-
-def _decider_in(report: Obj) -> str:
-    if not isinstance(manual_at := report.get("manual_at"), int):
-        return ""
-    state = "on" if state_of(report).get("on") else "off"
-    if (rule := report.get("blocked_by")) is not None:
-        return f"{_rule(rule)} blocks it"
-    if (rule := report.get("held_by")) is not None:
-        return f"{_rule(rule)} holds it" + f" {state}" * (not manual_at)
-    if manual_at:
-        return (
-            f"a manual command turned it {state} {duration_text(report.get('uptime_ms', 0) - manual_at)} ago"
-        )
-    if (rule := report.get("set_by")) is not None:
-        return f"{_rule(rule)} turned it {state}"
-    return f"nobody: it is {state} since its driver started, or since a time limit ended"
-
-
-def hold_warning(name: str, report: Obj) -> str:
-    """What the response to a manual command says about a hold, or ""."""
-    if (rule := report.get("held_by")) is None:
-        return ""
-    if name.endswith(".all"):  # the report is that of one output
-        return f"{_rule(rule)} holds an output of {name.removesuffix('.all')}, and takes it back if it stays active"
-    return (
-        f"{_rule(rule)} holds {name}, and takes it back in a moment; give that rule an 'override', such as 1h"
-    )
-
-
-def _rule(name: object) -> str:
-    is_phrase = re.fullmatch(r"rule [0-9]+|a removed rule", str(name))
-    return str(name) if is_phrase else "an interlock" if name == "interlock" else f"the rule {name!r}"
+    return reason_text(await (await _running(cluster, device))._output(output).report())
 
 
 def reading_lines(description: Obj) -> list[str]:
@@ -202,13 +169,18 @@ async def _addressed(device: RemoteDevice, name: str, word: str) -> tuple[dict[s
 async def _act(targets: dict[str, RemoteDevice], name: str, action: Obj) -> Obj:
     """Sends the action to each, also after one has failed. Returns the report, or raises UserError."""
     reports = {output: await target.act(action) for output, target in targets.items()}
-    for report in reports.values():
-        if not report["ok"] and not report.get("done"):
-            raise UserError(f"device {name}: {problem_of(report)}", 1)
+    failed = {output: each for output, each in reports.items() if not each["ok"] and not each.get("done")}
     if len(reports) == 1:
-        return reports.popitem()[1]
-    holds = next(({"held_by": each["held_by"]} for each in reports.values() if "held_by" in each), {})
-    return {"ok": True, "readings": {key: state_of(each).get("on") for key, each in reports.items()}, **holds}
+        report = reports.popitem()[1]
+        if failed:
+            raise UserError(f"device {name}: {problem_of(report)}", 1)
+        return report
+    if failed:
+        owner = name.partition(".")[0]
+        problems = [f"device {owner}.{output}: {problem_of(each)}" for output, each in failed.items()]
+        others = ["its other outputs are off"] * (len(failed) < len(reports))
+        raise UserError("; ".join([*problems, *others]), 1)
+    return {"ok": True, "readings": {key: state_of(each).get("on") for key, each in reports.items()}}
 
 
 async def operate(

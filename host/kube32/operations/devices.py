@@ -13,12 +13,14 @@ from kube32.client.devices import RemoteDevice
 from kube32.console.errors import UserError
 from kube32.console.output import aligned, column_widths, print_json
 from kube32.contract.devices import NO_READING
+from kube32.contract.outputs import reason_text
 from kube32.model.devices import problem_of, readings_of
 from kube32.model.objects import Obj, name_of, namespace_of, spec_of, status_of
 from kube32.operations.names import plain_name
 
 _DENIED = (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN)
 _CONCURRENT_NODES = 4
+_PLAIN_REASONS = ("start", "manual")  # only `describe` shows these
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +69,8 @@ async def watch(cluster: Cluster, selection: Selection, interval_s: float, *, as
         now = {(row["namespace"], row["name"]): row for row in rows}
         changed = [row for key, row in now.items() if {**shown.get(key, {}), "at": row["at"]} != row]
         deleted: Obj = {"status": "Deleted", "message": "", "readings": {}, "at": None}
-        changed += [row | deleted for key, row in shown.items() if key not in now]
+        gone = [row for key, row in shown.items() if key not in now]
+        changed += [{key: row[key] for key in row if key != "reason"} | deleted for row in gone]
         if as_json:
             sys.stdout.writelines(json.dumps(row) + "\n" for row in changed)
         elif changed:
@@ -129,6 +132,8 @@ async def _read(cluster: Cluster, device: Obj) -> Obj:
         if isinstance(error, ApiError) and error.code in _DENIED:
             raise
         return row | {"status": "Unknown", "message": str(error) or "the driver is not responding"}
+    if (reason := reason_text(report)) and report["reason"] not in _PLAIN_REASONS:
+        row["reason"] = reason
     if report["ok"]:
         return row | {
             "status": "Healthy",
@@ -138,6 +143,11 @@ async def _read(cluster: Cluster, device: Obj) -> Obj:
         }
     is_starting = report.get("error") == NO_READING
     return row | {"status": "Starting" if is_starting else "Unhealthy", "message": problem_of(report)}
+
+
+def _last_cell(row: Obj) -> str:
+    text = row["message"] or readings_text(row["readings"])
+    return f"{text} ({row['reason']})" if "reason" in row else text
 
 
 class _Table:
@@ -151,7 +161,7 @@ class _Table:
         lines = [
             [
                 *(row[column] or "<none>" for column in self._columns),
-                row["message"] or readings_text(row["readings"]),
+                _last_cell(row),
             ]
             for row in rows
         ]

@@ -35,6 +35,12 @@ class Device:
             "POST" if action else "GET", url, json=action, headers={"X-Kube32-Device": 1}
         )
         report = response.json()
+        # After 202, an "on" waits for the other members of its interlock.
+        while response.status_code == 202 and report.get("reason") == "waiting":
+            _k32.sleep(100, False)
+            report = requests.get(url, headers={"X-Kube32-Device": 1}).json()
+            if report.get("reason") in ("no_arbiter", "interlock", "blocked", "no_verdict"):
+                raise OSError("its interlock or a block has kept it off")
         if report.get("ok"):
             return report["readings"]
         if action and "output" in report and response.status_code == 200:  # only its sensors fail
