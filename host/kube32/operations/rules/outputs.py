@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from kube32.client.api import ApiError
 from kube32.client.cluster import Cluster
 from kube32.client.devices import RemoteDevice
+from kube32.contract.outputs import reason_text
 from kube32.model import outputs as model_outputs
 from kube32.model.entities import state_of
 from kube32.model.objects import Obj, name_of, status_of
@@ -27,6 +28,21 @@ class Output:
     def is_on(self) -> bool:
         return state_of(self.report).get("on") is True
 
+    @property
+    def fades_out(self) -> bool:
+        """Its reading already has the target of the fade."""
+        return not self.is_on and bool(self.report.get("fade_end_at"))
+
+    @property
+    def is_blocked(self) -> bool:
+        """By a rule, or by rules that do not run."""
+        return "blocked_by" in self.report or self.report.get("reason") in ("blocked", "no_verdict")
+
+    @property
+    def reason(self) -> str:
+        """Why it is on or off."""
+        return reason_text(self.report) or "its driver does not tell why"
+
     def is_used_by(self, rule: Obj) -> bool:
         """Whether an action of a rule from a summary names it."""
         device = self.name.partition(".")[0]
@@ -36,8 +52,8 @@ class Output:
         return not names.isdisjoint(_subjects(rule))
 
     def is_timed_by(self, rule_name: str) -> bool:
-        """Whether it is on, with a time limit from a rule that its driver reports under the same name."""
-        has_limit = self.is_on and "off_at" in self.report
+        """Whether it has a time limit or a fade to off, from a rule that its driver reports under the same name."""
+        has_limit = self.fades_out or (self.is_on and "off_at" in self.report)
         return has_limit and self.report.get("set_by") == reported_name(rule_name)
 
 

@@ -8,7 +8,6 @@ from kube32.client.cluster import Cluster
 from kube32.console.errors import UserError
 from kube32.model.objects import Obj, name_of
 from kube32.model.rule_reasons import duration_text
-from kube32.operations.device_actions import _decider_in
 from kube32.operations.objects import warn
 from kube32.operations.rules import outputs as rules_outputs
 from kube32.operations.rules.search import Files, cause_of
@@ -55,9 +54,9 @@ async def _obstacles(cluster: Cluster, rules: list[Obj], unavailable: list[str])
     except (ApiError, OSError) as error:
         return [f"cannot check the outputs: {error}"]
     found = [
-        f"{output.name} stays off: {_decider_in(output.report)}"
+        f"{output.name} stays off: {output.reason}"
         for output in outputs
-        if "blocked_by" in output.report and any(map(output.is_used_by, rules))
+        if output.is_blocked and any(map(output.is_used_by, rules))
     ]
     unknown = dict.fromkeys(name for name in (*unavailable, *unread) if name.partition(".")[0] in used)
     return found + [f"no reading from {name}" for name in unknown]

@@ -9,7 +9,6 @@ from kube32.console.errors import UserError
 from kube32.model.devices import problem_of
 from kube32.model.entities import state_of
 from kube32.model.objects import Obj, name_of
-from kube32.operations.device_actions import _decider_in
 from kube32.operations.objects import warn
 from kube32.operations.rules import outputs as rules_outputs
 from kube32.operations.rules.outputs import Output
@@ -45,8 +44,12 @@ async def stop(cluster: Cluster, sequence: str, rule_set: str | None) -> None:
     was_idle = not ended and _was_idle(named)
     print(f"{subject}: {sequence} {'was not running' if was_idle else 'stopped'}")
     for output in outputs:
-        if output.is_on and output.name not in ended and any(map(output.is_used_by, named)):
-            warn(f"{output.name} stays on: {_decider_in(output.report) or 'its driver does not tell why'}")
+        if (
+            (output.is_on or output.fades_out)
+            and output.name not in ended
+            and any(map(output.is_used_by, named))
+        ):
+            warn(f"{output.name} stays on: {output.reason}")
     used = {name for rule in named for name in rules_outputs.devices_of(rule)}
     unknown = dict.fromkeys([*after.get("unavailable", ()), *(name for name in unread if name in used)])
     if unknown:
