@@ -16,6 +16,7 @@ from tests.kairon.daemons import answers
 from tests.kairon.kubernetes.dashboard import press
 from tests.kairon.network.namespaces import LAN, output
 from tests.patience import PATIENCE_S
+from tests.support.waiting import poll
 
 
 def inside(daemon, *command):

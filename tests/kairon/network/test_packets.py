@@ -18,6 +18,7 @@ from kairon.runtime.main import Daemon
 from kairon.runtime.network import taps, tools
 from kairon.runtime.network.uplink import Uplink
 from tests.kairon.network.namespaces import SUBNET, ip, namespace, output
+from tests.support.waiting import poll
 
 GUEST, NEAR, FAR = "192.0.2.200", "192.0.2.1", "198.51.100.1"
 TUNSETIFF, TAP_WITHOUT_HEADER = 0x400454CA, 0x1002
