@@ -239,8 +239,8 @@ NOINLINE static void apply(uint32_t device) {
         release(device, is_fresh);
     if (may_send && (last->is_pending || is_renewed(mode)))
         transmit(device, is_fresh, before);
-    const int cancels =
-        is_blocked && requests[device].plain_mode == OFF && seen->has_serial && seen->responds;
+    const int cancels = is_blocked && (requests[device].plain_mode == OFF || requests[device].is_explicit) &&
+                        seen->has_serial && seen->responds;
     if (cancels && (seen->resumes || requests[device].is_explicit))
         send(device, OFF, (Command){requests[device].plain.rule, 0}, 0);
     if (mode != BLOCK && !((cancels || turns_off) && seen->resumes))
@@ -251,6 +251,8 @@ NOINLINE static void apply(uint32_t device) {
 // Returns a bit for each output that is to be on, and has not been sent.
 NOINLINE static uint32_t send_offs(void) {
     uint32_t to_turn_on = 0;
+    for (uint32_t device = 0; device < program.header.devices; device++)
+        revive_rival(device);
     decide();
     for (uint32_t device = 0; device < program.header.devices; device++)
         if (is_on_mode(decisions[device].mode))

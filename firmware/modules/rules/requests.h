@@ -18,12 +18,13 @@ typedef struct {
     // pause.
     uint8_t is_new : 1, logged : 3, is_time_reported : 1;
     // `has_stood`: the plain "on" has been decided without a block, so it returns after one.
-    // `is_explicit`: the new "off" is more than the end of its own rule's "on".
+    // `is_explicit`: this evaluation has had an "off" that is more than the end of its own rule's "on".
     uint8_t manual_rule : 6, has_stood : 1, is_explicit : 1;
     // The rule whose timed command is in effect without being a request, so that its sequence can still end
     // it. That is a `manual` rule, or one whose command is from before an edit or a restart of the pod. A
     // fade of a sequence counts as such a command.
-    uint8_t timer_owner;
+    // `has_rivals`: the plain "on" has replaced another that has not stood either.
+    uint8_t timer_owner : 6, has_rivals : 1;
 } Requests;
 
 static Requests editable[MAX_DEVICES];
@@ -160,11 +161,11 @@ NOINLINE static void make_latest(uint32_t index, uint32_t device) {
 }
 
 NOINLINE static void set_plain(uint32_t device, uint32_t mode, Command command) {
+    editable[device].has_rivals = mode == PLAIN && requests[device].plain_mode == PLAIN;
     editable[device].plain_mode = mode;
     editable[device].plain = command;
     editable[device].is_toggled = 0;
     editable[device].has_stood &= mode == PLAIN;
-    editable[device].is_explicit &= mode == OFF;
 }
 
 static void note_logged(uint32_t device, uint32_t what) {
@@ -211,7 +212,8 @@ static void request_on(uint32_t index, const Action *action) {
         asked->timed = command;
         asked->timer_owner = asked->manual_rule;
         asked->timed_until_ms = now_ms + action->value;
-    } else if (!asked->has_stood || rules[index].is_wanted || !devices[action->device].is_blocked) {
+    } else {
+        asked->has_stood &= !devices[action->device].resumes; // the driver keeps the earlier "on"
         set_plain(action->device, PLAIN, command);
         asked->is_toggled = kind_of(action) == DO_TOGGLE;
         time_fade(action->device, command);
@@ -235,6 +237,16 @@ NOINLINE static void request_off(Command command, uint32_t device, int suspends)
 static int is_stale(const Requests *asked) {
     const int is_wanted = asked->plain.rule && rules[asked->plain.rule - 1].is_wanted;
     return asked->plain_mode == PLAIN && !asked->has_stood && !asked->is_new && !is_wanted;
+}
+
+// Replaces a stale "on" by one that it has replaced, if that is still wanted.
+NOINLINE static void revive_rival(uint32_t device) {
+    for (uint32_t i = 0;
+         i < program.header.rules && requests[device].has_rivals && is_stale(&requests[device]); i++)
+        for (const Action *action = first_action(i); action && rules[i].is_wanted;
+             action = next_action(action))
+            if (action->device == device && kind_of(action) == DO_ON)
+                set_plain(device, PLAIN, command_of(i, action));
 }
 
 // Returns whether it is an "off".
@@ -300,8 +312,9 @@ static int is_ended_by_driver(uint32_t device) {
 static void drop_outranked(uint32_t device, uint32_t mode, uint32_t rule) {
     Requests *asked = &editable[device];
     const int is_plain = asked->plain_mode == PLAIN;
-    if (mode == BLOCK ? is_plain && !asked->has_stood && asked->is_toggled : is_stale(asked))
+    if (mode != BLOCK && is_stale(asked))
         set_plain(device, LEAVE, asked->plain);
+    asked->is_toggled &= asked->has_stood || mode != BLOCK; // a refused toggle is stale like any other "on"
     asked->has_stood |= mode != BLOCK && asked->plain_mode == PLAIN;
     const int returns =
         mode == BLOCK ? !asked->is_toggled : is_plain && !asked->manual_rule && mode != INTERLOCK;
@@ -358,7 +371,7 @@ static void age_requests(uint32_t device, uint32_t pause_ms) {
     if (devices[device].is_on)
         return;
     asked->timed.rule = 0;
-    if (asked->plain_mode == PLAIN && !devices[device].resumes) {
+    if (asked->plain_mode == PLAIN && (asked->is_toggled || !devices[device].resumes)) {
         set_plain(device, OFF, asked->plain);
         repeat_states(device);
     }

@@ -50,13 +50,14 @@ def _on(dice, output, seconds=0):
     return "on", output, dice.choice([10, 40, 90]) if output == LAMP else 0, seconds
 
 
-def _rule(dice, is_released):
+def _rule(dice):
     output, seconds = dice.randrange(3), dice.choice([1.5, 4.5, 20.5, 90.5])
     extras = {"guard": _condition(dice)} if dice.random() < 0.25 else {}
-    override = 0 if is_released or dice.random() < 0.7 else dice.choice([7.25, 40.25])
+    override = 0 if dice.random() < 0.7 else dice.choice([7.25, 40.25])
     if dice.random() < 0.4:
         actions = dice.choice(
             [
+                (_on(dice, output),),
                 (_on(dice, output),),
                 (_on(dice, output, seconds),),
                 (_on(dice, output, seconds),),
@@ -111,14 +112,15 @@ def _written(condition):
     return " or ".join(" and ".join(term(*each) for each in terms) for terms in condition)
 
 
-def _text(rules, has_interlock, is_released):
+def _text(rules, has_interlock, held_offs=()):
+    """The blocks of the outputs in `held_offs` are written as `off`."""
     lines = [f"interlocks: {'[[relay, fan]]' if has_interlock else '[]'}", f"rules:{' []' * (not rules)}"]
     for rule in rules:
         actions = []
         for verb, output, brightness, seconds in (*rule.others, *rule.actions):
             name = w.OUTPUTS[output]
             if verb == "block":
-                actions.append(f"{name} off" if is_released else f"block {name}")
+                actions.append(f"{name} off" if output in held_offs else f"block {name}")
             elif verb == "wait":
                 actions.append(f"wait {seconds}s")
             else:
@@ -138,29 +140,20 @@ def _text(rules, has_interlock, is_released):
     return "\n".join(lines)
 
 
-def versions(dice, is_released, has_pulse=False):
-    """Three versions of a file, as (rules, has_interlock, text). The last one is what `rules delete` loads.
-
-    `is_released`: they use only the words of 0.3.0, where a held `off` beside another rule's `on` is a block.
-    """
-    first = [_rule(dice, is_released) for _ in range(dice.randint(2, 6))]
-    first = first if is_released else [_extended(dice, rule) for rule in first]
-    second = [*first[1:], _rule(dice, is_released)]
+def versions(dice, has_pulse=False):
+    """Three versions of a file, as (rules, has_interlock, text). The last one is what `rules delete` loads."""
+    first = [_extended(dice, _rule(dice)) for _ in range(dice.randint(2, 6))]
+    second = [*first[1:], _rule(dice)]
     second[0] = replace(second[0], when=_condition(dice))
     dice.shuffle(second)
-    found = []
+    found, prefers_off = [], dice.random() < 0.3
     for rules in (first, second):
         rules = [*map(_pulsed, rules)] if has_pulse else rules
-        turned_on = {action[1] for rule in rules for action in rule.actions if action[0] == "on"}
-        rules = [
-            rule
-            for rule in rules
-            if not is_released or rule.actions[0][0] != "block" or rule.actions[0][1] in turned_on
-        ]
-        has_interlock = dice.random() < 0.3
         parts = [part for rule in rules for part in rule.parts()]
-        found.append((parts, has_interlock, _text(rules, has_interlock, is_released)))
-    return [*found, ([], False, _text([], False, is_released))]
+        turned_on = {action[1] for part in parts for action in part.actions if action[0] == "on"}
+        has_interlock = dice.random() < 0.3
+        found.append((parts, has_interlock, _text(rules, has_interlock, turned_on if prefers_off else ())))
+    return [*found, ([], False, _text([], False))]
 
 
 _ANY_TIME = [w.SENSE] * 9 + [w.PRESS] * 4 + [w.COMMAND] * 4 + [w.DRIVER, w.POWER_CUT]
@@ -171,7 +164,7 @@ _SECONDS = [1] * 10 + [2] * 6 + [3, 3, 5, 5, 8, 22]
 
 def history(dice, length=24):
     """Steps for World.play."""
-    steps, is_frozen, has_checkpoint, choose = [(w.POWER_CUT, 0, 0, 1)], False, False, dice.choice
+    steps, is_frozen, has_checkpoint, choose = [w.Step(w.POWER_CUT)], False, False, dice.choice
     while len(steps) < length:
         operation, target, value, seconds = choose(_FROZEN if is_frozen else _RUNNING), 0, 0, choose(_SECONDS)
         if operation == w.SENSE:
@@ -194,7 +187,11 @@ def history(dice, length=24):
         is_frozen = operation == w.FREEZE or (
             is_frozen and operation not in (w.THAW, w.FAILOVER, w.RESTART, w.POWER_CUT)
         )
-        steps.append((operation, target, value, seconds))
+        has_rival = operation in (w.SENSE, w.PRESS, w.COMMAND) and dice.random() < 0.25
+        rival = (choose([0, 1, 2]), choose([0, 0, 1, 2])) if has_rival else ()
+        steps.append(w.Step(operation, target, value, seconds, rival))
         if value == w.STARTING:
-            steps += [(w.SENSE, each, choose([20, 22, 24]), 1) for each in ([target] if target else [3, 4])]
-    return steps
+            steps += [
+                w.Step(w.SENSE, each, choose([20, 22, 24])) for each in ([target] if target else [3, 4])
+            ]
+    return [*steps, w.Step(w.REMOVE, choose([0, 1, 2]), 0, choose([1, 1, 5, 22]))]

@@ -7,7 +7,7 @@
    neither restarts a time limit nor loses a hysteresis.
 5. Nothing fires for a stale event, or from a program that was replaced. A block cancels pulses and toggles.
 
-sequence_cases.py has two more, for sequences and for the outputs that follow them.
+sequence_cases.py has two more, for sequences and the outputs that follow them. changes.py checks each change of a pin.
 
 The observer does not decide outputs. It keeps who may have asked for one, and who certainly has. A wrong level
 counts against 4 or 5 if a sensor's fault or the end of a pause has led to it.
@@ -22,6 +22,8 @@ from tests.unit.rules.cases import FAN, HEALTH, PRESSED, PULSE_S
 NO, FAULT, STARTING, YES = range(4)
 LEASE_S, BRIDGE_S, TAKE_BACK_S, MANUAL_LIMIT_S, LONG_PAUSE_S = 60, 2, 1, 6.5, 300
 OUTPUTS = range(3)
+PENDING, ARBITRATION_S = 202, 3
+ACCEPTED = (200, PENDING)
 
 
 class ViolationError(AssertionError):
@@ -40,10 +42,13 @@ class Seen:
         self.is_latched = self.acts = self.may_act = self.may_be_suspended = False
         self.true_since = self.began = self.step_at = None
         self.fault_at = self.latest = -inf
+        self.may_begin = None  # the latest time at which its limit has begun
 
 
 class Observer:
-    def __init__(self, versions, has_pulse=False):
+    def __init__(self, versions, has_pulse=False, restores=False):
+        self.restores, self.pending_until = restores, [-inf] * 3
+        self.asked_until, self.manual_until = [-inf] * 3, [-inf] * 3
         self.limits = [PULSE_S if has_pulse and output == FAN else inf for output in OUTPUTS]
         self.has_plain_on = [False] * 3
         self.versions, self.version = versions, 0
@@ -53,6 +58,7 @@ class Observer:
         self.levels, self.seen = bytes(3), []
         self.is_frozen, self.frozen_at = False, 0
         self.checks = 0
+        self.was_starting, self.starting_since = False, inf
 
     # Conditions
 
@@ -101,6 +107,7 @@ class Observer:
             seen.began = None
         elif seen.began is None:
             seen.began = self.now - (late if active == YES and self.is_in_gap else 0)
+            seen.may_begin = seen.began
             seen.may_be_suspended = self.turned_off_at[output] == self.now
         if (seen.is_latched and not was_latched) or (
             seen.acts and not seen.is_latched and seen.latest < seen.began
@@ -108,17 +115,23 @@ class Observer:
             seen.latest = self.now - (late if active == YES and self.is_in_gap else 0)
         if verb == "on" and seconds and not seen.is_doubtful and seen.began is not None:
             left = seen.began + seconds - self.now
-            self.may_be_asked[output] |= seen.may_act and left + self.gap > 0
-            seen.may_act &= left > 0
+            if w.STARTING in self.sensed or self.was_starting:  # the sensor of a block may delay it
+                seen.may_begin = self.now if seen.may_begin >= self.starting_since else seen.may_begin
+            may_be_left = seen.may_begin + seconds - self.now
+            self.may_be_asked[output] |= seen.may_act and may_be_left + self.gap > 0
+            seen.may_act &= may_be_left > 0
             seen.is_sure &= left > 0
         self.may_be_asked[output] |= verb == "on" and seen.may_act
 
-    def follow_trigger(self, seen):
-        rule, truths = seen.rule, self.alternatives(seen.rule.when)
-        sets_state = all(
+    def sets_state(self, rule):
+        return all(
             verb == "off" or (verb == "on" and not seconds and self.limits[output] == inf)
             for verb, output, _, seconds in rule.others
         )
+
+    def follow_trigger(self, seen):
+        rule, truths = seen.rule, self.alternatives(seen.rule.when)
+        sets_state = self.sets_state(rule)
         became_true = [
             known for known, truth in zip(seen.known, truths, strict=True) if truth == YES and known != YES
         ]
@@ -168,8 +181,11 @@ class Observer:
         self.asked_at[output] = self.now
 
     def evaluate(self):
+        if w.STARTING in self.sensed and not self.was_starting:
+            self.starting_since = self.now
         for seen in [] if self.is_frozen else self.seen:
             (self.follow_hold if seen.rule.holds else self.follow_trigger)(seen)
+        self.was_starting = w.STARTING in self.sensed
 
     # Steps
 
@@ -196,7 +212,7 @@ class Observer:
             verb, output, _, seconds = seen.rule.actions[0]
             if seen.rule.holds and seen.may_act:
                 ends = self.leased_until if verb == "on" else self.blocked_until
-                began = self.now if seen.is_doubtful or not seconds else seen.began
+                began = self.now if seen.is_doubtful or not seconds else seen.may_begin
                 ends[output] = max(ends[output], began + (seconds + BRIDGE_S if seconds else LEASE_S))
         for output in OUTPUTS:
             if self.asked_until[output] > self.now:
@@ -211,6 +227,26 @@ class Observer:
             seen.step_at = None if paused_s > LONG_PAUSE_S + 1 else seen.step_at
             seen.may_be_suspended |= bool(seen.rule.actions[0][3])
 
+    def take_command(self, output, value):
+        """For a client's command that the driver has accepted."""
+        until = -inf if not value else inf if value == 1 else self.now + MANUAL_LIMIT_S
+        self.manual_until[output] = min(until, self.now + self.limits[output])
+        self.manual_at[output] = self.now
+        self.may_be_asked[output] |= bool(value)
+        if not value:
+            self.asked_until[output] = self.leased_until[output] = -inf
+        for seen in self.seen:
+            if seen.rule.actions[0][1] == output:
+                seen.may_be_suspended |= bool(seen.rule.actions[0][3])
+
+    def lose_output(self, output):
+        may_return = self.restores and inf in (self.asked_until[output], self.manual_until[output])
+        self.take_command(output, 0)
+        self.manual_until[output] = inf if may_return else -inf
+        for seen in self.seen:
+            if seen.rule.actions[0][1] == output and not seen.rule.holds:
+                seen.known = [known if known == NO else None for known in seen.known]
+
     def perform(self, operation, target, value):
         if operation == w.SENSE:
             self.sensed[target - 3] = value
@@ -219,21 +255,8 @@ class Observer:
             self.is_pressed = True
             self.evaluate()
             self.is_pressed = False
-        elif operation in (w.COMMAND, w.DRIVER):
-            is_on = operation == w.COMMAND and value
-            self.manual_until[target] = (
-                -inf if not is_on else inf if value == 1 else self.now + MANUAL_LIMIT_S
-            )
-            self.manual_until[target] = min(self.manual_until[target], self.now + self.limits[target])
-            self.manual_at[target] = self.now
-            self.may_be_asked[target] |= bool(is_on)
-            if not is_on:
-                self.asked_until[target] = self.leased_until[target] = -inf
-            for seen in self.seen:
-                if seen.rule.actions[0][1] == target:
-                    seen.may_be_suspended |= bool(seen.rule.actions[0][3])
-                    if operation == w.DRIVER and not seen.rule.holds:
-                        seen.known = [known if known == NO else None for known in seen.known]
+        elif operation == w.DRIVER:
+            self.lose_output(target)
         elif operation == w.EDIT:
             self.load(value)
         elif operation == w.FREEZE:
@@ -248,11 +271,12 @@ class Observer:
             self.seen, self.asked_until = [*map(copy, seen)], [*map(max, asked_until, self.asked_until)]
             self.resume(self.now - at)
             self.load(self.version)
-        else:
+        elif operation in (w.RESTART, w.POWER_CUT):
             self.start(value, is_power_cut=operation == w.POWER_CUT)
 
     def start(self, sensors, *, is_power_cut):
         if is_power_cut:
+            lasts = [inf in pair for pair in zip(self.asked_until, self.manual_until, strict=True)]
             self.has_plain_on = [False] * 3
             self.sensed = [sensors, sensors] if sensors else self.sensed
             self.has_fault = [value == w.FAULTY for value in self.sensed]
@@ -262,6 +286,7 @@ class Observer:
             self.manual_until, self.manual_at, self.turned_off_at, self.asked_at = (
                 [-inf] * 3 for _ in range(4)
             )
+            self.manual_until = [inf if self.restores and each else -inf for each in lasts]
         self.seen, self.is_frozen = [], False
         self.load(self.version)
 
@@ -286,14 +311,14 @@ class Observer:
         if level and not holds and not self.is_asked(output):
             invariant = 2 if self.levels[output] else 1
             raise ViolationError(cause or invariant, f"{name} is on although nobody asks for that")
-        if not level:
+        if not level and not self.may_be_blocked(output) and self.now > self.pending_until[output]:
             self.manual_until[output] = -inf
         has_rival |= (
             self.versions[self.version][1]
             and output < 2
             and self.now <= self.manual_at[1 - output] + TAKE_BACK_S
         )
-        if blocks or has_rival or self.now <= self.blocked_until[output] + 5:
+        if has_rival or self.may_be_blocked(output):
             return
         if self.must_be_on[output] and not level and not self.versions[self.version][1]:
             raise ViolationError(4, f"{name} is off although a rule has just turned it on")
@@ -313,44 +338,61 @@ class Observer:
     def is_asked(self, output):
         return self.now <= max(self.asked_until[output], self.manual_until[output], self.leased_until[output])
 
-    def is_surely_blocked(self, output):
-        return not self.is_frozen and any(
-            seen.rule.actions[0][:2] == ("block", output) and seen.may_act and seen.is_sure
-            for seen in self.seen
-        )
+    def blocks_of(self, output):
+        return [seen for seen in self.seen if seen.rule.actions[0][:2] == ("block", output)]
 
-    def watch(self, steps, samples, *, refuses=True):
-        """Raises ViolationError. `refuses`: the drivers know blocks, so that no command gets through."""
-        for self.at, ((operation, target, value, seconds), (after, at_end, rose, _)) in enumerate(
-            zip(steps, samples, strict=True)
+    def may_be_blocked(self, output):
+        is_active = any(self.is_frozen or seen.may_act for seen in self.blocks_of(output))
+        return is_active or self.now <= self.blocked_until[output] + 5
+
+    def is_surely_blocked(self, output):
+        return not self.is_frozen and any(seen.may_act and seen.is_sure for seen in self.blocks_of(output))
+
+    def begin_step(self, step, records):
+        """Follows the instant of a step. `records` are those of that instant."""
+        self.perform(*step[:3])
+        if step.operation != w.COMMAND:
+            self.evaluate()
+        for record in records:
+            if record.status in ACCEPTED:
+                self.take_command(record.output, record.value)
+            if record.status == PENDING:
+                self.pending_until[record.output] = self.now + ARBITRATION_S
+                self.manual_until[record.output] += ARBITRATION_S * self.is_frozen
+        if step.rival:  # it may have come before or after a rule's command
+            self.must_be_on = [False] * 3
+        self.evaluate()
+
+    def end_step(self, step, records):
+        """Follows the time after a step."""
+        self.now += step.seconds
+        self.pod_time += 0 if self.is_frozen else step.seconds
+        self.evaluate()
+
+    def watch(self, steps, samples, records):
+        """Raises ViolationError."""
+        by_step = [[] for _ in steps]
+        for record in records:
+            by_step[record.step].append(record)
+        for self.at, (step, (after, at_end, rose, _), own) in enumerate(
+            zip(steps, samples, by_step, strict=True)
         ):
             self.may_be_asked, self.must_be_on, self.is_in_gap, self.gap = [False] * 3, [False] * 3, False, 0
-            was_blocked = [rose >> each & 1 and self.is_surely_blocked(each) for each in OUTPUTS]
             had_fault = min(self.sensed) < 0
-            self.perform(operation, target, value)
-            self.evaluate()
-            cause = 5 if operation in (w.THAW, w.FAILOVER) else 4 if had_fault or min(self.sensed) < 0 else 0
+            at_once = [record for record in own if record.at_ms == 1000 * self.now]
+            self.begin_step(step, at_once)
+            is_resumed = step.operation in (w.THAW, w.FAILOVER)
+            cause = 5 if is_resumed else 4 if had_fault or min(self.sensed) < 0 else 0
             may_rise = [self.is_asked(each) for each in OUTPUTS]
-            for output in OUTPUTS:
+            outputs = [each for each in OUTPUTS if (step.operation, step.target) != (w.REMOVE, each)]
+            for output in outputs:
                 self.check(output, after, cause)
-                was_blocked[output] = was_blocked[output] and self.is_surely_blocked(output)
-            self.levels, self.must_be_on, self.is_in_gap, self.gap = after, [False] * 3, True, seconds
-            self.now += seconds
-            self.pod_time += 0 if self.is_frozen else seconds
-            self.evaluate()
-            for output in OUTPUTS:
+            self.levels, self.must_be_on, self.is_in_gap, self.gap = after, [False] * 3, True, step.seconds
+            self.end_step(step, own[len(at_once) :])
+            for output in outputs:
                 self.check(output, at_end, cause)
                 if rose >> output & 1 and not (may_rise[output] or self.may_be_asked[output]):
                     raise ViolationError(
                         cause or 1, f"{w.OUTPUTS[output]} has pulsed although nobody asked for that"
-                    )
-                if (
-                    refuses
-                    and was_blocked[output]
-                    and operation == w.COMMAND
-                    and self.is_surely_blocked(output)
-                ):
-                    raise ViolationError(
-                        1, f"{w.OUTPUTS[output]} has accepted a command although it is blocked"
                     )
             self.levels = at_end

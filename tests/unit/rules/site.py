@@ -9,6 +9,21 @@ from kube32.contract import ABI
 from kube32.model.rule_reasons import explained
 
 
+class Driver(Running):
+    """It is alone on its board, so only the rules can tell it that the other members of an interlock are off."""
+
+    claim = 0
+
+    def host(self, name, signature):
+        return self._interlock if name == "k32_interlock" else super().host(name, signature)
+
+    def _interlock(self, pointer, length, operation):
+        if self.read(pointer, length).decode() != f"{self.variables['DEVICE_NAME']}.on":
+            return ABI.errors["K32_ERR_NOENT"]
+        self.claim = (self.claim, 0, 1)[operation]
+        return self.claim
+
+
 class Site(Rig):
     """A fake's `fault` also applies to a driver. The flag `holiday` is a switch here."""
 
@@ -23,15 +38,21 @@ class Site(Rig):
             self.start()
 
     def _describe(self, text):
-        rule_set = compiled(text).rule_set
+        found = compiled(text)
+        rule_set = found.rule_set
+        self.guards = " ".join(f"rules:{word}" for word in found.summary["data"]["guards"].split())
+        for driver in self.drivers.values():
+            driver.variables["DEVICE_GUARDS"] = self.guards
         self.names = [rule.name or f"rule {number}" for number, rule in enumerate(rule_set.rules, 1)]
         self.used = rule_set.devices
 
-    def start_driver(self, name):
+    def start_driver(self, name, **settings):
         config = {"lamp": {"curve": "linear"}, "pump": {"max_on_s": 30}, "gate": {"max_on_s": 0.5}}.get(
             name, {}
         )
-        self.drivers[name] = driver = Running("light" if name == "lamp" else "switch", **config)
+        env = {"DEVICE_NAME": name, "DEVICE_GUARDS": self.guards}
+        kind = "light" if name == "lamp" else "switch"
+        self.drivers[name] = driver = Driver(kind, env=env, **config, **settings)
         driver.next_tick = driver.now = 0.0  # its uptime
         driver.run(0.001)
         self._collect()

@@ -76,6 +76,18 @@ def test_a_state_that_still_holds_gets_its_on_after_the_block():
     assert site.level("relay") == 100
 
 
+@pytest.mark.parametrize("later", ["button.pressed", "air.temperature_c > 25"])
+def test_it_does_so_also_if_a_later_on_is_no_longer_wanted(later):
+    other = f"when: {later}, then: relay on"
+    site = Site(rules("when: pir.detected, then: relay on", other, BLOCK), door={"open": True})
+    site.set("pir", detected=True)
+    site.click()
+    for temperature in (30, 20):
+        site.set("air", temperature_c=temperature)
+    site.set("door", open=False)
+    assert site.level("relay") == 100
+
+
 def test_an_on_from_before_the_block_returns():
     site = Site(rules("when: button.pressed, then: relay on", BLOCK))
     site.click()
@@ -99,6 +111,17 @@ def test_a_rules_off_stops_a_sequence_that_would_undo_it(actions, manual):
     site.run(9)
     assert site.changes == [(0, "valve", True), (1, "valve", False)]
     assert "cycle: stopped by leak" in site.log
+
+
+@pytest.mark.parametrize("pause_s", [0, 1, 30])
+def test_so_does_a_persons_off(pause_s):
+    site = Site(rules(CYCLE))
+    site.click()
+    site.run(1)
+    site.drivers["fan"].send({"action": "set", "on": False})
+    site.freeze(pause_s)
+    site.run(9)
+    assert (changes_of(site, "fan"), running(site)) == ([], [False])
 
 
 def test_the_stop_does_not_undo_the_rest_of_the_rule_that_caused_it():

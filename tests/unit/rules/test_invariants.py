@@ -1,7 +1,6 @@
-"""The invariants of invariants.py, at the pins of the shipped modules, on generated rules and histories.
+"""The invariants of invariants.py and changes.py, at the pins of the shipped modules, on generated rules and histories.
 
-KUBE32_RULES_CASES and KUBE32_RULES_SEED select the cases. With KUBE32_RULES_RELEASED=1 they use only the words of
-0.3.0, so that the test can run on that release, where each invariant fails.
+KUBE32_RULES_CASES and KUBE32_RULES_SEED select the cases.
 """
 
 import os
@@ -10,7 +9,8 @@ from collections import Counter
 
 import pytest
 from tests.unit.rules import cases, sequence_cases, world
-from tests.unit.rules.invariants import Observer, ViolationError
+from tests.unit.rules.changes import Auditor
+from tests.unit.rules.invariants import ViolationError
 from tests.unit.rules.rig import DEVICES, compiled, device
 
 from kube32.contract.devices import driver_module
@@ -30,46 +30,55 @@ def node(tmp_path_factory):
 
 def program_for(rig, text):
     if not rig.is_python:
-        return compiled(text, PULSED if rig.has_pulse else DEVICES).program
+        return compiled(text, PULSED if rig.has_pulse else DEVICES)
     fan = device("fan", "own", **({"zone.max-on-s": cases.PULSE_S} if rig.has_pulse else {}))
-    return compiled(text.replace("fan.on", "fan").replace("fan", "fan.zone"), [*DEVICES, fan]).program
+    return compiled(text.replace("fan.on", "fan").replace("fan", "fan.zone"), [*DEVICES, fan])
 
 
-def violations(rig, count, *, is_released=False):
-    """The number of violations of each invariant, a report of each one's first, and the number of checked holds."""
-    found, reports, checks = Counter(), {}, 0
+def violations(rig, count):
+    """The number of violations of each invariant, a report of each one's first, and that of each checked situation."""
+    found, reports, checks = Counter(), {}, Counter()
     for file in range(count // HISTORIES_PER_FILE):
         dice = random.Random(SEED * 1_000_000 + file)
-        rig.has_pulse = not is_released and file % 4 == 1
-        versions = cases.versions(dice, is_released or file % 4 == 0, rig.has_pulse)
+        rig.has_pulse, rig.has_two_boards = file % 4 == 1, dice.random() < 0.5
+        rig.restores = not rig.is_python and file % 3 == 0
+        versions = cases.versions(dice, rig.has_pulse)
         rig.load([program_for(rig, text) for *_, text in versions])
         for _ in range(HISTORIES_PER_FILE):
             steps, has_clock, observer = (
                 cases.history(dice),
                 dice.random() < 0.7,
-                Observer(versions, rig.has_pulse),
+                Auditor(versions, checks, has_pulse=rig.has_pulse, restores=rig.restores),
             )
             samples = rig.play(steps, has_clock)
             try:
-                observer.watch(steps, samples)
+                observer.watch(steps, samples, rig.records)
             except ViolationError as error:
                 found[error.invariant] += 1
                 rig.play(steps[: observer.at + 1], has_clock, with_log=True)
                 lines = [f"{error}, at {observer.now} s of file {file}; clock: {has_clock}"]
-                lines += [text for *_, text in versions[:2]] + [str(steps[: observer.at + 1]), rig.log]
+                lines.append(
+                    f"two boards: {rig.has_two_boards}, restore: {rig.restores}, pulse: {rig.has_pulse}"
+                )
+                lines += [text for *_, text in versions[:2]] + [
+                    str([*map(tuple, steps[: observer.at + 1])]),
+                    rig.log,
+                ]
+                lines += [str(each) for each in rig.records if each.step >= observer.at - 1]
                 reports[error.invariant] = min(
                     "\n".join(lines), reports.get(error.invariant, "\n".join(lines)), key=len
                 )
-            checks += observer.checks
+            checks["holds"] += observer.checks
     return found, reports, checks
 
 
 @pytest.mark.tier("slow")
 def test_the_invariants_hold_at_the_pins(node):
     rig = world.World(node, objects.module(), driver_module("switch"), driver_module("light"))
-    found, reports, checks = violations(rig, CASES, is_released=bool(os.environ.get("KUBE32_RULES_RELEASED")))
+    found, reports, checks = violations(rig, CASES)
     assert not found, "\n\n".join([str(found), *reports.values()])
-    assert checks > 3 * CASES
+    assert checks["holds"] > 3 * CASES
+    assert len(checks) == 7 and min(checks.values()) > CASES // 200, checks
 
 
 @pytest.mark.tier("slow")
@@ -78,7 +87,7 @@ def test_they_hold_for_python_outputs_whose_sensors_fail(node):
     count = min(CASES // 8, 5000)  # each start of a Python pod grows its memory by a page
     found, reports, checks = violations(rig, count)
     assert not found, "\n\n".join([str(found), *reports.values()])
-    assert checks > 2 * count
+    assert checks["holds"] > 2 * count
 
 
 @pytest.mark.tier("slow")
@@ -89,7 +98,7 @@ def test_sequences_stop_and_their_followers_do_not_drop_out(node, drivers):
     count, seen = CASES // 2 if switch else min(CASES // 20, 2000), Counter()
     for number in range(count // HISTORIES_PER_FILE):
         dice = random.Random(SEED * 1_000_000 + number)
-        file = sequence_cases.file(dice)
+        file, rig.has_two_boards = sequence_cases.file(dice), number % 2
         rig.load([program_for(rig, text) for text in file.texts])
         for _ in range(HISTORIES_PER_FILE):
             steps, events_first = sequence_cases.history(dice), dice.random() < 0.5

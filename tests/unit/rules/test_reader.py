@@ -274,7 +274,7 @@ def test_check_and_render_need_no_cluster(tmp_path):
         ("Device", "setpoint", "shed"),
         ("Pod", "my-garden-rules", "shed"),
     ]
-    assert json.loads(objects[1]["data"]["rules.json"])[0]["name"] == "light"
+    assert json.loads(objects[0]["data"]["rules.json"])[0]["name"] == "light"
     assert run("rules", "check", file, "--devices", tmp_path / "typo.yaml")[0] == 2
 
 

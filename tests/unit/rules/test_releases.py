@@ -16,12 +16,12 @@ from kube32.rules.objects import PROGRAM_ANNOTATION
 
 pytestmark = pytest.mark.tier("slow")
 RELEASES = Path(__file__).parents[2] / "e2e/durability/releases"
-# What cc1eeec1-rules.yaml was rendered from, except that its block was a held "off".
+# What cc1eeec1-rules.yaml was rendered from, except that it had "fan off", which no longer compiles.
 SOURCE = """timezone: Europe/Berlin
 rules:
 - {when: button.pressed, then: [relay on, wait 10s, relay off]}
 - {when: air.temperature_c < 20, until: air.temperature_c > 21, then: heater on}
-- {while: door.open, then: block fan}
+- {while: door.open, then: fan on}
 - {when: at 12:01, then: lamp 40% for 5s}
 """
 
@@ -43,9 +43,8 @@ def test_a_program_that_0_3_0_has_rendered_runs_with_todays_drivers(monkeypatch,
     site.set("door", open=True)
     site.run(100)
     fan = [change for change in site.changes if change[1] == "fan"]
-    assert fan == [(0, "fan", True), (20, "fan", False)] * (
-        module == "its own"
-    )  # today, "off" turns nothing on
+    turns_on = module == "its own"
+    assert fan == [(0, "fan", True), (20, "fan", False)] * turns_on
     assert [change for change in site.changes if change not in fan] == [
         *((0, name, True) for name in ("relay", "heater")),
         (10, "relay", False),

@@ -29,13 +29,20 @@ enum {
     POWER_CUT,
     DRIVER,
     MIGRATE,
-    STOP
+    STOP,
+    REMOVE
 };
 // In a sample's `fell`: the relay and the fan have been on at once.
 enum { OVERLAPPED = 1 << OUTPUTS };
+enum { COMMANDS = 3, MOST_RECORDS = 4096 };
+enum { INTERLOCK_READ, INTERLOCK_RELEASE, INTERLOCK_CLAIM };
+// The options of `play`.
+enum { HAS_CLOCK = 1, IS_LOGGING = 2, HAS_PULSE = 4, EVENTS_FIRST = 8, HAS_TWO_BOARDS = 16, RESTORES = 32 };
 
+// `rival` is 0, or 1 + COMMANDS * target + value for the command of a second client at the same instant. That
+// arrives between the rules' decision and their first command, if they send one.
 typedef struct {
-    int8_t operation, target, value, unused;
+    int8_t operation, target, value, rival;
     int32_t seconds;
 } Step;
 
@@ -45,15 +52,24 @@ typedef struct {
     uint8_t after[OUTPUTS], at_end[OUTPUTS], rose, fell;
 } Sample;
 
+// A change of a pin, with the status 0 and the new brightness, or a client's command with its response.
+typedef struct {
+    int32_t at_ms;
+    int16_t status;
+    uint8_t step, output, value, unused[3];
+} Record;
+
 typedef struct {
     uint32_t length, file_length;
-    char bytes[2048], file[2752];
+    char bytes[2048], file[2752], guards[256];
 } Program;
 
 static struct {
     Program programs[3];
     Step steps[128];
     Sample samples[128];
+    uint32_t record_count;
+    Record records[MOST_RECORDS];
     uint32_t log_length;
     char log[65536];
     // The program of the relay and the fan, if they are Python Devices.
@@ -64,7 +80,8 @@ static struct {
 static const char *const names[] = {"relay", "fan", "lamp", "air", "attic", "button"};
 static char pristine[PODS][PAGE_BYTES], checkpoint[MEMORY_BYTES], out[4096], reply[2048], word[64];
 static uint32_t pod, out_length, reply_length, pending, rose, fell, presses, version, mounted, unread;
-static uint32_t has_clock, has_pulse, is_frozen, is_logging, was_started;
+static uint32_t options, is_frozen, was_started, step_number, rival;
+static int32_t claims[OUTPUTS], last_claim, saved[OUTPUTS];
 static int32_t status, http_status, sensed[DEVICES];
 static int64_t now, boot[DEVICES + 1], checkpoint_pod_ms, frozen_at, mount_at;
 static uint8_t level[OUTPUTS];
@@ -124,7 +141,34 @@ static void deliver(uint32_t to, int is_event) {
     pod = caller;
 }
 
+static void record(uint32_t output, uint32_t value, int32_t response) {
+    if (shared.record_count == MOST_RECORDS)
+        __builtin_trap();
+    shared.records[shared.record_count++] = (Record){now, response, step_number, output, value, {0}};
+}
+
+static void send_command(uint32_t target, uint32_t value) {
+    static const char *const commands[COMMANDS] = {"false", "true", "true,\"for_s\":6.5"};
+    put("POST /\n\n{\"action\":\"set\",");
+    put(target == FAN && shared.code_length ? "\"zone\":" : "\"on\":");
+    put(commands[value]);
+    put(target == LAMP && value ? ",\"brightness_pct\":77}" : "}");
+    Record *const own = &shared.records[shared.record_count];
+    record(target, value, 1); // before its effects
+    deliver(target, 0);
+    own->status = status;
+}
+
+static void send_rival(void) {
+    const uint32_t number = rival;
+    rival = 0;
+    if (number)
+        send_command((number - 1) / COMMANDS, (number - 1) % COMMANDS);
+}
+
 static void set_level(uint32_t brightness) {
+    if (brightness != level[pod])
+        record(pod, brightness, 0);
     rose |= (brightness && !level[pod]) << pod;
     fell |= (!brightness && level[pod]) << pod;
     level[pod] = (uint8_t)brightness;
@@ -152,6 +196,8 @@ int32_t EXPORT(k32_http_call)(uint32_t method, uint32_t method_length, uint32_t 
                               uint32_t headers, uint32_t headers_length, uint32_t body, uint32_t body_length,
                               uint32_t answer, uint32_t capacity, uint32_t answer_length, uint32_t timeout) {
     uint32_t device = 0;
+    if (body_length)
+        send_rival();
     read_word(url + sizeof "http://" - 1, url_length - sizeof "http://");
     const int is_named = is_word("fan/outputs/zon"); // without its last character, as the others
     while (is_named ? device != FAN : !is_word(names[device]))
@@ -180,11 +226,11 @@ int64_t EXPORT(k32_time_ms)(void) {
 }
 
 int64_t EXPORT(k32_unix_time_ms)(void) {
-    return has_clock ? 1780000000000 + now : 0;
+    return options & HAS_CLOCK ? 1780000000000 + now : 0;
 }
 
 void EXPORT(k32_log)(uint32_t at, uint32_t length) {
-    if (!is_logging || shared.log_length + length + 16 > sizeof shared.log)
+    if (!(options & IS_LOGGING) || shared.log_length + length + 16 > sizeof shared.log)
         return;
     put_number("\n", (uint32_t)now);
     put(" ");
@@ -193,22 +239,63 @@ void EXPORT(k32_log)(uint32_t at, uint32_t length) {
     shared.log_length += out_length + length, out_length = 0;
 }
 
-static int32_t give_variable(uint32_t at, uint32_t capacity, const char *value, uint32_t length) {
+static int32_t give_variable(uint32_t at, uint32_t capacity, const char *value) {
+    uint32_t length = 0;
+    while (value[length])
+        length++;
     give(at, capacity, value, length);
     return (int32_t)length;
 }
 
 int32_t EXPORT(k32_env_get)(uint32_t key, uint32_t length, uint32_t at, uint32_t capacity) {
     read_word(key, length);
-    if (pod == FAN && has_pulse && is_word(is_python() ? "CONFIG_ZONE_MAX_ON_S" : "CONFIG_MAX_ON_S"))
-        return give_variable(at, capacity, "0.5", 3);
-    if (is_python() && (is_word("DEVICE_NAME") || is_word("DEVICE_TOPIC") || is_word("DEVICE_INTERVAL_MS") ||
+    if (pod == FAN && options & HAS_PULSE &&
+        is_word(is_python() ? "CONFIG_ZONE_MAX_ON_S" : "CONFIG_MAX_ON_S"))
+        return give_variable(at, capacity, "0.5");
+    if (is_python() && (is_word("DEVICE_TOPIC") || is_word("DEVICE_INTERVAL_MS") ||
                         is_word(pod == FAN ? "UART1_BAUD" : "CONFIG_ON_PIN")))
-        return give_variable(at, capacity, "1200", 4);
-    return is_word("POD_UID")          ? give_variable(at, capacity, "uid", 3)
-           : is_word("DEVICE_TICK_MS") ? give_variable(at, capacity, "100", 3)
-           : is_word("CONFIG_CURVE")   ? give_variable(at, capacity, "linear", 6)
+        return give_variable(at, capacity, "1200");
+    if (options & RESTORES && is_word("CONFIG_RESTORE"))
+        return give_variable(at, capacity, "true");
+    return is_word("POD_UID")          ? give_variable(at, capacity, "uid")
+           : is_word("RULES_FILE")     ? give_variable(at, capacity, "rules")
+           : is_word("DEVICE_NAME")    ? give_variable(at, capacity, names[pod])
+           : is_word("DEVICE_GUARDS")  ? give_variable(at, capacity, shared.programs[version].guards)
+           : is_word("DEVICE_TICK_MS") ? give_variable(at, capacity, "100")
+           : is_word("CONFIG_CURVE")   ? give_variable(at, capacity, "linear")
                                        : -1;
+}
+
+// Only the relay and the fan can be interlocked.
+int32_t EXPORT(k32_interlock)(uint32_t name, uint32_t length, uint32_t operation) {
+    read_word(name, length);
+    const uint32_t member = is_word("relay.on") ? 0 : FAN;
+    if (operation != INTERLOCK_READ)
+        claims[member] = operation == INTERLOCK_CLAIM ? ++last_claim : 0;
+    return member != pod && options & HAS_TWO_BOARDS ? K32_ERR_NOENT : claims[member];
+}
+
+// Only the drivers' clocks advance, so that the steps keep their times. The other drivers run meanwhile.
+void EXPORT(esp32_delay_ms)(uint32_t ms) {
+    static uint32_t is_waiting;
+    const uint32_t caller = pod;
+    for (uint32_t output = 0; output < OUTPUTS; output++)
+        boot[output] -= ms;
+    if (is_waiting++ == 0)
+        for (pod = 0; pod < OUTPUTS; pod++)
+            if (pod != caller)
+                SLOT(Call1, pod, TICK)(0);
+    is_waiting--;
+    pod = caller;
+}
+
+int32_t EXPORT(k32_gpio_save)(uint32_t pin, int32_t number) {
+    saved[pod] = number;
+    return 0;
+}
+
+int32_t EXPORT(k32_gpio_load)(uint32_t pin) {
+    return saved[pod];
 }
 
 int32_t EXPORT(k32_mem_stats)(uint32_t used, uint32_t limit) {
@@ -302,7 +389,15 @@ static void tick_rules(void) {
     deliver_events();
 }
 
+static void end_driver(uint32_t which) {
+    pod = which;
+    set_level(0);
+    claims[which] = K32_ERR_NOENT;
+}
+
 static void start(uint32_t which) {
+    if (which != RULES)
+        end_driver(which);
     pod = which;
     give(0, is_python() ? PAGE_BYTES : MEMORY_BYTES, pristine[which], PAGE_BYTES);
     boot[which == RULES ? DEVICES : which] = now - 1;
@@ -321,6 +416,8 @@ static void power_on(int32_t sensors) {
             sensed[device] = sensors;
     }
     presses = 0;
+    for (uint32_t which = 0; which < OUTPUTS; which++)
+        end_driver(which);
     for (uint32_t which = 0; which < PODS; which++)
         start(which);
 }
@@ -332,7 +429,6 @@ static void restore(const char *memory, int64_t pod_ms) {
 }
 
 static void perform(Step step) {
-    static const char *const commands[] = {"false", "true", "true,\"for_s\":6.5"};
     switch (step.operation) {
     case SENSE:
         sensed[step.target] = step.value, pending |= 1u << step.target;
@@ -341,10 +437,12 @@ static void perform(Step step) {
         presses++, pending |= 1u << BUTTON;
         break;
     case COMMAND:
-        put("POST /\n\n{\"action\":\"set\",");
-        put(step.target == FAN && shared.code_length ? "\"zone\":" : "\"on\":");
-        put(commands[step.value]);
-        put(step.target == LAMP && step.value ? ",\"brightness_pct\":77}" : "}");
+        send_command(step.target, step.value);
+        send_rival();
+        break;
+    case REMOVE: // as the control plane does before it deletes the driver
+        put(step.target == FAN && shared.code_length ? "POST /outputs/zone" : "POST /");
+        put("\n\n{\"action\":\"block\",\"rule\":\"its removal\"}");
         deliver(step.target, 0);
         break;
     case EDIT:
@@ -362,7 +460,7 @@ static void perform(Step step) {
         is_frozen = 1, frozen_at = now;
         break;
     case THAW: // without a wall clock, an event has to show the pod that time has passed
-        is_frozen = 0, RULES_BOOT += now - frozen_at, pending = has_clock ? 0 : (1u << DEVICES) - 1;
+        is_frozen = 0, RULES_BOOT += now - frozen_at, pending = options & HAS_CLOCK ? 0 : (1u << DEVICES) - 1;
         break;
     case CHECKPOINT:
     case MIGRATE:
@@ -389,18 +487,26 @@ void *EXPORT(shared_memory)(void) {
     return &shared;
 }
 
-// The first step must be a power cut. With `events_first`, the drivers' events arrive before the rules' tick.
-void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32_t with_pulse,
-                  uint32_t events_first) {
-    has_pulse = with_pulse;
+// The first step must be a power cut. With EVENTS_FIRST, the drivers' events arrive before the rules' tick.
+void EXPORT(play)(uint32_t count, uint32_t chosen) {
+    options = chosen;
     for (uint32_t which = 0; which < PODS && !was_started; which++)
         SLOT(Read, which, READ)(pristine[which], 0, PAGE_BYTES);
-    was_started = 1, has_clock = with_clock, is_logging = with_log;
+    was_started = 1;
+    shared.record_count = 0;
+    for (uint32_t output = 0; output < OUTPUTS; output++) {
+        level[output] = 0;
+        saved[output] = K32_ERR_NOENT;
+    }
     now = version = pending = shared.log_length = 0, sensed[AIR] = sensed[ATTIC] = 22;
     for (uint32_t i = 0; i < count; i++) {
         Sample *sample = &shared.samples[i];
         rose = fell = 0;
+        step_number = i;
+        rival = shared.steps[i].rival;
         perform(shared.steps[i]);
+        deliver_events();
+        send_rival();
         deliver_events();
         tick_rules();
         __builtin_memcpy(sample->after, level, OUTPUTS);
@@ -409,7 +515,7 @@ void EXPORT(play)(uint32_t count, uint32_t with_clock, uint32_t with_log, uint32
             mounted = now >= mount_at && !is_frozen ? version : mounted;
             for (pod = 0; pod < OUTPUTS; pod++)
                 SLOT(Call1, pod, TICK)(0);
-            if (events_first)
+            if (options & EVENTS_FIRST)
                 deliver_events();
             tick_rules();
         }

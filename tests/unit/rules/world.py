@@ -1,8 +1,9 @@
-"""Links the shipped rules module and output drivers to world.c, which plays a history and samples the pins."""
+"""Links the shipped rules module and output drivers to world.c, which plays a history and records the pins."""
 
 import base64
 import struct
 from pathlib import Path
+from typing import NamedTuple
 
 import wasmtime
 from tests.unit.python import rig as python
@@ -15,11 +16,12 @@ FAULTY, STARTING = -1, -2
 SENSE, PRESS, COMMAND, EDIT, FREEZE, THAW, CHECKPOINT, FAILOVER, RESTART, POWER_CUT, DRIVER, MIGRATE = range(
     12
 )
-STOP = 12
+STOP, REMOVE = 12, 13
 OVERLAPPED = 1 << len(OUTPUTS)
 _ENTRIES = ("k32_init", "k32_alloc", "k32_handle", "k32_tick", "k32_event", "k32_restored", "read", "write")
 _FIRST_SLOT, _MAX_STEPS = 8, 128
-_PROGRAM, _STEP = struct.Struct("<II2048s2752s"), struct.Struct("<bbbxi")
+_PROGRAM, _STEP = struct.Struct("<II2048s2752s256s"), struct.Struct("<bbbbi")
+_RECORD, _MAX_RECORDS = struct.Struct("<ihBBB3x"), 4096
 _COPY = """(module (import "" "world" (memory $world 1)) (import "" "pod" (memory $pod 1))
   (func (export "read") (param i32 i32 i32) (memory.copy $world $pod (local.get 0) (local.get 1) (local.get 2)))
   (func (export "write") (param i32 i32 i32) (memory.copy $pod $world (local.get 0) (local.get 1) (local.get 2))))"""
@@ -42,6 +44,31 @@ _PYTHON_OUTPUT = """
 """
 
 
+class Step(NamedTuple):
+    """`rival` is a second client's command at the same instant, as (target, value)."""
+
+    operation: int
+    target: int = 0
+    value: int = 0
+    seconds: int = 1
+    rival: tuple = ()
+
+
+class Record(NamedTuple):
+    """A change of a pin to the brightness `value`, or with a `status`, a client's command."""
+
+    at_ms: int
+    status: int
+    step: int
+    output: int
+    value: int
+
+
+def _packed(step):
+    operation, target, value, seconds, rival = Step(*step)
+    return _STEP.pack(operation, target, value, 1 + 3 * rival[0] + rival[1] if rival else 0, seconds)
+
+
 def _stub(store, signature):
     return wasmtime.Func(store, signature, lambda *_: 0 if signature.results else None)
 
@@ -51,7 +78,7 @@ def build(folder):
         "-O2",
         "-mbulk-memory",
         "-Wno-unused-parameter",
-        f"-DK32_ERR_TOOBIG={ABI.errors['K32_ERR_TOOBIG']}",
+        *(f"-D{name}={ABI.errors[name]}" for name in ("K32_ERR_TOOBIG", "K32_ERR_NOENT")),
     ]
     c_compiler().build(
         [Path(__file__).with_name("world.c")], folder / "world.wasm", [], options, ["--import-table"]
@@ -64,7 +91,8 @@ class World:
         """Without `switch`, the relay is a Python Device on a pin, and the fan a later output on a serial port."""
         engine, runtime = (wasmtime.Engine(), None) if switch else python._loaded()
         self.store = store = wasmtime.Store(engine)
-        self.has_pulse, self.is_python = False, not switch
+        self.has_pulse = self.has_two_boards = self.restores = False
+        self.is_python = not switch
         pods = (switch, switch, light, rules)
         limits = wasmtime.Limits(_FIRST_SLOT + len(pods) * len(_ENTRIES), None)
         table = wasmtime.Table(store, wasmtime.TableType(wasmtime.ValType.funcref(), limits), None)
@@ -84,18 +112,24 @@ class World:
         self._programs = whole[node["shared_memory"](store) :]
         self._steps = self._programs[3 * _PROGRAM.size :]
         self._samples = self._steps[8 * _MAX_STEPS :]
+        self._records = self._samples[8 * _MAX_STEPS :]
+        self._log = self._records[4 + _RECORD.size * _MAX_RECORDS :]
         code = b"" if switch else python.packed(_PYTHON_OUTPUT)
-        struct.pack_into("<I65536s", self._samples, 8 * _MAX_STEPS + 4 + _LOG_BYTES, len(code), code)
+        struct.pack_into("<I65536s", self._log, 4 + _LOG_BYTES, len(code), code)
 
-    def load(self, programs):
-        for number, program in enumerate(programs):
-            file = base64.b64encode(program)
-            _PROGRAM.pack_into(self._programs, number * _PROGRAM.size, len(program), len(file), program, file)
+    def load(self, versions):
+        """Takes up to three compiled files."""
+        for number, compiled in enumerate(versions):
+            program, file = compiled.program, base64.b64encode(compiled.program)
+            guards = " ".join(f"rules:{word}" for word in compiled.summary["data"]["guards"].split()).encode()
+            at = number * _PROGRAM.size
+            _PROGRAM.pack_into(self._programs, at, len(program), len(file), program, file, guards)
 
     def play(self, steps, has_clock, *, with_log=False, events_first=False):
-        """A step is (operation, target, value, seconds). Returns world.c's Sample for each."""
-        self._steps[: 8 * len(steps)] = b"".join([_STEP.pack(*step) for step in steps])
-        self._play(self.store, len(steps), has_clock, with_log, self.has_pulse, events_first)
+        """Returns world.c's Sample for each step."""
+        self._steps[: 8 * len(steps)] = b"".join(map(_packed, steps))
+        options = (has_clock, with_log, self.has_pulse, events_first, self.has_two_boards, self.restores)
+        self._play(self.store, len(steps), sum(bool(each) << bit for bit, each in enumerate(options)))
         samples = bytes(self._samples[: 8 * len(steps)])
         return [
             (samples[at : at + 3], samples[at + 3 : at + 6], samples[at + 6], samples[at + 7])
@@ -103,6 +137,11 @@ class World:
         ]
 
     @property
+    def records(self):
+        """Those of the last history, in order."""
+        end = 4 + _RECORD.size * struct.unpack_from("<I", self._records)[0]
+        return [*map(Record._make, _RECORD.iter_unpack(self._records[4:end]))]
+
+    @property
     def log(self):
-        log = self._samples[8 * _MAX_STEPS :]
-        return bytes(log[4 : 4 + struct.unpack_from("<I", log)[0]]).decode()
+        return bytes(self._log[4 : 4 + struct.unpack_from("<I", self._log)[0]]).decode()
